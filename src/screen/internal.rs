@@ -179,7 +179,7 @@ pub fn show_position(app: &mut App, position: Option<PlaybackPosition>) {
 
 /// Whether the open page is the lesson's last summary, which points the reader to the recipe and the tools.
 pub fn offers_next_steps(lesson: &LessonState) -> bool {
-    lesson.is_on_last_summary()
+    lesson.is_on_selectable_summary()
 }
 
 /// What a lesson's advanced chapters are called together, such as `Questions from the audience`.

@@ -100,15 +100,15 @@ impl SpecAdvice {
         !matches!(self.results.mend, Remedy::Unneeded)
     }
 
-    /// The run of [`Self::smallest_failure`], named after its strategy and its service.
+    /// The run of [`Self::simulate_example_failure`], named after its strategy and its service.
     pub fn counterexample(&self) -> Option<RunSpec> {
         let Scenario { strategy, contract, .. } = self.spec.base_scenario();
         let name = Text::new(&format!("{} under {}", strategy.name, contract.name));
-        Some(self.smallest_failure()?.spec().edited(|parts| parts.base_scenario.name = name))
+        Some(self.simulate_example_failure()?.spec().edited(|parts| parts.base_scenario.name = name))
     }
 
     /// Simulates the search's smallest failing run again. `None` if the policy is safe.
-    pub fn smallest_failure(&self) -> Option<Failure> {
+    pub fn simulate_example_failure(&self) -> Option<Failure> {
         sweep::rebuild_failure(&self.searched_spec(), &self.bounds(), &self.results.now)
     }
 
@@ -117,9 +117,10 @@ impl SpecAdvice {
         let forbidden = &DUPLICATE_OR_FALSE_REPORT;
         let extra_runs = self.extra_runs();
 
-        // If the service rejects every request, the policy does no harm, but it never works. `smallest_failure` looks
-        // only for harm, so ask the extra runs about that case.
-        let example_failure = self.smallest_failure().or_else(|| extra_runs.failure_if_always_rejected(forbidden));
+        // If the service rejects every request, the policy does no harm, but it never works. `simulate_example_failure`
+        // looks only for harm, so ask the extra runs about that case.
+        let example_failure =
+            self.simulate_example_failure().or_else(|| extra_runs.failure_if_always_rejected(forbidden));
         extra_runs.judge_assumptions(&searched_spec_with_stated_fault(&self.spec), forbidden, example_failure.as_ref())
     }
 

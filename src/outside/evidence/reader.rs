@@ -157,7 +157,7 @@ pub(crate) enum Reason {
     /// An id, a success flag or a word of confirmation.
     Confirmed,
     /// The id of an object whose own status is still running, such as a pending order.
-    UnfinishedObject,
+    CreatedPendingObject,
 
     // `ResponseKind::Pending`.
     /// Status 202.
@@ -225,7 +225,7 @@ impl Reason {
 
     pub(crate) const fn kind(self) -> ResponseKind {
         match self {
-            Self::NoSignOfError | Self::Confirmed | Self::UnfinishedObject => ResponseKind::Success,
+            Self::NoSignOfError | Self::Confirmed | Self::CreatedPendingObject => ResponseKind::Success,
             Self::Accepted | Self::TaskHandle | Self::StillRunning | Self::KeyInUse => ResponseKind::Pending,
             Self::RefusalStatus(_)
             | Self::InvalidRequest

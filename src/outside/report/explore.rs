@@ -145,7 +145,7 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
         if search.extra_runs().is_partial() {
             report.add_line(SHORTER_RUNS_HINT);
         }
-    } else if assumed.is_always_rejected() {
+    } else if assumed.service_always_rejects_client() {
         // The user forbids less than the default, so this client passes. Warn that it achieves nothing.
         report.add_line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_TAKES_EFFECT}."));
     } else {

@@ -148,7 +148,7 @@ impl App {
     pub(super) fn was_opened_from_summary(&self) -> bool {
         match self.place_below().map(Place::view) {
             Some(PlaceView::Summary) => true,
-            Some(PlaceView::LessonPage) => self.lesson_or_quiz.is_on_last_summary(),
+            Some(PlaceView::LessonPage) => self.lesson_or_quiz.is_on_selectable_summary(),
             _ => false,
         }
     }

@@ -168,7 +168,7 @@ pub(crate) struct PagePresentation<'a> {
     /// Whether the page is an open question, whose answer nothing may give away.
     pub(crate) is_question: bool,
     /// Whether a request without a key is labelled `no key`. It is false until the lesson has introduced keys.
-    pub(crate) mentions_keys: bool,
+    pub(crate) mentions_idempotency_keys: bool,
     /// The column that is highlighted as the evidence for an answer.
     pub(crate) evidence_column: Option<Pane>,
 }

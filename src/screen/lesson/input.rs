@@ -54,7 +54,7 @@ impl<'a> PageInput<'a> {
 
     /// Whether the page is the lesson's last summary, in which a run can be selected.
     pub(crate) fn is_last_summary(&self) -> bool {
-        self.lesson_on_screen().is_some_and(LessonState::is_on_last_summary)
+        self.lesson_on_screen().is_some_and(LessonState::is_on_selectable_summary)
     }
 
     pub(crate) fn page_end_time(&self) -> Time {

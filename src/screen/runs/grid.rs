@@ -208,7 +208,7 @@ impl Grid {
     /// The column with this strategy. If there is none, `pinned-key` also matches its older name, `pinned-intent-key`.
     fn column_of(&self, strategy: &Strategy) -> Option<usize> {
         let exact = self.strategies.iter().position(|other| other == strategy);
-        exact.or_else(|| self.strategies.iter().position(|other| Policy::is_same_column(other, strategy)))
+        exact.or_else(|| self.strategies.iter().position(|other| Policy::is_same_strategy(other, strategy)))
     }
 
     /// The column that a lesson means by this name.
@@ -220,7 +220,7 @@ impl Grid {
     pub(crate) fn has_standard_strategies(&self) -> bool {
         let standard = Strategy::presets();
         let mut pairs = self.strategies.iter().zip(&standard);
-        self.strategies.len() == standard.len() && pairs.all(|(shown, preset)| Policy::is_same_column(shown, preset))
+        self.strategies.len() == standard.len() && pairs.all(|(shown, preset)| Policy::is_same_strategy(shown, preset))
     }
 
     const fn index(&self, cell: Cell) -> usize {

@@ -35,7 +35,7 @@ fn a_fix_with_a_skipped_run_solves_no_challenge() {
 fn advice_with_a_skipped_run_is_not_safe_and_narrows_the_search_for_ci() {
     for (attempts, is_complete) in [(3, true), (1000, false)] {
         let advice = SpecAdvice::judge(&spec(&two_workers(attempts)), &NEVER);
-        assert_eq!(advice.smallest_failure(), None);
+        assert_eq!(advice.simulate_example_failure(), None);
         assert_eq!(advice.results().is_safe(), is_complete);
         assert_eq!(advice.ci_search().unwrap().describe_omitted_faults().is_none(), is_complete);
     }
@@ -84,7 +84,7 @@ fn advice_is_not_safe_if_the_stated_fault_has_too_many_events() {
 
 #[test]
 fn advice_abridges_only_faults_that_repeat() {
-    let describe = |file: &Value| SpecAdvice::judge(&spec(file), &NEVER).smallest_failure().unwrap().describe();
+    let describe = |file: &Value| SpecAdvice::judge(&spec(file), &NEVER).simulate_example_failure().unwrap().describe();
     let stated = json!({
         "strategy": {"key": "pinned", "maxAttempts": 9, "onExhausted": "escalate"},
         "contract": {"retention": "24h"},

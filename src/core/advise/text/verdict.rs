@@ -34,7 +34,7 @@ impl SpecAdvice {
     }
 
     fn lines_if_unsafe_or_unknown(&self) -> Vec<String> {
-        let failure = self.smallest_failure();
+        let failure = self.simulate_example_failure();
         let mut lines = vec![self.negative_verdict()];
         lines.extend(failure.iter().map(|failure| format!("Example: {}.", failure.describe())));
         lines.extend(self.assumptions().describe_failed());
@@ -62,7 +62,7 @@ impl SpecAdvice {
         };
 
         // Simulate that same failure again, because a whole run says more about the harm than its stored outcome does.
-        let reproduced_failure = self.smallest_failure();
+        let reproduced_failure = self.simulate_example_failure();
         let harm = match reproduced_failure {
             Some(failure) => describe_harm(&failure),
             None => words::outcome_words(*stored_outcome).verb_phrase,

@@ -71,7 +71,7 @@ impl Assumptions {
     }
 
     /// Whether the service rejects every request even without a fault, as when a required key is missing.
-    pub fn is_always_rejected(&self) -> bool {
+    pub fn service_always_rejects_client(&self) -> bool {
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
         all.any(marks_rejected_client)
     }

@@ -38,7 +38,7 @@ fn classify_2xx(status: u16, body: &Value, context: Context<'_>) -> Classificati
     match status {
         202 => Reason::Accepted.into(),
         // 201 says that the object exists, so "pending" is that object's state, and not the call's.
-        201 if by_body.kind == ResponseKind::Pending => Reason::UnfinishedObject.into(),
+        201 if by_body.kind == ResponseKind::Pending => Reason::CreatedPendingObject.into(),
         _ => by_body,
     }
 }

@@ -34,7 +34,7 @@ pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
     // `object_id` finds an id at any depth, as in `{"order": {"id": 7}}`.
     match classification.reason {
         // In `{"id": 7, "status": "pending"}`, the call has succeeded: it made an object that is pending.
-        Reason::StillRunning if object_id(value).is_some() => Reason::UnfinishedObject.into(),
+        Reason::StillRunning if object_id(value).is_some() => Reason::CreatedPendingObject.into(),
         Reason::NoSignOfError if object_id(value).is_some() => Reason::Confirmed.into(),
         _ => classification,
     }

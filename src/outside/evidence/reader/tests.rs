@@ -5,7 +5,7 @@
 //!
 //! | Kind | The call | Reasons, for example |
 //! |---|---|---|
-//! | `Success` | Shows no sign of an error | `NoSignOfError`, `Confirmed` (by an id or "done"), `UnfinishedObject` |
+//! | `Success` | Shows no sign of an error | `NoSignOfError`, `Confirmed` (by an id or "done"), `CreatedPendingObject` |
 //! | `Pending` | Has not finished | `Accepted`, `StillRunning`, `KeyInUse` |
 //! | `Rejection` | Provably had no effect | `InvalidRequest`, `RefusalStatus`, `InputRequired` |
 //! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `LooksLikeRefusal` |
@@ -60,7 +60,7 @@ fn an_http_response_is_read_by_its_status_and_body() {
     for (status, body, expected) in [
         (201, "", Reason::NoSignOfError),
         // After "201 Created", "pending" describes the new object. After 200, it describes the call.
-        (201, r#"{"status":"pending"}"#, Reason::UnfinishedObject),
+        (201, r#"{"status":"pending"}"#, Reason::CreatedPendingObject),
         (200, r#"{"status":"pending"}"#, Reason::StillRunning),
         (202, "", Reason::Accepted),
         (202, r#"{"error":"full"}"#, Reason::OtherError),

@@ -37,7 +37,7 @@ impl ResultConfirmation {
 
         let classification = classify_result(result);
         // Either the call is still running, or it returned an unfinished object, such as a pending order.
-        if classification.kind == ResponseKind::Pending || classification.reason == Reason::UnfinishedObject {
+        if classification.kind == ResponseKind::Pending || classification.reason == Reason::CreatedPendingObject {
             return Self::Running;
         }
 

@@ -76,7 +76,7 @@ fn add_verdict(report: &mut Outline, advice: &SpecAdvice) {
 }
 
 fn add_fix(report: &mut Outline, advice: &SpecAdvice) {
-    let failure = advice.smallest_failure();
+    let failure = advice.simulate_example_failure();
     if let Some(failure) = &failure {
         excerpt::add_example(report, failure);
     }

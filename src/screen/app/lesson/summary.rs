@@ -28,7 +28,7 @@ use crate::screens::summary;
 
 impl App {
     pub(crate) fn is_on_selectable_summary(&self) -> bool {
-        self.lesson_on_screen().is_some_and(LessonState::is_on_last_summary)
+        self.lesson_on_screen().is_some_and(LessonState::is_on_selectable_summary)
     }
 
     /// Whether `←` turns the page back or closes the summary screen, instead of moving the cursor.
@@ -52,7 +52,7 @@ impl App {
             return false;
         }
         // Returning to a selectable page would show the table again, so the key would seem to do nothing.
-        let is_page_selectable = self.lesson_or_quiz.is_on_last_summary();
+        let is_page_selectable = self.lesson_or_quiz.is_on_selectable_summary();
         !is_page_selectable
     }
 
@@ -91,7 +91,7 @@ impl App {
             Action::Move(_) | Action::Nth(_) => return self.offer_to_summary_table(action),
             Action::Open => self.open_run_under_cursor(),
             // `s` leads to the talk's selectable page, and the user is already there.
-            Action::Summary if self.lesson_or_quiz.is_on_last_summary_of_talk() => {
+            Action::Summary if self.lesson_or_quiz.is_on_selectable_summary_of_talk() => {
                 self.show_hint("This is the summary. Enter opens the selected run.");
             }
             // These keys add strategies or faults to the table, or switch its contract. That would make the page's

@@ -35,15 +35,15 @@ impl LessonState {
 
     /// Whether this is the last summary of the current part. Only on that summary can the user select a run and open
     /// it.
-    pub(crate) fn is_on_last_summary(&self) -> bool {
+    pub(crate) fn is_on_selectable_summary(&self) -> bool {
         // A summary's beat can also have a question page.
         self.page().kind != PageKind::Question
             && self.last_summary_in(self.pages_of_current_part()) == Some(self.page_index)
     }
 
     /// Whether this is the last summary of the main lesson. In a lesson without a summary, this is never true.
-    pub(crate) fn is_on_last_summary_of_talk(&self) -> bool {
-        self.is_on_last_summary() && !self.is_advanced()
+    pub(crate) fn is_on_selectable_summary_of_talk(&self) -> bool {
+        self.is_on_selectable_summary() && !self.is_advanced()
     }
 
     fn last_summary_in(&self, mut pages: Range<usize>) -> Option<usize> {

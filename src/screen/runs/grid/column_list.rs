@@ -83,7 +83,7 @@ fn preset_columns(presets: &ShownPresets, timeout: Option<SimDuration>) -> Vec<S
 /// Whether `strategy` is one of the `presets`, with none of its settings changed.
 fn is_preset(presets: &ShownPresets, strategy: &Strategy) -> bool {
     // Unlike `==`, this comparison also matches `pinned-key` with `pinned-intent-key`.
-    presets.strategies.iter().any(|preset| Policy::is_same_column(preset, strategy))
+    presets.strategies.iter().any(|preset| Policy::is_same_strategy(preset, strategy))
 }
 
 /// Replaces the column that has the same strategy, or else adds `column` on the right.

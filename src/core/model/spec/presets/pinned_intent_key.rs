@@ -63,7 +63,7 @@ impl Policy {
     }
 
     /// Whether a summary has one column for both strategies.
-    pub fn is_same_column(one: &Strategy, other: &Strategy) -> bool {
+    pub fn is_same_strategy(one: &Strategy, other: &Strategy) -> bool {
         one == other || (Self::is_pinned_key_preset(one) && Self::is_pinned_key_preset(other))
     }
 
@@ -71,6 +71,6 @@ impl Policy {
     /// column for `pinned-intent-key`.
     pub fn name_selects_column(name: &str, strategy: &Strategy) -> bool {
         *name == *strategy.name
-            || Self::named(name).is_some_and(|preset| Self::is_same_column(&preset.strategy, strategy))
+            || Self::named(name).is_some_and(|preset| Self::is_same_strategy(&preset.strategy, strategy))
     }
 }

@@ -91,8 +91,9 @@ fn picture_and_steps_areas(area: Rect, step_rows: usize) -> [Rect; 2] {
 /// their style. For example, a `Step` is drawn with a bullet.
 fn verdict(advice: &SpecAdvice, is_phone: bool) -> (String, Vec<AdviceLine>) {
     if !advice.results().is_safe() {
-        let example =
-            advice.smallest_failure().map(|failure| AdviceLine::Remark(format!("Example: {}.", failure.describe())));
+        let example = advice
+            .simulate_example_failure()
+            .map(|failure| AdviceLine::Remark(format!("Example: {}.", failure.describe())));
         return (advice.negative_verdict(), example.into_iter().collect());
     }
 

@@ -38,7 +38,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
             if lesson.staging().headline.is_none() {
                 add_totals(&mut text, input, lesson, columns);
             }
-            if lesson.is_on_last_summary() {
+            if lesson.is_on_selectable_summary() {
                 add_conclusions(&mut text, input, columns, screen_rows);
             }
         }

@@ -63,7 +63,9 @@ fn result_sentence(forbidden_label: &str, findings: &Findings, conclusion: &Sear
         }
         Trigger::Exhaustion => format!("If every attempt fails, the run ends in {forbidden_label}."),
         // "The service accepts this client" is an assumption too. It fails if a required key is missing, for example.
-        Trigger::Witness if conclusion.assumptions.is_always_rejected() => "This client never takes effect.".to_owned(),
+        Trigger::Witness if conclusion.assumptions.service_always_rejects_client() => {
+            "This client never takes effect.".to_owned()
+        }
         trigger => format!("{} ends in {forbidden_label}.", capital(coverage::describe_trigger(trigger))),
     }
 }
@@ -81,7 +83,7 @@ fn warnings(findings: &Findings, conclusion: &SearchConclusion) -> Vec<String> {
     }
 
     // If the service rejects every request, nothing is charged, so a search for a duplicate passes.
-    if has_passed && conclusion.assumptions.is_always_rejected() {
+    if has_passed && conclusion.assumptions.service_always_rejects_client() {
         warnings.push("But this client never takes effect.".to_owned());
     }
     warnings
@@ -112,7 +114,7 @@ fn other_harm(findings: &Findings, conclusion: &SearchConclusion) -> Vec<String>
 fn assumption_sentence(conclusion: &SearchConclusion) -> Option<String> {
     let assumptions = &conclusion.assumptions;
     // The headline or a warning says that the client never takes effect.
-    if assumptions.is_always_rejected() {
+    if assumptions.service_always_rejects_client() {
         return None;
     }
     if conclusion.failure.is_some() {
