@@ -60,6 +60,10 @@ pub(crate) enum LabelKind {
 
 impl LabelKind {
     /// `None` if the attribute says nothing about the task, as with `retry.count` or `note`.
+    ///
+    /// If the words of a name suggest several kinds, the first branch wins. So `order.id` is an `ObjectId`, but
+    /// `order.customer.id` is a `SharedDetail`, and `order.request.id` is `None`. The result is never `MadeUpId`,
+    /// because that kind also depends on the tool's name.
     pub(crate) fn from_attribute_name(name: &str) -> Option<Self> {
         let words = words::split(name);
         let has_any = |list| words::list_contains_any(list, &words);

@@ -41,6 +41,15 @@ fn is_session_cookie(name: &str) -> bool {
 }
 
 /// The part of a credential that survives signing a request again or refreshing a token.
+///
+/// | Credential | Hashed part |
+/// |---|---|
+/// | `AWS4-HMAC-SHA256 Credential=KEY/DATE/…` | `KEY` |
+/// | A JSON Web Token | Its claims, without its times and its own id |
+/// | `Hawk id="ann", nonce="x1", mac="…"` | `Hawk` and `id="ann"` |
+/// | `SharedKey ann:SIGNATURE` | `SharedKey` and `ann` |
+/// | `HMAC-SHA256 SIGNATURE` | `HMAC-SHA256` |
+/// | A plain token, such as `Bearer abc` | All of it |
 fn stable_credential_part(credential: &str) -> Fingerprint {
     // AWS Signature Version 4: `Credential=ACCESS_KEY/DATE/...`.
     if let Some((_, scope)) = credential.split_once("Credential=") {
@@ -68,7 +77,8 @@ fn signer(credential: &str) -> Option<Fingerprint> {
         return None;
     }
 
-    // `SCHEME name=value, ...` (RFC 9110, section 11.4). A token may end in Base64 padding.
+    // `SCHEME name=value, ...` (RFC 9110, section 11.4). An `=` at the very end does not show this form, because
+    // it may be the Base64 padding of a token.
     if parameters.trim_end_matches('=').contains('=') {
         let is_proof_parameter =
             |parameter: &str| changes_per_signed_request(parameter.split('=').next().unwrap_or_default());

@@ -211,13 +211,18 @@ fn endpoint(route: &str, payload: &Value) -> Fingerprint {
         method_or_tool,
         segments_without_ids,
         rpc_method,
-        payload["query"].as_str().and_then(graphql_mutation_name),
+        payload["query"].as_str().and_then(graphql_endpoint_name),
     ))
 }
 
-/// The first field of a GraphQL mutation: `pay` in `mutation { alias: pay(id: 1) }`. All queries share the empty name.
-/// `None` if the text is neither.
-fn graphql_mutation_name(document: &str) -> Option<&str> {
+/// The part of a GraphQL document that tells its endpoint from others on the same path.
+///
+/// | `document` | Name |
+/// |---|---|
+/// | `mutation { alias: pay(id: 1) }` | `Some("pay")`, the first field |
+/// | `{ orders { id } }` | `Some("")`, so all queries are one endpoint |
+/// | `red shoes`, which is not GraphQL | `None` |
+fn graphql_endpoint_name(document: &str) -> Option<&str> {
     // The keyword must be a whole name, unlike in `{ permutations { id } }`.
     let is_name_letter = |letter: char| letter.is_alphanumeric() || letter == '_';
     let keyword = document.match_indices("mutation").find(|(start, word)| {

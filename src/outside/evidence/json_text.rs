@@ -90,7 +90,13 @@ pub(crate) fn get<'a>(json: &'a str, path: &[String]) -> Option<&'a str> {
 
 /// Sets the value at a path to the JSON text `value`, or removes it if that is `None`. Missing objects are added.
 ///
-/// Returns `None` if the text, or a value on the way, is not an object.
+/// Returns `None` if the path is empty, or if the text or a value on the way is not an object.
+///
+/// | `json` | `path` | With `Some("7")` | With `None` |
+/// |---|---|---|---|
+/// | `{"k": 1, "a": 2}` | `k` | `{"k": 7, "a": 2}` | `{"a": 2}` |
+/// | `{"a": 2}` | `k` | `{"a": 2,"k":7}` | `{"a": 2}` |
+/// | `{}` | `m`, `k` | `{"m":{"k":7}}` | `{"m":{}}` |
 pub(crate) fn set(json: &str, path: &[String], value: Option<&str>) -> Option<String> {
     let (name, inner_path) = path.split_first()?;
     let members = members(json)?;

@@ -68,6 +68,7 @@ impl RewordingComparison {
         } else if let (Value::Object(first), Value::Object(second)) = (first, second) {
             self.compare_objects(first, second);
         } else if is_sublist(first, second) || is_sublist(second, first) {
+            // For example, `"ann"` or `["ann"]` has become `["bob", "ann"]`.
             self.has_change = true;
             self.has_match = true;
         } else if let (Value::Array(first), Value::Array(second)) = (first, second)
@@ -81,6 +82,15 @@ impl RewordingComparison {
         }
     }
 
+    /// Two different texts are always a change, and also a match if they share half of the longer one's words.
+    ///
+    /// | First | Second | Match | Conflict |
+    /// |---|---|---|---|
+    /// | "Ann" | "ann" | Yes | No |
+    /// | "ann" | "bob" | No | Yes |
+    /// | "Order 17 has shipped" | "Order 17 was sent" | Yes | No |
+    /// | "Order 17 has shipped" | "It is on its way" | No | No |
+    /// | "Order 17 has shipped" | "Order 18 has shipped" | Yes | Yes, unless the payloads have the same `title` |
     fn compare_texts(&mut self, first: &str, second: &str) {
         let first_words = vocabulary(first);
         let second_words = vocabulary(second);

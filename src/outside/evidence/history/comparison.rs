@@ -20,16 +20,15 @@ impl History<'_> {
         if !may_follow_from_same_client(failed_call, later_call) {
             return None;
         }
-        let link = reason_from_content(failed_call, later_call)?;
+        let reason = reason_from_content(failed_call, later_call)?;
 
         // If either key occurs twice in the log, this client keeps its key for a retry. A new key then probably means a
-        // new task.
+        // new task, so even a call with the same content is only a possible retry.
         let client_keeps_keys = self.has_repeated_key[failed] || self.has_repeated_key[later];
-        Some(if client_keeps_keys && known_to_differ(failed_call.key, later_call.key) {
-            LinkReason::PossibleRetry
-        } else {
-            link
-        })
+        if client_keeps_keys && known_to_differ(failed_call.key, later_call.key) {
+            return Some(LinkReason::PossibleRetry);
+        }
+        Some(reason)
     }
 }
 
@@ -43,11 +42,8 @@ pub(super) fn reason_from_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'
     if has_other_payload(earlier, later) || known_to_differ(earlier.client, later.client) {
         return None;
     }
-    let mut link = if known_to_differ(earlier.host, later.host) {
-        LinkReason::PossibleRetry
-    } else {
-        LinkReason::NextCallAfterFailure
-    };
+
+    let mut has_changed_id = false;
     for (label, other) in label_pairs(earlier, later) {
         if label.value == other.value {
             continue;
@@ -56,10 +52,14 @@ pub(super) fn reason_from_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'
             // Another object (`payment.id`) or detail (`customer`) means another task.
             LabelKind::ObjectId | LabelKind::SharedDetail => return None,
             // An id of unknown meaning, or one that the caller makes up (`client_payment_id`), may change per attempt.
-            LabelKind::OtherId | LabelKind::MadeUpId => link = LinkReason::PossibleRetry,
+            LabelKind::OtherId | LabelKind::MadeUpId => has_changed_id = true,
         }
     }
-    Some(link)
+
+    if has_changed_id || known_to_differ(earlier.host, later.host) {
+        return Some(LinkReason::PossibleRetry);
+    }
+    Some(LinkReason::NextCallAfterFailure)
 }
 
 /// Whether the payloads differ in more than fields such as `note` and `timestamp`.

@@ -19,12 +19,12 @@ impl Ledger {
         }
         let tasks: Vec<usize> = self.task_indices().filter(|task| self.has_effect(*task)).collect();
         // A single task can have several effects without a duplicate, if one request writes several rows.
-        let are_distinct = tasks.len() == 1 || self.have_different_names(&tasks);
+        let are_distinct = tasks.len() == 1 || self.have_different_operation_ids(&tasks);
         are_distinct && tasks.iter().all(|task| self.has_effects_of_one_delivery(*task))
     }
 
     /// Whether each of these tasks has its own operation ID. Otherwise one may be a reworded retry of another.
-    fn have_different_names(&self, tasks: &[usize]) -> bool {
+    fn have_different_operation_ids(&self, tasks: &[usize]) -> bool {
         let mut ids = HashSet::new();
         let mut identities = tasks.iter().map(|task| self.task_identity(*task));
         identities.all(|identity| identity.has_explicit_operation_id() && ids.insert(identity.operation_id))

@@ -9,9 +9,16 @@ use super::Ledger;
 use crate::evidence::Outcome;
 
 impl Ledger {
-    /// Call this when a fault has touched a call. Its task then counts as tested, unless the service rejected the call.
+    /// Call this when a fault has touched a call. Its task then counts as tested, with one exception.
+    ///
+    /// | The call | Tested? |
+    /// |---|---|
+    /// | Never arrived | Yes, because the client must cope with the loss |
+    /// | May have reached the code that writes | Yes |
+    /// | Was rejected as a duplicate of its own retry | Yes |
+    /// | Was rejected for another reason, as with a 401 | No |
     pub fn mark_tested(&mut self, call: usize) {
-        // A call that never arrived was not rejected. Its fault counts, because the client must cope with the loss.
+        // A call that never arrived has no entry.
         let was_rejected = self.reached_handler.get(&call) == Some(&false);
         if !was_rejected || self.was_overtaken_by_retry(call) {
             self.tasks.all[self.tasks.calls[call].task].was_faulted = true;

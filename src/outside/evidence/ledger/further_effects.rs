@@ -6,6 +6,12 @@ use super::{Ledger, ReturnedObject};
 use crate::evidence::{Doubt, Outcome, estimate};
 
 impl Judge<'_> {
+    /// | Effects are | The task's responses | Doubt |
+    /// |---|---|---|
+    /// | Inferred | Allow a further effect, as a 504 and then a success do | `Uncounted` |
+    /// | Counted | Name more objects than were counted, and none is a 202 | `CountIncomplete` |
+    /// | Counted | Name more objects than were counted, and one is a 202 | `Unsettled`, until `--settle` has passed |
+    /// | Either | Anything else | `None` |
     pub(super) fn doubt_about_further_effects(&self, task: usize) -> Option<Doubt> {
         let task_result = &self.ledger.task_results[task];
 

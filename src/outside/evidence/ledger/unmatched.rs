@@ -29,7 +29,8 @@ impl Ledger {
         }
     }
 
-    /// The first such retry that leaves the number of effects open.
+    /// The first such retry that leaves the number of effects open. Always `None` if the effects are counted, rather
+    /// than inferred from responses.
     pub(crate) fn uncounted_retry(&self) -> Option<&UnmatchedRetry> {
         if !self.infers_effects_from_responses() {
             return None;

@@ -54,7 +54,8 @@ pub(super) fn classify_string_in_json(text: &str, context: Context<'_>) -> Class
     classify_text(text, context.with_origin(TextOrigin::Service))
 }
 
-/// `None` if the text is not JSON.
+/// `None` unless the text is a JSON object, array or string. JSON that is too large or too deep to parse gives
+/// `TooLargeToRead`.
 pub(super) fn classify_as_json(text: &str, context: Context<'_>) -> Option<Classification> {
     if !text.starts_with(['{', '[', '"']) {
         return None;

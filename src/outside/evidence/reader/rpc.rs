@@ -70,7 +70,8 @@ fn classify_error(error: &Value, context: Context<'_>) -> Classification {
             Reason::ErrorWithoutCause.into()
         }
         Some(INTERNAL_ERROR) => by_message().max(Reason::InternalError.into()),
-        // Some SDKs use an HTTP status as the code.
+        // Any other code is at least an ordinary error, and so is `INVALID_PARAMS` without an SDK's wording. The code
+        // may say more, because some SDKs use an HTTP status for it: 408 is a timeout.
         Some(code) => {
             let by_code = http::classify_status_in_json(&Value::from(code)).unwrap_or(Reason::OtherError);
             by_message().max(by_code.into())
@@ -99,6 +100,14 @@ fn is_blank(result: &Value) -> bool {
 /// Whether an SDK wrote this message before it ran the tool.
 ///
 /// A message that names another tool was passed on by a tool that did run.
+///
+/// | In a call to `pay` | Before the tool ran? |
+/// |---|---|
+/// | `Invalid arguments for tool pay: …`, `Tool pay not found`, `Unknown tool: pay` | Yes |
+/// | `Invalid arguments for tool send_receipt: …` | No |
+/// | `Error executing tool pay: 1 validation error for payArguments` | Yes |
+/// | `Error executing tool pay: 1 validation error for Receipt` | No |
+/// | `Invalid params` | Not proven, so no |
 pub(super) fn is_input_error(message: &str, tool: Option<&str>) -> bool {
     let mut message = message.trim_start();
     while let Some(rest) = message.strip_prefix("MCP error -32602: ") {

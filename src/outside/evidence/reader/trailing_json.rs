@@ -7,6 +7,13 @@ use super::context::Context;
 use super::{Classification, Reason, ResponseKind, content, text};
 
 /// Corrects `by_wording`, the classification of the words in `message`, by any JSON at the end of that message.
+///
+/// | The words report | The JSON | Result |
+/// |---|---|---|
+/// | An error without a cause | A 4xx refusal | That refusal |
+/// | An error without a cause | Anything else | The worse of the two |
+/// | An ordinary error | Anything | The worse of the two |
+/// | Anything else, such as a success or a timeout | Anything | `by_wording` |
 pub(super) fn refine(by_wording: Classification, message: &str, context: Context<'_>) -> Classification {
     // "Error POSTing to endpoint" does not say what went wrong, so it has been read as a possible timeout.
     let is_cause_hidden = by_wording.reason == Reason::ErrorWithoutCause;

@@ -1,7 +1,6 @@
 //! The names of fields, variables and options that hold a secret.
 //!
-//! [`secrecy`] splits a name into lower-case words, and looks them up in the lists below. For example, `apiKey` always
-//! holds a secret, `sort_key` never does, and `stripe_key` does if its value looks generated.
+//! [`secrecy`] splits a name into lower-case words, and looks them up in the lists below.
 
 use super::shapes;
 use crate::evidence::{fields, words};
@@ -84,6 +83,16 @@ pub(crate) fn is_secret(name: &str) -> bool {
     secrecy(name) == Secrecy::Always
 }
 
+/// The first row that fits decides:
+///
+/// | The name | Examples | Secrecy |
+/// |---|---|---|
+/// | Has one of the [`SECRET_PAIRS`] | `webhook_url` | `Always` |
+/// | Is a record's key, a description or a sentence | `SORT_KEY`, `token_type` | `None` |
+/// | Is that of an idempotency key | `clientToken` | `None` |
+/// | Names a credential | `password`, `apiKey`, `STRIPE_KEY`, `--stripe-key` | `Always` |
+/// | May name one | `stripe_key`, `max_tokens`, `upload_id` | `IfGenerated` |
+/// | Is anything else | `city`, `key` | `None` |
 pub(super) fn secrecy(name: &str) -> Secrecy {
     let words = words::split(name);
     let Some(last) = words.last() else { return Secrecy::None };
@@ -109,16 +118,14 @@ pub(super) fn secrecy(name: &str) -> Secrecy {
         || words.iter().any(|word| is_secret_word(word))
         || adjacent_pairs(&words).any(|(kind, noun)| is_credential_pair(kind, noun));
     let is_key_with_prefix = ends_with_key && words.len() > 1;
-    let by_words = if has_secret_name {
-        Secrecy::Always
-    } else if is_key_with_prefix || words::list_contains("keys tokens assertion", last) || is_upload_session(&words) {
-        Secrecy::IfGenerated
-    } else {
+    let may_hold_secret = has_secret_name
+        || is_key_with_prefix
+        || words::list_contains("keys tokens assertion", last)
+        || is_upload_session(&words);
+    if !may_hold_secret || fields::is_key(singular(name)) {
         return Secrecy::None;
-    };
-
-    // An idempotency key is not a secret, even if it is named like one, as `clientToken` is.
-    if fields::is_key(singular(name)) { Secrecy::None } else { by_words }
+    }
+    if has_secret_name { Secrecy::Always } else { Secrecy::IfGenerated }
 }
 
 /// Each word with the singular of the next: `my_api_keys` has `("my", "api")` and `("api", "key")`.

@@ -213,14 +213,10 @@ impl<'a> MaskingPass<'a> {
                 if let Some(masked) = self.mask_slices(&word, vec![password]) {
                     *item = masked.into();
                 }
+            } else if introduces_secret(&previous, &word, &options) || (is_pair && is_secret_header(&previous)) {
+                self.mask_nested_value(item, Secrecy::Always);
             } else {
-                // `-u ann:abc`.
-                let is_login = names::takes_login(&previous) && word.contains(':');
-                // `["./auth.sh", "start"]` is a command, although it looks like a secret header and its value.
-                let is_script = previous.contains(['/', '\\']) || shapes::is_file_name(&previous);
-                let is_header = is_pair && !is_script && names::is_secret(&previous);
-                let is_secret = is_login || is_header || options.takes_secret(&previous);
-                self.mask_nested_value(item, if is_secret { Secrecy::Always } else { inherited });
+                self.mask_nested_value(item, inherited);
             }
             previous = word;
         }
@@ -252,7 +248,8 @@ impl<'a> MaskingPass<'a> {
         }
     }
 
-    /// `secrets` are slices of `text`, in order. Returns `None` if the text stays as it is.
+    /// `secrets` are slices of `text`, in order. Returns the masked text, or `None` if there are no secrets. The
+    /// first pass only collects them, and so always returns `None`.
     fn mask_slices(&mut self, text: &str, secrets: Vec<&str>) -> Option<String> {
         let mut masked = String::new();
         let mut end = 0;
@@ -272,4 +269,15 @@ impl<'a> MaskingPass<'a> {
             echo.replace(text, || self.masker.mask_of(echo.secret_fingerprint));
         }
     }
+}
+
+/// True for `--token abc` and `-u ann:abc`, but not for `-u ann`.
+fn introduces_secret(option: &str, value: &str, options: &names::CommandOptions) -> bool {
+    (names::takes_login(option) && value.contains(':')) || options.takes_secret(option)
+}
+
+fn is_secret_header(name: &str) -> bool {
+    // `["./auth.sh", "start"]` is a command, although it looks like a secret header and its value.
+    let is_script = name.contains(['/', '\\']) || shapes::is_file_name(name);
+    !is_script && names::is_secret(name)
 }

@@ -264,6 +264,14 @@ fn private_key(text: &str) -> Option<&str> {
 }
 
 /// The `user:password` of a URL, given the text after `://`. A user alone may be a token.
+///
+/// | `address` | Login |
+/// |---|---|
+/// | `ann:abc@host/orders` | `ann:abc` |
+/// | `abc@host` | `abc` |
+/// | `host/users/@ann`, `host:8080/users/@ann` | `None` |
+/// | `ann:pass/word@host` | `ann:pass/word` |
+/// | `ann:passw...` | `ann:passw` |
 fn login_in_url(address: &str) -> Option<&str> {
     const ADDRESS_BYTES_MAX: usize = 1_000;
     let length =

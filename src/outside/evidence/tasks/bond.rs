@@ -36,6 +36,15 @@ enum KeyComparison {
 }
 
 impl TaskBond {
+    /// | Route and payload | Operation ID | Same key | New key | Absent key |
+    /// |---|---|---|---|---|
+    /// | Identical | Either kind | `Firm` | `Firm` | `Firm` |
+    /// | Identical | None | `Firm` | `SharesOnlyPayload` (1) | `Firm` |
+    /// | Changed | Explicit | `Firm` | `SharesOnlyOperationId` | `SharesOnlyOperationId` (2) |
+    /// | Changed | Customer or none | `SharesOnlyKey` | `NeitherKeyNorOperationId` | `NeitherKeyNorOperationId` |
+    ///
+    /// 1. `Firm` if the call retries a rejection.
+    /// 2. `Firm` if only a value such as a timestamp has changed.
     pub(super) fn between(task: &Task, call: &Identity) -> Self {
         let first = &task.identity;
         let key = match call.has_same_key(first) {

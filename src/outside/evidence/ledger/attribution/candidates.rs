@@ -90,6 +90,19 @@ impl Ledger {
         }
     }
 
+    /// The first row that fits decides:
+    ///
+    /// | The delivery | In the current batch | In an earlier batch |
+    /// |---|---|---|
+    /// | Has an effect | `RuledOut` | `RuledOut` |
+    /// | Got a response that denies an effect | `ResponseDeniesEffect` | `RuledOut` |
+    /// | Repeats a task with an effect, and got a second object | `NewObject` | `NewObject` |
+    /// | Repeats a task with an effect | `Repeat` | `RepeatInEarlierBatch` |
+    /// | Ended ambiguously, as with a 500 | `AmbiguousError` | `AmbiguousError` |
+    /// | Succeeded on an endpoint that has had an effect | `FirstSuccess` | `FirstSuccess` |
+    /// | Succeeded on another endpoint | `FirstSuccess` | `LikelyRead` |
+    ///
+    /// Below the second row, a delivery that the service has queued counts as part of the current batch.
     pub(super) fn candidate_rank(&self, id: DeliveryId) -> CandidateRank {
         let delivery = &self.deliveries[id];
         let outcome = delivery.response.outcome;
@@ -106,12 +119,12 @@ impl Ledger {
             return if is_in_current_batch { CandidateRank::ResponseDeniesEffect } else { CandidateRank::RuledOut };
         }
 
-        let is_queued_by_service = outcome == Outcome::Accepted;
+        // The service may have written just now if the delivery is recent, or if it got "202 Accepted" and was queued.
+        let is_recent_or_queued = is_in_current_batch || outcome == Outcome::Accepted;
         if self.has_effect(delivery.task) {
-            if delivery.returned_object == ReturnedObject::DiffersFromEarlier {
-                return CandidateRank::NewObject;
-            }
-            return if is_in_current_batch || is_queued_by_service {
+            return if delivery.returned_object == ReturnedObject::DiffersFromEarlier {
+                CandidateRank::NewObject
+            } else if is_recent_or_queued {
                 CandidateRank::Repeat
             } else {
                 CandidateRank::RepeatInEarlierBatch
@@ -120,7 +133,7 @@ impl Ledger {
 
         if outcome == Outcome::Ambiguous {
             CandidateRank::AmbiguousError
-        } else if is_in_current_batch || is_queued_by_service || self.endpoint_has_credited_effect(delivery.task) {
+        } else if is_recent_or_queued || self.endpoint_has_credited_effect(delivery.task) {
             CandidateRank::FirstSuccess
         } else {
             CandidateRank::LikelyRead

@@ -42,11 +42,11 @@ impl RetryPattern {
 
 impl Judge<'_> {
     pub(in crate::evidence::ledger) fn may_have_retried_on_backup_route(&self) -> bool {
-        self.has_repeat_with_same_name() || self.has_repeat_between_attempts()
+        self.has_repeat_with_same_operation_id() || self.has_repeat_between_attempts()
     }
 
     /// Whether B also has A's operation ID, from a field that the user has chosen, as with `--key order_id`.
-    fn has_repeat_with_same_name(&self) -> bool {
+    fn has_repeat_with_same_operation_id(&self) -> bool {
         let mut seen = HashSet::new();
         let tasks = self.tasks_with_effect().map(|task| &self.ledger.tasks.all[task]);
         for task in tasks.filter(|task| task.identity.has_explicit_operation_id()) {
@@ -59,6 +59,18 @@ impl Judge<'_> {
     }
 
     /// Whether B began before A's last call, as in the table.
+    ///
+    /// Both tasks must have an effect, the same caller and the same payload, and B must have begun while some task
+    /// awaited a retry. One of these must hold too:
+    ///
+    /// | Case | [`Requirement`] that A sets for B |
+    /// |---|---|
+    /// | A has no key, or did not keep it for its last call | `Nothing` |
+    /// | A kept its key, and B has that key | `Key` |
+    /// | A went to `/orders`, and B to `/backup/orders` | `RouteAfterPrefix` |
+    /// | A went to `/backup/orders`, and B to `/orders` | `Route` |
+    ///
+    /// The requirements are kept in a map, so that tasks need not be compared in pairs.
     fn has_repeat_between_attempts(&self) -> bool {
         let tasks = &self.ledger.tasks;
         let mut last_call_by_pattern: HashMap<RetryPattern, usize> = HashMap::new();

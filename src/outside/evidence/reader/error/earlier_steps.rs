@@ -22,6 +22,14 @@ pub(super) fn reports_finished_step(matches: &PhraseMatches) -> bool {
 }
 
 /// Whether an error may be that of a step after the tool's own work, as "could not send the receipt" is for `pay`.
+///
+/// | The error of `create_order` | Later step? |
+/// |---|---|
+/// | "connection refused after charging the card" | Yes |
+/// | "could not send the receipt" | Yes |
+/// | "could not save the order", "failed to save", "could not connect" | No |
+///
+/// The answer is always no if the tool's name is unknown.
 pub(super) fn blames_later_step(matches: &PhraseMatches, tool: Option<&str>) -> bool {
     let Some(tool) = tool else { return false };
     // The error may say so itself: "connection refused after charging the card".

@@ -71,7 +71,17 @@ impl<'a> StatedOutcome<'a> {
     }
 }
 
-/// The outcome that a member such as `"ok": false` or `"status": "queued"` states. `None` if it states none.
+/// The outcome that one member states.
+///
+/// | Member | Outcome |
+/// |---|---|
+/// | `"error": "timed out"`, `"timed_out": true`, `"exit_code": 124` | `Timeout` |
+/// | `"ok": false`, `"exit_code": 1` | `OtherError` |
+/// | `"status": 503` | `ServerError(503)` |
+/// | `"status": "queued"` | `StillRunning` |
+/// | `"status": "done"` | `Confirmed` |
+/// | `"ok": true`, `"error": null`, `"exit_code": 0`, `"status": 200` | `None`, although they deny a failure |
+/// | `"title": "timed out"` | `None`, because the name has no role |
 fn classify_stated_outcome(member: &Member<'_>, context: Context<'_>) -> Option<Classification> {
     let value = member.value;
     if member.has_name_in(PhraseList::ErrorMember) && !means_no_error(value) {
