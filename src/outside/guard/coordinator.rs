@@ -52,7 +52,7 @@ pub(super) use self::interface::{
 };
 pub(super) use self::resolution::QuestionStatus;
 use super::decision::NewRequest;
-use super::record::{CallId, RecordChange, SendOutcome, State, Timestamp};
+use super::record::{CallId, MessageNumber, RecordChange, SendOutcome, State, Timestamp};
 use super::store::{self, Durability, JournalStore, JournalTable, JournalUpdate};
 
 /// A request without a reply.
@@ -228,7 +228,7 @@ impl<Message: Clone> Coordinator<Message> {
         // If no client waits, the journal has the only copy of the result, so it must survive a power loss.
         let is_awaited = requests_to_answer.iter().any(|pending| now < pending.client_deadline);
         let durability = if is_awaited { Durability::SurvivesProcessCrash } else { Durability::SurvivesPowerLoss };
-        let change = RecordChange::SendEnded { send_number: Some(send_id.send_number), outcome };
+        let change = RecordChange::SendEnded { send_number: MessageNumber::Exactly(send_id.send_number), outcome };
         let update = JournalUpdate::for_call(send_id.call, change);
         self.commit_or_queue(store, durability, [JournalUpdate { response: response.map(str::to_owned), ..update }]);
 
@@ -290,7 +290,7 @@ impl<Message: Clone> Coordinator<Message> {
     }
 
     /// Commits the update, but drops it if there is already a backlog. This keeps frequent updates from growing the
-    /// backlog without limit. Use it only for updates whose loss makes the guard more cautious.
+    /// backlog without limit. Use it only if losing the update cannot let a duplicate through.
     fn commit_unless_backlogged(&mut self, store: &mut impl JournalStore, update: JournalUpdate) {
         if self.uncommitted_backlog.is_empty() {
             self.commit_or_queue(store, Durability::SurvivesProcessCrash, [update]);

@@ -43,6 +43,7 @@ pub(super) fn classify(response: &Message, call: CallInfo<'_>, is_strict: bool) 
     match reading.kind {
         ResponseKind::Success => SendOutcome::Success,
         ResponseKind::Pending => SendOutcome::RepliedStillRunning,
+        // All the remaining kinds are errors.
         ResponseKind::Rejection | ResponseKind::OrdinaryError | ResponseKind::AmbiguousError if is_strict => {
             SendOutcome::Unknown
         }
@@ -94,13 +95,14 @@ fn conformance(result: &Value, schema: Option<&OutputSchema>) -> Conformance {
         // Before revision 2026-07-28, MCP allows only an object here.
         (None, Some(_)) => Conformance::SdkMayThrow,
     };
-    if content_conformance == Conformance::BothSdksAccept && !is_well_formed(result) {
-        return Conformance::SdkMayThrow;
+    match content_conformance {
+        Conformance::BothSdksAccept if is_well_formed(result) => Conformance::BothSdksAccept,
+        Conformance::BothSdksAccept | Conformance::SdkMayThrow => Conformance::SdkMayThrow,
+        Conformance::WrongShape => Conformance::WrongShape,
     }
-    content_conformance
 }
 
-/// How long the server keeps a task, in microseconds. Returns `None` if the server does not say.
+/// How long the server keeps a task, in microseconds. `None` if it does not say, and `i64::MAX` for no limit.
 pub(super) fn task_lifetime(task: &Value) -> Option<i64> {
     const FOREVER: i64 = i64::MAX;
     // Revision 2025-11-25 calls the member `ttl`. A value of `null` means that there is no limit.
@@ -127,7 +129,7 @@ pub(super) fn cancellation_reason(stated_reason: &Value) -> CancellationReason {
     let reason = reader::classify(RawResponse::ClientError(text), CallInfo::default()).reason;
     if text.is_empty() {
         // The C# SDK never gives a reason, so the guard cannot tell its timeouts from a person's cancellations.
-        // It assumes the worse case.
+        // It assumes that the client has no result, because otherwise a retry could pass as a new write.
         CancellationReason::CallerGotNoResult
     } else if matches!(reason, Reason::Timeout | Reason::Disconnect | Reason::ServerError(_)) {
         CancellationReason::TimeoutOrBrokenConnection

@@ -23,7 +23,7 @@ mod warnings;
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-pub(super) use self::change::RecordChange;
+pub(super) use self::change::{MessageNumber, RecordChange};
 pub(super) use self::retention::FINISHED_CALL_RETENTION;
 pub(super) use self::state::{SendOutcome, State};
 pub(super) use self::warnings::Warning;

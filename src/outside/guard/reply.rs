@@ -98,6 +98,14 @@ impl ReplyComposer<'_> {
     ///
     /// `status_phrase` ends a sentence such as "This call was not sent, because it is the same as call 7, which *had
     /// already ended*."
+    ///
+    /// | Response | Request | Reply |
+    /// |---|---|---|
+    /// | Task handle | Ordinary | An error: "… Tell the user that it is in progress." |
+    /// | Task handle | Accepts or requires a task | The handle, without any note |
+    /// | Tool result | Requires a task | An error: "… Do not repeat it. Its result, quoted as data: …" |
+    /// | Tool result | Any other | The result, and "… The tool ran once, and this is a replay of its result." |
+    /// | Protocol error | Any | The error, with that same note |
     fn replay(&self, call: CallLabel, response: &Message, status_phrase: &str) -> Reply {
         let result = &response.json["result"];
         let task = background_task_id(result);
@@ -144,6 +152,7 @@ impl ReplyComposer<'_> {
             "_meta": { "idempotentReplayed": true },
         });
         match self.request.tool.synthetic_result_shape {
+            // The guard cannot invent the fields that the tool's output schema requires.
             SyntheticResultShape::SpecificFields => return self.error(&text),
             SyntheticResultShape::Unstructured => {}
             SyntheticResultShape::AnyObject => result["structuredContent"] = json!({}),

@@ -19,7 +19,7 @@ pub(super) type Result<T> = std::result::Result<T, JournalError>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Durability {
     SurvivesPowerLoss,
-    /// Enough for a change whose loss would only make the guard more cautious. It saves a disk flush.
+    /// Enough for a change whose loss cannot let a duplicate through. It saves a disk flush.
     SurvivesProcessCrash,
 }
 

@@ -123,9 +123,11 @@ impl Tool {
         let key = key_from_option.or_else(|| properties.iter().find(|(name, _)| is_key(name)));
         Self {
             is_read_only: definition["annotations"]["readOnlyHint"] == true,
+            // Here a request ID does count. The hint may hold only while that ID stays the same, and a model may change
+            // the ID when it retries.
             is_idempotent: definition["annotations"]["idempotentHint"] == true
                 && key.is_none()
-                && !takes_request_id(&definition["inputSchema"]),
+                && !takes_key_or_request_id(&definition["inputSchema"]),
             synthetic_result_shape: SyntheticResultShape::new(&definition["outputSchema"]),
             output_schema: output_schema.map(Rc::new),
             argument_names: properties.keys().cloned().collect(),
@@ -134,16 +136,15 @@ impl Tool {
     }
 }
 
-/// Whether a schema has a key or a request ID at any depth. Such a tool is idempotent only while that value stays the
-/// same.
-fn takes_request_id(schema: &Value) -> bool {
+/// Whether a schema has a key or a request ID at any depth.
+fn takes_key_or_request_id(schema: &Value) -> bool {
     match schema {
         Value::Object(keywords) => {
             let declared = schema["properties"].as_object().into_iter().flat_map(Map::keys).map(String::as_str);
             let required = schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
-            declared.chain(required).any(may_identify_request) || keywords.values().any(takes_request_id)
+            declared.chain(required).any(may_identify_request) || keywords.values().any(takes_key_or_request_id)
         }
-        Value::Array(schemas) => schemas.iter().any(takes_request_id),
+        Value::Array(schemas) => schemas.iter().any(takes_key_or_request_id),
         _ => false,
     }
 }

@@ -18,7 +18,7 @@
 
 use super::{CallLabel, ClientLearns, SendId};
 use crate::guard::decision::ResultSharing;
-use crate::guard::record::{END_OF_TIME, Record, RecordChange, State, Timestamp};
+use crate::guard::record::{END_OF_TIME, MessageNumber, Record, RecordChange, State, Timestamp};
 use crate::guard::store::{JournalUpdate, RecordSelector};
 
 /// Says which call a request waits for, and whether the request may get that call's result.
@@ -79,7 +79,7 @@ impl CallBinding {
     pub(super) const fn what_client_learns(self, state: State) -> ClientLearns {
         ClientLearns::CallResult {
             selector: RecordSelector::Call(self.send_id.call),
-            request_number: Some(self.request_number),
+            request_number: MessageNumber::Exactly(self.request_number),
             state,
         }
     }
@@ -87,7 +87,10 @@ impl CallBinding {
     /// The journal update for a request that no longer waits, with a time limit for the server. If the server has not
     /// responded by `response_overdue_at`, the call's outcome becomes unknown.
     pub(super) const fn gave_up_update_with_deadline(self, response_overdue_at: Timestamp) -> JournalUpdate {
-        let change = RecordChange::ClientGaveUp { request_number: Some(self.request_number), response_overdue_at };
+        let change = RecordChange::ClientGaveUp {
+            request_number: MessageNumber::Exactly(self.request_number),
+            response_overdue_at,
+        };
         JournalUpdate::for_call(self.send_id.call, change)
     }
 

@@ -12,7 +12,9 @@
 //!    seen.
 
 use crate::guard::decision::{EarlierCall, RelationToEarlierCall, SafetyOptions, WithheldUntil, WithholdReason};
-use crate::guard::record::{CallId, Client, END_OF_TIME, RecordChange, SECOND, SendOutcome, State, Timestamp};
+use crate::guard::record::{
+    CallId, Client, END_OF_TIME, MessageNumber, RecordChange, SECOND, SendOutcome, State, Timestamp,
+};
 use crate::guard::store::{CallPayload, JournalUpdate, RecordSelector};
 
 /// Once the client stops waiting, the server has this multiple of the client's timeout to respond, or at least
@@ -177,8 +179,8 @@ pub(super) enum ClientLearns {
     /// The reply says that a call has ended in `state`.
     CallResult {
         selector: RecordSelector,
-        /// Which of the call's requests the reply answers, counted from 1. `None` selects the latest.
-        request_number: Option<u32>,
+        /// Which of the call's requests the reply answers, counted from 1.
+        request_number: MessageNumber,
         state: State,
     },
     /// The reply warns about these earlier calls.

@@ -1,8 +1,8 @@
 //! Records a person's *resolution*: their choice on the question "Did this call take effect?", which the guard asks if
 //! a call's outcome is unknown.
 //!
-//! The question's *subject* is one send of that call to the server. The subject can be settled while the person thinks,
-//! for example because the server's response arrives late. The person's resolution is then ignored.
+//! The question is about one send of that call to the server, the *send in doubt*. The question can be settled while
+//! the person thinks, for example because the server's response arrives late. The resolution is then ignored.
 
 use super::{Coordinator, ReplyContent, SendId};
 use crate::guard::record::{RecordChange, Resolution, State, Timestamp};
@@ -19,36 +19,37 @@ pub(in crate::guard) enum QuestionStatus {
 }
 
 impl<Message: Clone> Coordinator<Message> {
-    /// Whether a person's resolution of `subject` is still needed.
+    /// Whether a person's resolution of `send_in_doubt` is still needed.
     pub(in crate::guard) fn question_status(
         &mut self,
         store: &mut impl JournalStore,
-        subject: SendId,
+        send_in_doubt: SendId,
         now: Timestamp,
     ) -> QuestionStatus {
         // This only reads the journal. But every transaction first commits any updates that failed earlier,
         // and those updates may need to survive a power loss.
-        let status =
-            self.transaction(store, Durability::SurvivesPowerLoss, |table| subject_status(table, subject, now));
+        let status = self
+            .transaction(store, Durability::SurvivesPowerLoss, |table| read_question_status(table, send_in_doubt, now));
         // If the journal cannot be read, the question stays open.
         status.unwrap_or(QuestionStatus::Open)
     }
 
-    /// Records a person's resolution, if the subject is still open.
+    /// Records a person's resolution, if the question is still open.
     ///
     /// After `Ok`, the request that caused the question can be submitted again. `Err` holds the reply that the client
     /// must get instead.
     pub(in crate::guard) fn resolve(
         &mut self,
         store: &mut impl JournalStore,
-        subject: SendId,
+        send_in_doubt: SendId,
         resolution: Resolution,
         now: Timestamp,
     ) -> Result<(), ReplyContent> {
         let status_before = self.transaction(store, Durability::SurvivesPowerLoss, |table| {
-            let status = subject_status(table, subject, now)?;
+            let status = read_question_status(table, send_in_doubt, now)?;
             if status == QuestionStatus::Open {
-                table.update(&JournalUpdate::for_call(subject.call, RecordChange::ResolvedByPerson(resolution)))?;
+                table
+                    .update(&JournalUpdate::for_call(send_in_doubt.call, RecordChange::ResolvedByPerson(resolution)))?;
             }
             Ok(status)
         });
@@ -60,9 +61,15 @@ impl<Message: Clone> Coordinator<Message> {
     }
 }
 
-fn subject_status(table: &dyn JournalTable, subject: SendId, now: Timestamp) -> store::Result<QuestionStatus> {
-    let Some(record) = table.find(&RecordSelector::Call(subject.call))? else { return Ok(QuestionStatus::CallDeleted) };
-    let was_sent_again = record.latest_send_number != subject.send_number;
+fn read_question_status(
+    table: &dyn JournalTable,
+    send_in_doubt: SendId,
+    now: Timestamp,
+) -> store::Result<QuestionStatus> {
+    let Some(record) = table.find(&RecordSelector::Call(send_in_doubt.call))? else {
+        return Ok(QuestionStatus::CallDeleted);
+    };
+    let was_sent_again = record.latest_send_number != send_in_doubt.send_number;
     if was_sent_again {
         return Ok(QuestionStatus::Settled);
     }

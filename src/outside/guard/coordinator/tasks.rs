@@ -8,13 +8,8 @@
 use std::mem::discriminant;
 
 use super::{BackgroundTaskEnd, ClientLearns, Coordinator, ReplyReceipt};
-use crate::guard::record::{RecordChange, Timestamp};
+use crate::guard::record::{MessageNumber, RecordChange, Timestamp};
 use crate::guard::store::{Durability, JournalStore, JournalUpdate, RecordSelector};
-
-/// The client's requests for one call are numbered. This value selects the latest request, whatever its number.
-const LATEST_REQUEST: Option<u32> = None;
-/// The guard's messages to the server are numbered too. This value selects the latest message.
-const LATEST_SEND: Option<u32> = None;
 
 impl<Message: Clone> Coordinator<Message> {
     /// Records that the client asked about a task, which is still running. `lifetime_micros` is how long the server
@@ -29,7 +24,8 @@ impl<Message: Clone> Coordinator<Message> {
         let process = self.settings.client.process;
         let client_deadline = now + self.settings.client_timeout_micros;
         let change = RecordChange::BackgroundTaskPolled { process, client_deadline, lifetime_micros };
-        // Polls are frequent, and would flood the backlog. Dropping this update only makes the guard more cautious.
+        // Polls are frequent, and would flood the backlog. Without this update, the client's deadline is not extended.
+        // The guard may then think that the client has given up, and take its next call for a possible retry.
         self.commit_unless_backlogged(store, JournalUpdate::new(self.task_selector(task_id), change));
     }
 
@@ -42,7 +38,7 @@ impl<Message: Clone> Coordinator<Message> {
     ) {
         // If the task has no result by `response_overdue_at`, the call's outcome becomes unknown.
         let change = RecordChange::ClientGaveUp {
-            request_number: LATEST_REQUEST,
+            request_number: MessageNumber::Latest,
             response_overdue_at: self.settings.response_overdue_at(now),
         };
         self.commit_or_queue_once(store, JournalUpdate::new(self.task_selector(task_id), change));
@@ -82,10 +78,10 @@ impl<Message: Clone> Coordinator<Message> {
         let selector = self.task_selector(task_id);
         let client_learns = ClientLearns::CallResult {
             selector: selector.clone(),
-            request_number: LATEST_REQUEST,
+            request_number: MessageNumber::Latest,
             state: end.outcome.state(),
         };
-        let change = RecordChange::SendEnded { send_number: LATEST_SEND, outcome: end.outcome };
+        let change = RecordChange::SendEnded { send_number: MessageNumber::Latest, outcome: end.outcome };
         let update = JournalUpdate { selector, change, response: Some(end.response) };
         // There is no need to wait for the disk, because the client is about to get this result. If a power loss erased
         // the update, the call's outcome would count as unknown, which cannot cause a duplicate.

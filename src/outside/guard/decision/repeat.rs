@@ -11,6 +11,21 @@ use super::{Decision, DecisionInput, EarlierCall, ResultSharing};
 use crate::guard::record::State;
 
 impl DecisionInput<'_> {
+    /// For two requests with the same environment variables, the first row that matches applies:
+    ///
+    /// | Call 7 | Decision |
+    /// |---|---|
+    /// | Unknown, or running with no client waiting; `--trust-keys` is set, and both have a key | `Resend` |
+    /// | Unknown, or running with no client waiting and its response overdue | `RefuseUntilResolved` |
+    /// | Running | `Join` |
+    /// | Its result may not be shared | `None` |
+    /// | Running as a background job | `Replay` |
+    /// | Has no result to replay, or the client has read it and `--identity` does not apply | `None` |
+    /// | Its result is being delivered to an earlier request | `Wait` |
+    /// | Any other | `Replay` |
+    ///
+    /// If the variables differ, only the refusal applies.
+    ///
     /// Returns `None` if `earlier` neither answers nor forbids the repeat. The repeat may then still need a warning.
     pub(super) fn decide_repeat(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;

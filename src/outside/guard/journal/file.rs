@@ -81,7 +81,13 @@ fn ensure_database_file(path: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Fails if the database is corrupt, belongs to another program or has a newer format.
+/// | The database | Result |
+/// |---|---|
+/// | Has no schema, version or application ID | `Empty` |
+/// | Belongs to another program | The error `NotAJournal` |
+/// | Has a version above [`VERSION`] | The error `NewerVersion` |
+/// | Has a version below 1, or fails the integrity check | The error `Corrupt` |
+/// | Is any other journal | `OlderJournal` or `CurrentJournal` |
 fn inspect(connection: &Connection) -> Result<Contents> {
     // This check also fails for another program's database.
     if needs_initial_schema(connection)? {

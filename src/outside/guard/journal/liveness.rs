@@ -56,8 +56,8 @@ impl Liveness {
     }
 }
 
-/// A failure counts as unlocked. The process then counts as dead, so its running calls have an unknown outcome, which
-/// is the cautious assumption.
+/// A failure counts as unlocked. The process then counts as dead, so its running calls have an unknown outcome. That
+/// may make a person check a call needlessly, but does not let a repeat through as a new write.
 fn is_locked(path: &Path) -> bool {
     File::open(path).is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
 }

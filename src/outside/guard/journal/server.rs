@@ -47,7 +47,7 @@ impl ServerIdentity {
 
 /// Identifies the working directory. A server may act on it, even if its command line does not name it.
 pub(in crate::guard) fn working_directory_id() -> DirectoryId {
-    // These 60 bits always fit a positive `i64`.
+    // 15 hex digits are 60 bits, which always fit a positive `i64`.
     const HEX_DIGITS: usize = 15;
     let path = std::env::current_dir().unwrap_or_default();
     DirectoryId::from_str_radix(&digest(&path.to_string_lossy())[..HEX_DIGITS], 16).unwrap_or_default()
@@ -62,6 +62,13 @@ fn program(command: &[String]) -> &str {
 }
 
 /// Whether the word at `index` names a local file or directory.
+///
+/// | Command | Its paths |
+/// |---|---|
+/// | `bin/mail ./data data/cache` | `bin/mail` and `./data` |
+/// | `npx acme.mail mail.db` | `mail.db` |
+/// | `python3 -m acme.server` | None |
+/// | `node bin/server` | `bin/server`, if it exists |
 fn is_path(command: &[String], index: usize) -> bool {
     let word = &command[index];
     let path = Path::new(word);
@@ -113,6 +120,12 @@ fn names_location(argument: &str) -> bool {
 }
 
 /// The program and its script or package, such as "npx mail". The rest of a command line may hold credentials.
+///
+/// | Command | Name |
+/// |---|---|
+/// | `npx -y @acme/mail --token s3cret` | `npx mail` |
+/// | `/usr/bin/node server.js` | `node server.js` |
+/// | `mail s3cret` | `mail` |
 fn display_name(command: &[String]) -> String {
     // In `npx -y server`, the package follows `-y`.
     let mut parts = command.iter().map(String::as_str).filter(|word| *word != "-y");

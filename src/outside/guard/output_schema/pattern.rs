@@ -42,7 +42,9 @@ pub(super) struct Pattern {
 }
 
 impl Pattern {
-    /// `None` if the pattern is too long or not portable.
+    /// `None` if the pattern is too long, is not portable, or has a lookahead that cannot be checked separately.
+    ///
+    /// For example, `^(?=a)(?!ab).` requires `^(?:a)` and `^.`, and forbids `^(?:ab)`. `a(?!b)` gives `None`.
     pub(super) fn parse(source: &str) -> Option<Self> {
         if source.len() > SOURCE_BYTES_MAX {
             return None;
@@ -64,7 +66,8 @@ impl Pattern {
 
         // In `^(?!a)b|c`, the lookahead applies only to the first alternative, so it cannot be checked separately.
         let has_lookahead = remainder != source;
-        let has_alternatives = matches!(pattern.parse_and_note_disputes(&remainder)?, Ast::Alternation(_));
+        let tree = pattern.parse_and_note_disputes(&remainder)?;
+        let has_alternatives = matches!(tree, Ast::Alternation(_));
         if has_lookahead && has_alternatives {
             return None;
         }

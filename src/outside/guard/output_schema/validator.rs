@@ -101,17 +101,16 @@ impl Validator {
         HAS_UNDECIDABLE_VALUE.set(false);
         let is_valid = self.schemas.validate(content, self.root).is_ok();
 
+        if HAS_TIMED_OUT.get() {
+            return Validity::Undecidable;
+        }
+        if !HAS_UNDECIDABLE_VALUE.get() {
+            return if is_valid { Validity::Valid } else { Validity::Invalid };
+        }
+
         // An undecidable value was counted as failing. If the content is valid anyway, as through another branch of
         // `anyOf`, that guess did not matter. But under a negation, the failure may be the reason why it is valid.
-        let is_valid_either_way = is_valid && !self.has_negation;
-        let depends_on_guess = HAS_UNDECIDABLE_VALUE.get() && !is_valid_either_way;
-        if HAS_TIMED_OUT.get() || depends_on_guess {
-            Validity::Undecidable
-        } else if is_valid {
-            Validity::Valid
-        } else {
-            Validity::Invalid
-        }
+        if is_valid && !self.has_negation { Validity::Valid } else { Validity::Undecidable }
     }
 }
 

@@ -32,6 +32,13 @@ enum CancelledId {
 }
 
 impl Proxy<'_> {
+    /// | The client sends | The guard |
+    /// |---|---|
+    /// | The response to a question | Records the user's answer |
+    /// | One tool call | Guards or relays it, depending on the tool |
+    /// | A batch, a notification or invalid JSON that may contain a guarded call | Refuses it |
+    /// | The cancellation of a guarded or held-back call | Handles it, and relays it only as part of a batch |
+    /// | Anything else | Relays it |
     pub(super) fn on_client_line(&mut self, line: Line, arrived_at: Timestamp) {
         let message = match line {
             Ok(text) => Message::parse(text),

@@ -69,6 +69,7 @@ impl Proxy<'_> {
                     held_requests,
                 };
             }
+            // Even a call to a known tool waits, so that the calls keep their order.
             ToolDiscovery::Listing { held_requests, .. } if held_requests.len() < OPEN_CALLS_MAX => {
                 held_requests.push((call, arrived_at));
             }
@@ -104,9 +105,10 @@ impl Proxy<'_> {
     pub(super) fn forget_tools(&mut self) {
         self.tool_catalog.forget_tools();
         match self.tool_discovery {
+            // No page of this listing has arrived yet, so none was forgotten.
             ToolDiscovery::Listing { is_first_page: true, .. } => {}
             // The earlier pages were just forgotten, so list them again, within the original time limit.
-            ToolDiscovery::Listing { .. } => self.request_page(None),
+            ToolDiscovery::Listing { is_first_page: false, .. } => self.request_page(None),
             ToolDiscovery::NotStarted | ToolDiscovery::Done => self.tool_discovery = ToolDiscovery::NotStarted,
         }
     }

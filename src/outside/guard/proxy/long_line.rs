@@ -59,14 +59,18 @@ impl Proxy<'_> {
             }
         }
 
-        if handling == Handling::Collect {
-            return self.on_server_line(String::from_utf8_lossy(line.trim_ascii_end()).into_owned());
-        }
-        if handling == Handling::Stream && !has_line_break {
-            self.stream(b"\n");
-        }
         // A missing id becomes `null`, which no valid request has.
-        self.end_request_unread(&scanner.id.unwrap_or_default());
+        let id = scanner.id.unwrap_or_default();
+        match handling {
+            Handling::Collect => self.on_server_line(String::from_utf8_lossy(line.trim_ascii_end()).into_owned()),
+            Handling::Stream => {
+                if !has_line_break {
+                    self.stream(b"\n");
+                }
+                self.end_request_unread(&id);
+            }
+            Handling::Discard => self.end_request_unread(&id),
+        }
     }
 
     /// Stops tracking a request whose response was streamed or discarded. The outcome of a send becomes unknown.

@@ -40,7 +40,7 @@ struct Question {
     held_requests: Vec<HeldRequest>,
 }
 
-/// A tool call that waits for the user's choice.
+/// A request that waits for the user's choice.
 #[derive(Debug)]
 struct HeldRequest {
     request: Rc<ToolRequest>,
@@ -55,7 +55,7 @@ impl Questions {
         self.handshake_allows_forms = can_show_form(&initialize.json["params"]["capabilities"]);
     }
 
-    /// Returns whether a call with this id was held. Its question stays open, so the user can still decide.
+    /// Returns whether a request with this id was held. Its question stays open, so the user can still decide.
     pub(super) fn drop_held_request(&mut self, id: &Value) -> bool {
         let mut dropped = 0;
         for question in self.open.values_mut() {
@@ -68,7 +68,7 @@ impl Questions {
         self.open.iter().find(|(_, question)| question.send_in_doubt == send_in_doubt).map(|(id, _)| id.clone())
     }
 
-    /// Each held call counts towards the limit, and so does each question whose calls were all cancelled.
+    /// Each held request counts towards the limit, and so does each question whose requests were all cancelled.
     fn is_full(&self) -> bool {
         self.open.values().map(|question| question.held_requests.len().max(1)).sum::<usize>() >= OPEN_CALLS_MAX
     }
@@ -109,10 +109,10 @@ impl Proxy<'_> {
         }
     }
 
-    /// Holds the call until the user has decided about `send_in_doubt`.
+    /// Holds the request until the user has decided about `send_in_doubt`.
     ///
-    /// Parallel calls should cause only one question. So the call is added to an open question if that question is
-    /// recent (4 s old at most) and another call still waits for it. Otherwise the guard asks
+    /// Parallel requests should cause only one question. So the request joins an open question if that question is
+    /// recent (4 s old at most) and another request still waits for it. Otherwise the guard asks
     /// again, because the client may have dropped the old question without saying so.
     fn hold_for_question(&mut self, send_in_doubt: SendId, params: &Value, held: HeldRequest) {
         let open_id = self.questions.open_question_id(send_in_doubt);
@@ -132,7 +132,7 @@ impl Proxy<'_> {
         self.questions.open.insert(id, Question { send_in_doubt, asked_at: now(), held_requests });
     }
 
-    /// Tells the client to close a question. Returns the calls that waited for it.
+    /// Tells the client to close a question. Returns the requests that waited for it.
     fn withdraw_question(&mut self, id: &Value) -> Vec<HeldRequest> {
         let params = json!({ "requestId": id, "reason": "the question is no longer current" });
         let line = json!({ "jsonrpc": "2.0", "method": "notifications/cancelled", "params": params });
@@ -140,20 +140,26 @@ impl Proxy<'_> {
         self.questions.open.remove(id).map(|question| question.held_requests).unwrap_or_default()
     }
 
-    /// Lets the held calls go on if `guard resolve`, another client or a late result has settled their question.
+    /// Lets the held requests go on if `guard resolve`, another client or a late result has settled their question.
     pub(super) fn close_settled_questions(&mut self) {
         let open: Vec<_> =
             self.questions.open.iter().map(|(id, question)| (id.clone(), question.send_in_doubt)).collect();
         for (id, send_in_doubt) in open {
             let status = self.coordinator.question_status(&mut self.journal, send_in_doubt, now());
-            if status == QuestionStatus::Open || !self.is_client_open || !self.is_server_open {
+            if !self.is_client_open || !self.is_server_open {
                 continue;
             }
-            for HeldRequest { request, receipt, .. } in self.withdraw_question(&id) {
-                if status == QuestionStatus::CallDeleted {
-                    self.reply(&request, ReplyContent::EndedElsewhereAndDeleted, receipt);
-                } else {
-                    self.submit(request);
+            match status {
+                QuestionStatus::Open => {}
+                QuestionStatus::Settled => {
+                    for held in self.withdraw_question(&id) {
+                        self.submit(held.request);
+                    }
+                }
+                QuestionStatus::CallDeleted => {
+                    for held in self.withdraw_question(&id) {
+                        self.reply(&held.request, ReplyContent::EndedElsewhereAndDeleted, held.receipt);
+                    }
                 }
             }
         }
@@ -203,7 +209,7 @@ impl Proxy<'_> {
         Some(request)
     }
 
-    /// Fails if the journal is broken or no longer has the earlier call. The error is the reply for the waiting calls.
+    /// Fails if the journal is broken or no longer has the earlier call. The error is the reply for the held requests.
     fn record_choice(&mut self, send_in_doubt: SendId, choice: Resolution) -> Result<(), ReplyContent> {
         self.coordinator.resolve(&mut self.journal, send_in_doubt, choice, now())
     }

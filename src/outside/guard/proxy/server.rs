@@ -65,22 +65,26 @@ impl Proxy<'_> {
         }
     }
 
-    /// Forwards the message to the client. The two arms that return early leave the forwarding to their handlers.
     fn on_other_message(&mut self, message: Message) {
         match message.json["method"].as_str() {
-            Some("notifications/tools/list_changed") => self.forget_tools(),
-            Some("notifications/progress") => return self.on_progress(message),
-            Some("notifications/tasks" | "notifications/tasks/status") => return self.on_task_notification(message),
+            Some("notifications/tools/list_changed") => {
+                self.forget_tools();
+                self.send_to_client(message.text);
+            }
+            Some("notifications/progress") => self.on_progress(message),
+            Some("notifications/tasks" | "notifications/tasks/status") => self.on_task_notification(message),
             // A request from the server, such as a question to the user, suggests that a tool has started to run. The
             // request does not say which tool, so every send is marked.
             Some(method) if method != "ping" && message.is_request() => {
                 for send in self.open_sends.values_mut() {
                     send.has_server_made_request = true;
                 }
+                self.send_to_client(message.text);
             }
-            _ => {}
+            _ => {
+                self.send_to_client(message.text);
+            }
         }
-        self.send_to_client(message.text);
     }
 
     /// Records the outcome of a send, and replies to the waiting requests. `None` means that no response will be read.

@@ -85,6 +85,16 @@ impl Proxy<'_> {
         }
     }
 
+    /// The client always gets the response. The first row that matches says what the guard records:
+    ///
+    /// | Request | Response | The guard records |
+    /// |---|---|---|
+    /// | Any | "Task t1 not found" | An unknown outcome |
+    /// | `tasks/result` | Any other | The outcome that the response shows |
+    /// | `tasks/get`, `tasks/cancel` | Any other error | Nothing |
+    /// | `tasks/get`, `tasks/cancel` | A report with a result, an error, `failed` or `cancelled` | That outcome |
+    /// | `tasks/get` | Any other report | That the client is still waiting |
+    /// | `tasks/cancel` | Any other report | Nothing, as the request has already ended the call |
     pub(super) fn on_task_response(&mut self, request: BackgroundTaskRequest, response: Message) {
         if request.method == Method::Result {
             let mut end = self.read_tool_response(&request.task_id, &response);

@@ -8,29 +8,43 @@
 //! | Event | Change |
 //! |---|---|
 //! | The client times out. | `ClientGaveUp` for request 1 |
-//! | It retries, which is request 2. With `--trust-keys`, the guard sends the call again, which is send 2. | |
+//! | It retries, which is request 2. With `--trust-keys`, the guard sends the call again, which is send 2. | None |
 //! | The server returns an error for send 1. | `SendEnded`, which is ignored, as send 2 may still succeed |
 //! | The server returns a success for send 2. | `SendEnded` |
 //! | The guard passes that success to the client. | `ReplyDelivered` for request 2 |
 
 use super::{Client, DirectoryId, END_OF_TIME, GuardProcessId, Record, Resolution, SendOutcome, State, Timestamp};
 
-/// An event in the life of a call.
-///
-/// If a send or request number is optional, `None` means the latest. Several guards share the journal, and `process` is
-/// the one that reports the event.
+/// Selects one of a call's requests, or one of its sends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(in crate::guard) enum MessageNumber {
+    Exactly(u32),
+    /// For an event of a background job, of which the guard knows only the job's id.
+    Latest,
+}
+
+impl MessageNumber {
+    const fn resolve(self, latest: u32) -> u32 {
+        match self {
+            Self::Exactly(number) => number,
+            Self::Latest => latest,
+        }
+    }
+}
+
+/// An event in the life of a call. Several guards share the journal, and `process` is the one that reports the event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum RecordChange {
     /// The server has responded, or no response will come.
-    SendEnded { send_number: Option<u32>, outcome: SendOutcome },
+    SendEnded { send_number: MessageNumber, outcome: SendOutcome },
     /// A reply that describes `state` reached the client. It is late if it came after the client's presumed timeout.
-    ReplyDelivered { request_number: Option<u32>, state: State, is_late: bool, at: Timestamp },
+    ReplyDelivered { request_number: MessageNumber, state: State, is_late: bool, at: Timestamp },
 
     /// A request has reached the client's presumed timeout. Some clients give up without telling the guard.
     ClientDeadlinePassed,
     /// The client cancelled a request or left, or the reply did not reach it. This does not end the call.
     ClientGaveUp {
-        request_number: Option<u32>,
+        request_number: MessageNumber,
         /// The time limit for the server's response, after which the outcome counts as unknown. If the record already
         /// has a limit, the earlier of the two applies.
         response_overdue_at: Timestamp,
@@ -108,7 +122,7 @@ impl Record {
     fn accepts(&self, change: &RecordChange) -> bool {
         match *change {
             RecordChange::SendEnded { send_number, ref outcome } => {
-                self.accepts_outcome(send_number.unwrap_or(self.latest_send_number), outcome)
+                self.accepts_outcome(send_number.resolve(self.latest_send_number), outcome)
             }
             RecordChange::BackgroundTaskPolled { .. }
             | RecordChange::BackgroundTaskCancelled
@@ -130,7 +144,7 @@ impl Record {
         }
     }
 
-    fn is_latest_request(&self, request_number: Option<u32>) -> bool {
-        request_number.is_none_or(|number| number == self.latest_request_number)
+    fn is_latest_request(&self, request_number: MessageNumber) -> bool {
+        request_number.resolve(self.latest_request_number) == self.latest_request_number
     }
 }

@@ -23,7 +23,8 @@ pub(in crate::guard) enum State {
     /// The result says that the work is still going on, and gives no way to follow it.
     #[strum(serialize = "accepted")]
     RepliedStillRunning,
-    /// An error such as "disk full". It may have followed an effect, but says what went wrong, so a warning is enough.
+    /// An error such as "disk full". It may have followed an effect, but says what went wrong. So a repeat needs only a
+    /// warning, and not a check by a person.
     Failed,
     /// The result reads like a timeout, but reports no error. The tool may merely have returned text that mentions one.
     #[strum(serialize = "guessed-timeout")]
