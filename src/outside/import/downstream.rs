@@ -60,6 +60,13 @@ fn may_have_unlogged_effect(call: &Call) -> bool {
 
 impl Contribution {
     /// Adds the result of the charge to the delivery of the order.
+    ///
+    /// If the log shows no effect of the order yet, the order gets:
+    ///
+    /// | Charge | The order succeeded | Has no status | Failed |
+    /// |---|---|---|---|
+    /// | `Effect` | An effect | An effect | An uncertain effect |
+    /// | `Uncertain` | Nothing yet: its status decides later | An uncertain effect | An uncertain effect |
     pub(super) fn add_to(self, outer_delivery: &mut Delivery) {
         // `write_kind` is set if the log shows that the shop wrote to its own database.
         let log_shows_own_effects = outer_delivery.write_kind.is_some() || outer_delivery.has_explicit_effects;

@@ -255,7 +255,7 @@ impl RecordSink for FileSink<'_> {
             RecordKind::Event => {
                 let text_bytes = self.contents.events.add(record, line, self.options)?;
                 // Memory is measured by weight, and an ordinary span or event weighs 1.
-                self.memory.add(MemoryUsage { weight: 1, text_bytes })
+                self.memory.add(MemoryUsage { base_weight: 1, text_bytes })
             }
             RecordKind::Message => {
                 let usage = self.contents.transcripts.add_message(record, location, self.options);
@@ -345,8 +345,8 @@ mod tests {
             "request": {"method": "GET", "url": "http://shop.test/"},
             "response": {"status": 200},
         });
-        for (log, weight) in [(span(json!({})), 1), (span(tool), 2), (json!({"log": {"entries": [entry]}}), 2)] {
-            assert_eq!(usage_of(&log).weight, weight, "{log}");
+        for (log, base_weight) in [(span(json!({})), 1), (span(tool), 2), (json!({"log": {"entries": [entry]}}), 2)] {
+            assert_eq!(usage_of(&log).base_weight, base_weight, "{log}");
         }
     }
 
@@ -382,9 +382,9 @@ mod tests {
     #[test]
     fn a_conversation_and_each_write_of_a_command_weigh_as_much_as_two_spans() {
         for writes in [1, 3] {
-            let weight = 2 + 2 * writes;
+            let base_weight = 2 + 2 * writes;
             let command: Vec<String> = (0..writes).map(|number| format!("curl -d a=1 shop.test/{number}")).collect();
-            assert_eq!(usage_of(&tool_use("Bash", &json!({"command": command.join("; ")}))).weight, weight);
+            assert_eq!(usage_of(&tool_use("Bash", &json!({"command": command.join("; ")}))).base_weight, base_weight);
         }
     }
 
@@ -392,12 +392,12 @@ mod tests {
         let attributes = json!({"http.request.method": "POST", "url.full": "http://shop.test/", "app.region": "north"});
         let log = json!({"traceId": "1", "spanId": "2", "kind": 3, "startTimeUnixNano": "1", "attributes": attributes});
         let request = usage_of(&log);
-        MemoryUsage { weight: request.weight * count, text_bytes: request.text_bytes * count }
+        MemoryUsage { base_weight: request.base_weight * count, text_bytes: request.text_bytes * count }
     }
 
     #[test]
     fn a_million_spans_fit_if_every_fourth_is_a_request_with_attributes() {
-        let mut ordinary_spans = MemoryUsage { weight: 750_000, text_bytes: 0 };
+        let mut ordinary_spans = MemoryUsage { base_weight: 750_000, text_bytes: 0 };
         let margin = 5_000;
         assert!(ordinary_spans.add(usage_of_requests_with_attributes(250_000 + margin)).is_ok());
     }
@@ -405,7 +405,7 @@ mod tests {
     #[test]
     fn the_text_of_attributes_counts_towards_the_limit() {
         let requests = usage_of_requests_with_attributes(WEIGHT_MAX);
-        assert_eq!(requests.weight, WEIGHT_MAX, "without their text, the requests would just fit");
+        assert_eq!(requests.base_weight, WEIGHT_MAX, "without their text, the requests would just fit");
         assert!(MemoryUsage::default().add(requests).is_err());
     }
 }

@@ -1,7 +1,12 @@
 //! Keeps an import below 2 GB, by limiting what is read and how many findings are listed.
 //!
-//! Memory is measured by *weight*. An ordinary span or event weighs 1, and so do 512 bytes of text. For example, a tool
-//! call weighs 2, and 1,024 bytes of arguments add 2 more.
+//! Memory is measured by *weight*. Each record has a *base weight*, and every 512 bytes of text add 1. The limit
+//! applies to the total:
+//!
+//! | Record | Base weight | Bytes of text | Total weight |
+//! |---|--:|--:|--:|
+//! | An ordinary span or event | 1 | 0 | 1 |
+//! | A tool call with long arguments | 2 | 1,024 | 4 |
 //!
 //! The sizes here are estimates. `benches/import_memory.py` checks them against the real program at its limits.
 
@@ -12,17 +17,18 @@ use super::tool::ToolUse;
 
 /// The most ordinary spans or events that one import keeps. A tool call takes more memory, so fewer of those fit.
 pub const RECORDS_MAX: usize = WEIGHT_MAX;
+/// The limit on the total weight, which includes text.
 pub(super) const WEIGHT_MAX: usize = 1_200_000;
 /// The most bytes of arguments and other text that one import keeps.
 pub(super) const TEXT_BYTES_MAX: usize = 512 << 20;
 const TEXT_BYTES_PER_WEIGHT: usize = 512;
-/// The weight of a span, event or call already covers this many bytes of its ids, path and key.
+/// The base weight of a span, event or call already covers this many bytes of its ids, path and key.
 const INCLUDED_NAME_BYTES: usize = 160;
-/// The weight of a tool call or a HAR entry.
+/// The base weight of a tool call or a HAR entry.
 pub(super) const CALL_WEIGHT: usize = 2;
-/// The weight of a conversation, without its calls.
+/// The base weight of a conversation, without its calls.
 pub(super) const CONVERSATION_WEIGHT: usize = 2;
-/// The weight of a traced step of Langfuse or `LangSmith`, which may need a conversation of its own.
+/// The base weight of a traced step of Langfuse or `LangSmith`, which may need a conversation of its own.
 pub(super) const TRACED_STEP_WEIGHT: usize = 4;
 /// The most memory that the listed findings and their output may take.
 pub(super) const FINDINGS_BYTES_MAX: usize = 512 << 20;
@@ -33,25 +39,25 @@ const TEXT_COPIES: usize = 5;
 /// How much an import keeps in memory.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct MemoryUsage {
-    /// The weight of everything except the text.
-    pub weight: usize,
+    /// Summed over all records.
+    pub base_weight: usize,
     pub text_bytes: usize,
 }
 
 impl MemoryUsage {
     pub(super) const fn since(self, before: Self) -> Self {
-        Self { weight: self.weight - before.weight, text_bytes: self.text_bytes - before.text_bytes }
+        Self { base_weight: self.base_weight - before.base_weight, text_bytes: self.text_bytes - before.text_bytes }
     }
 
     /// Counts a tool call in a transcript, without its arguments and its result.
     pub(super) fn count_tool_call(&mut self, id: &str) {
-        self.weight += CALL_WEIGHT;
+        self.base_weight += CALL_WEIGHT;
         self.text_bytes += bytes_for_long_names([id]);
     }
 
-    /// Counts the writes of one tool call, of which a shell command can have several. The call's weight covers one.
+    /// Counts the writes of one tool call, of which a shell command can have several. Its base weight covers one.
     pub(super) fn count_writes(&mut self, writes: &[ToolUse]) {
-        self.weight += CALL_WEIGHT * (writes.len() - 1);
+        self.base_weight += CALL_WEIGHT * (writes.len() - 1);
         for write in writes {
             self.text_bytes += bytes_for_long_names([&write.tool_name, write.payload.key.text().unwrap_or_default()]);
             self.text_bytes += write.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
@@ -59,9 +65,9 @@ impl MemoryUsage {
     }
 
     pub(super) const fn add(&mut self, more: Self) -> Result<(), ImportError> {
-        self.weight += more.weight;
+        self.base_weight += more.base_weight;
         self.text_bytes += more.text_bytes;
-        let total_weight = self.weight + self.text_bytes / TEXT_BYTES_PER_WEIGHT;
+        let total_weight = self.base_weight + self.text_bytes / TEXT_BYTES_PER_WEIGHT;
         if total_weight > WEIGHT_MAX || self.text_bytes > TEXT_BYTES_MAX {
             Err(ImportError::TooManyRecords)
         } else {
@@ -118,7 +124,7 @@ mod tests {
 
     #[test]
     fn the_first_record_beyond_a_limit_is_refused() {
-        let of = |weight, text_bytes| MemoryUsage { weight, text_bytes };
+        let of = |base_weight, text_bytes| MemoryUsage { base_weight, text_bytes };
         for (at_limit, one_more) in [
             (of(1_200_000, 0), of(1, 0)),
             (of(1, 512 << 20), of(0, 1)),

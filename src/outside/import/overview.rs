@@ -129,6 +129,7 @@ impl Display for FindingCall {
     }
 }
 
+/// `note: "March invoice" -> "Invoice for March"`, or `note: absent -> "urgent"`.
 impl Display for ChangedArgument {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let value =
@@ -184,16 +185,13 @@ impl Summary {
     fn describe_input(&self) -> String {
         // Traces are measured in spans, and transcripts in tool calls. An event log has neither, so its calls are
         // counted only in `writes`. There can therefore be more writes than tool calls.
-        let tool_calls_cover_writes = self.tool_calls >= self.writes;
-        if self.spans > 0 && self.tool_calls > 0 {
-            format!("{} and {}", counted(self.tool_calls, "tool call"), counted(self.spans, "span"))
-        } else if self.spans > 0 {
-            counted(self.spans, "span")
-        } else if self.transcripts > 0 && tool_calls_cover_writes {
-            counted(self.tool_calls, "tool call")
-        } else {
+        let tool_calls_cover_writes = self.transcripts > 0 && self.tool_calls >= self.writes;
+        match (self.tool_calls, self.spans) {
+            (tool_calls, 0) if tool_calls_cover_writes => counted(tool_calls, "tool call"),
             // An event log was read, alone or with transcripts. The larger number avoids "Read 0 calls: 6 may write".
-            counted(self.tool_calls.max(self.writes), "call")
+            (tool_calls, 0) => counted(tool_calls.max(self.writes), "call"),
+            (0, spans) => counted(spans, "span"),
+            (tool_calls, spans) => format!("{} and {}", counted(tool_calls, "tool call"), counted(spans, "span")),
         }
     }
 }

@@ -38,7 +38,13 @@ pub(super) fn body_access(body: &Value) -> Option<Access> {
     sql_access(body).or_else(|| Access::of_graphql_or_json_rpc(body))
 }
 
-/// Classifies the SQL statement in a body. Returns `None` if the body has no SQL that reads or writes rows.
+/// Classifies the SQL statement in a body. `None` if the body has no text that is recognisably a read or a write.
+///
+/// | Text | Access |
+/// |---|---|
+/// | `select id from orders` | `Read` |
+/// | `DELETE FROM orders`, `SELECT create_order(1)` or `SELECT 1; COPY ...` | `MayWrite` |
+/// | `BEGIN`, "Select a plan" or "Delete my order" | `None` |
 fn sql_access(body: &Value) -> Option<Access> {
     let text = SQL_MEMBERS.iter().find_map(|name| body[name].as_str())?;
 

@@ -45,6 +45,7 @@ fn by_write_verb(phrase: &[String]) -> Option<Access> {
     words::list_contains_any(CHANGE_VERBS, phrase).then_some(Access::MayWrite)
 }
 
+/// `None` leaves the decision to step 3: the phrase has no such noun, or the noun is the thing being read.
 fn by_noun_used_as_verb(phrase: &[String]) -> Option<Access> {
     let noun_index = phrase.iter().position(|word| {
         words::list_contains(CREATE_NOUNS_OR_VERBS, word) || words::list_contains(CHANGE_NOUNS_OR_VERBS, word)

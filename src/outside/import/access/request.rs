@@ -41,7 +41,8 @@ impl Access {
         if is_read || is_login { Self::Read } else { Self::MayWrite }
     }
 
-    /// Classifies a GraphQL or JSON-RPC payload. `None` if it is neither.
+    /// Classifies a GraphQL or JSON-RPC payload. `None` if it is neither, or if the name in a JSON-RPC call does not
+    /// say whether it writes.
     pub(in crate::import) fn of_graphql_or_json_rpc(payload: &Value) -> Option<Self> {
         if let Some(query) = payload["query"].as_str().filter(|query| query.contains('{')) {
             let has_mutation = || {

@@ -108,6 +108,15 @@ fn judge_deliveries_without_effects(task: &mut Task, source: Source, known_effec
     presumed_replays
 }
 
+/// Judges a delivery that succeeded, but has no logged effect. The first row that applies decides:
+///
+/// | Case | `Observed` | `Inferred` |
+/// |---|---|---|
+/// | The task has no other effect | `NoEffect` | `Effect` |
+/// | The request is idempotent | `PresumedReplay` | `IdempotentRepeat` |
+/// | Its key has had an effect, or the service read its database | `PresumedReplay` | `Uncertain` |
+/// | It is a message from a queue | `Uncertain` | `Uncertain` |
+/// | Otherwise | `Uncertain` | `Effect` |
 fn judge_success(
     delivery: &Delivery,
     key: &LoggedKey,

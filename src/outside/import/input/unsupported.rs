@@ -6,6 +6,7 @@ const DECOMPRESS: &str = "decompress it first";
 const EXTRACT: &str = "extract it and import the files or their directory";
 const TO_JSON_EXPORTER: &str = "JSON is needed: set `format: json` in the OpenTelemetry Collector's file exporter";
 const TO_OTLP: &str = "export the spans as OTLP JSON, for example with the OpenTelemetry Collector's file exporter";
+const TO_HAR: &str = "save the requests as HAR from the browser's Network panel";
 const TO_EVENTS: &str = "export it as JSON, or convert it to an event log (see retryscope import --help)";
 
 /// Starts a colour code in a terminal's output.
@@ -79,7 +80,7 @@ pub(in crate::import) fn mentions_calls(text: &[u8]) -> bool {
     })
 }
 
-/// The format of a file that cannot be JSON, judged by its first bytes.
+/// The format of a file that cannot be JSON, judged by its first bytes. `None` if the file starts like JSON.
 pub(super) fn by_first_bytes(head: &[u8]) -> Option<UnsupportedFormat> {
     let text = head.trim_ascii_start();
     let is_binary = head.iter().copied().any(is_binary_byte);
@@ -138,29 +139,24 @@ const fn is_binary_byte(byte: u8) -> bool {
 /// The known format of a JSON object that `import` cannot read, judged by its keys.
 pub(super) fn detect_by_keys(keys: &[String]) -> Option<UnsupportedFormat> {
     let has_all = |wanted: &[&str]| wanted.iter().all(|wanted| keys.iter().any(|key| key == wanted));
-    let (found, advice) = if has_all(&["traceEvents"]) || has_all(&["ph", "pid", "ts"]) {
-        ("a Chrome or Perfetto trace", "save the requests as HAR from the browser's Network panel")
+    let (category, found, advice) = if has_all(&["traceEvents"]) || has_all(&["ph", "pid", "ts"]) {
+        (Category::PossibleLog, "a Chrome or Perfetto trace", TO_HAR)
     } else if has_all(&["constants", "events"]) {
-        ("a Chromium NetLog", "save the requests as HAR from the browser's Network panel")
+        (Category::PossibleLog, "a Chromium NetLog", TO_HAR)
     } else if has_all(&["context", "start_time", "kind"]) || has_all(&["traceId", "id", "attributes"]) {
-        ("the output of OpenTelemetry's console exporter", TO_OTLP)
+        (Category::PossibleLog, "the output of OpenTelemetry's console exporter", TO_OTLP)
     } else if has_all(&["binaryAnnotations"]) {
-        ("Zipkin v1 JSON", "fetch the traces from Zipkin's /api/v2/traces")
+        (Category::PossibleLog, "Zipkin v1 JSON", "fetch the traces from Zipkin's /api/v2/traces")
     } else if has_all(&["Segments"]) || has_all(&["Traces"]) || has_all(&["trace_id", "subsegments"]) {
-        ("an AWS X-Ray trace", TO_OTLP)
+        (Category::PossibleLog, "an AWS X-Ray trace", TO_OTLP)
     } else if has_all(&["trace_id", "span_id", "resource", "service"]) {
-        ("a Datadog trace", TO_OTLP)
+        (Category::PossibleLog, "a Datadog trace", TO_OTLP)
     } else if has_all(&["mapping", "current_node"]) {
-        ("a ChatGPT data export", "convert it to an array of OpenAI chat messages")
+        (Category::PossibleLog, "a ChatGPT data export", "convert it to an array of OpenAI chat messages")
     } else if has_all(&["strategy", "fault"]) {
-        let found = "a scenario or the result of a run";
-        return Some(UnsupportedFormat {
-            category: Category::Unrelated,
-            found,
-            advice: "a scenario opens with `retryscope FILE`",
-        });
+        (Category::Unrelated, "a scenario or the result of a run", "a scenario opens with `retryscope FILE`")
     } else {
         return None;
     };
-    Some(UnsupportedFormat { category: Category::PossibleLog, found, advice })
+    Some(UnsupportedFormat { category, found, advice })
 }

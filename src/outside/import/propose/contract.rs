@@ -81,6 +81,13 @@ impl Proposal {
     }
 
     /// A key that takes effect twice was ignored, had expired, or raced with its first request.
+    ///
+    /// | The second request arrived | The key was last recognised | Contract |
+    /// |---|---|---|
+    /// | Before the first effect | | Concurrent requests both run. |
+    /// | 3 hours after it | Never | Keys are ignored. If the client looks up by key, they are kept for 1.5 hours instead. |
+    /// | 3 hours after it | After 1 hour | Keys are kept for 2 hours, the midpoint. |
+    /// | 30 hours after it | Never, or after 1 hour | Keys are kept for the typical 24 hours. |
     fn infer_from_second_effect(&mut self, second_effect: &SecondEffectOfKey) {
         let SecondEffectOfKey { repeated_after, overlap, recognised_for, follows_error } = *second_effect;
         // A service that offers lookups by key stores keys, so it cannot be ignoring them.
@@ -106,6 +113,7 @@ impl Proposal {
         // The service never recognised the key, and the repeat came too soon for a typical expiry to explain it.
         if recognised_for.is_none() && repeated_after < TYPICAL_RETENTION && may_ignore_keys {
             contract.keys = Keys::Ignored;
+            // A short retention would look the same, and so would a service that stores no key after an error.
             let is_only_explanation = repeated_after < SHORTEST_RETENTION && !follows_error;
             let certainty = if is_only_explanation { Certainty::Observed } else { Certainty::Inferred };
             return self.explain("contract.keys", "ignored", certainty, "one key took effect more than once");

@@ -173,20 +173,23 @@ impl Proposal {
             // `Retry` is the default reaction, so only the explanation is added.
             let (path, _) = reaction_setting(&mut self.scenario.strategy, status);
             self.explain(path, "retry", Certainty::Observed, "a call followed a refusal");
-        } else if let Some(status) = refusal_status(last) {
-            let reaction = match task.reported_status() {
-                // The client got a 409, say, looked the order up, and reported success. Because `verify` is set, a
-                // simulated `Retry` does the same: it resends only if its lookup finds no order. `Completed` would take
-                // the 409 itself for a success.
-                Some(Report::Completed) if was_satisfied_by_lookup(task) => Reaction::Retry,
-                Some(Report::Completed) => Reaction::Completed,
-                Some(Report::UnknownEscalate) => Reaction::Escalate,
-                _ => Reaction::Fail,
-            };
-            let (path, field) = reaction_setting(&mut self.scenario.strategy, status);
-            *field = reaction;
-            self.explain(path, name_in_file(reaction), Certainty::Inferred, "the task ended with a refusal");
+            return;
         }
+
+        // No refusal was retried. If one ended the task, the client's report shows what it took that refusal for.
+        let Some(status) = refusal_status(last) else { return };
+        let reaction = match task.reported_status() {
+            // The client got a 409, say, looked the order up, and reported success. Because `verify` is set, a
+            // simulated `Retry` does the same: it resends only if its lookup finds no order. `Completed` would take
+            // the 409 itself for a success.
+            Some(Report::Completed) if was_satisfied_by_lookup(task) => Reaction::Retry,
+            Some(Report::Completed) => Reaction::Completed,
+            Some(Report::UnknownEscalate) => Reaction::Escalate,
+            _ => Reaction::Fail,
+        };
+        let (path, field) = reaction_setting(&mut self.scenario.strategy, status);
+        *field = reaction;
+        self.explain(path, name_in_file(reaction), Certainty::Inferred, "the task ended with a refusal");
     }
 
     /// Infers what the client reports when it has run out of attempts.
@@ -215,6 +218,13 @@ fn name_in_file(value: impl serde::Serialize) -> String {
 }
 
 /// The policy that explains a task's idempotency keys, how certain it is, and why.
+///
+/// | The calls' keys | Policy |
+/// |---|---|
+/// | none, none | `None` |
+/// | `a`, `a`, or a single call with `a` | `PerIntent` |
+/// | none, `a`, `a` | `AfterFirst` |
+/// | Any other sequence, such as `a`, `b` or `a`, none | `PerAttempt` |
 fn key_policy(task: &Task) -> (KeyPolicy, Certainty, &'static str) {
     // The log hides a key, so the keys cannot be compared. One key for all attempts is only an assumption.
     if task.calls.iter().any(|call| call.key == LoggedKey::Unknown) {

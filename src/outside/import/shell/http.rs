@@ -25,6 +25,7 @@ const METHODS: &str = "GET HEAD POST PUT PATCH DELETE OPTIONS";
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum HttpClient {
     Curl,
+    /// The short options are read like curl's, with a few additions.
     GhOrGlabApi,
     Httpie,
     Wget,
@@ -52,8 +53,10 @@ impl HttpClient {
         word == "--get" || (is_cluster && option_letters.contains('G'))
     }
 
-    /// Whether the short option with this letter takes a value.
+    /// Whether the short option with this letter takes a value. That value must be skipped even if it does not matter:
+    /// in `curl -o out.json shop.test`, `out.json` is not the URL.
     fn takes_value(self, letter: char) -> bool {
+        // Each letter is one option, so "XHd" stands for `-X`, `-H` and `-d`.
         let letters = match self {
             Self::Curl | Self::GhOrGlabApi | Self::PowerShell => "XHdFouwmAbcerTxKEYyzUCD",
             Self::Httpie => "aAopPs",
@@ -83,14 +86,26 @@ enum RequestPart {
 impl RequestPart {
     /// `None` for an option that is not known to take a value.
     fn set_by(option: &str, client: HttpClient) -> Option<Self> {
-        let has_curl_letters = !matches!(client, HttpClient::Httpie | HttpClient::Wget);
+        use HttpClient::{Curl, GhOrGlabApi, Httpie, PowerShell};
+
+        match (client, option) {
+            (Curl | GhOrGlabApi | PowerShell, "-X") => Some(Self::Method),
+            (Curl | GhOrGlabApi | PowerShell, "-H") => Some(Self::Header),
+            (Curl | GhOrGlabApi | PowerShell, "-d") => Some(Self::Body),
+            (Curl | GhOrGlabApi | PowerShell, "-F") | (GhOrGlabApi, "-f") => Some(Self::Field),
+            (Curl, "-w" | "--write-out") => Some(Self::WriteOut),
+            (GhOrGlabApi, "-q" | "-t" | "--jq") => Some(Self::Other),
+            // For HTTPie, these take no value, and only choose the body's encoding.
+            (Httpie, "--json" | "--form") => None,
+            // Any other short option, such as `-o`.
+            _ if option.len() == 2 => option.ends_with(|letter| client.takes_value(letter)).then_some(Self::Other),
+            _ => Self::set_by_long_option(option),
+        }
+    }
+
+    /// The long options of all clients share one list. Those with a single dash are PowerShell's.
+    fn set_by_long_option(option: &str) -> Option<Self> {
         Some(match option {
-            "-X" if has_curl_letters => Self::Method,
-            "-H" if has_curl_letters => Self::Header,
-            "-d" if has_curl_letters => Self::Body,
-            "-F" if has_curl_letters => Self::Field,
-            // For HTTPie, these only choose the body's encoding.
-            "--json" | "--form" if client == HttpClient::Httpie => return None,
             "--request" | "--method" | "-Method" | "-method" => Self::Method,
             "--url" | "-Uri" | "-uri" => Self::Url,
             "--header" => Self::Header,
@@ -98,12 +113,8 @@ impl RequestPart {
                 Self::Body
             }
             "--form" | "--form-string" | "--data-urlencode" | "--field" | "--raw-field" => Self::Field,
-            "-f" if client == HttpClient::GhOrGlabApi => Self::Field,
-            "-q" | "-t" | "--jq" if client == HttpClient::GhOrGlabApi => Self::Other,
-            "-w" | "--write-out" if client == HttpClient::Curl => Self::WriteOut,
             "--output" | "--user" | "--cookie" | "--cacert" | "--proxy" | "--auth" | "--timeout" => Self::Other,
             _ if option.starts_with("--data") => Self::Body,
-            _ if option.len() == 2 && option.ends_with(|letter| client.takes_value(letter)) => Self::Other,
             _ => return None,
         })
     }

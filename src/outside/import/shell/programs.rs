@@ -289,7 +289,8 @@ pub(super) fn inline_code(command: &Command) -> Option<&str> {
     if runs_input { command.input.as_ref()?.text() } else { None }
 }
 
-/// The name of the file that a command runs, itself or through an interpreter.
+/// The name of the file that a command runs: `pay.py` for both `./pay.py` and `python pay.py`. `None` for a runner that
+/// names no script file, as in `npm test`.
 pub(super) fn script_file(command: &Command) -> Option<&str> {
     let (program, arguments) = command.words.split_first()?;
     let path = if is_script_runner(base_name(program)) {

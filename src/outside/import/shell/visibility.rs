@@ -33,12 +33,19 @@ impl OutputVisibility {
     pub(in crate::import) fn shows_status_in(self, printed: &str) -> bool {
         match self {
             Self::Hidden => false,
-            // If `head` has reached its limit, its last line may be from the body, unless it printed only a number.
-            // A harness that trims blank lines hides that, so the number must also have a line to itself.
             Self::FirstLines(limit) => {
                 let is_number = |text: &str| text.trim().parse::<u16>().is_ok();
-                let ends_with_number = printed.trim_end().lines().next_back().is_some_and(is_number);
-                is_number(printed) || (ends_with_number && printed.lines().count() < limit)
+                // An output such as `404`, with no body before it, is taken for the status.
+                if is_number(printed) {
+                    return true;
+                }
+
+                // If `head -5` printed five lines, it may have cut off the status, and stopped within the body.
+                let seems_uncut = printed.lines().count() < limit;
+                // A harness that trims blank lines makes a cut output seem uncut. So the number must also be alone on
+                // its line, unlike the one in `Order 404`.
+                let is_last_line_number = printed.trim_end().lines().next_back().is_some_and(is_number);
+                seems_uncut && is_last_line_number
             }
             Self::PrintedToEnd => true,
         }

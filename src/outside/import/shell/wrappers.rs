@@ -50,7 +50,7 @@ const SSH_VALUE_OPTIONS: &str = "-b -c -D -E -e -F -i -J -L -l -m -O -o -p -R -S
 const SUBCOMMAND_WORDS_MAX: usize = 3;
 
 pub(super) struct WrappedCommand {
-    /// The host or container on which the inner command runs. Empty if the wrapper names none.
+    /// The host or container on which the inner command runs. Empty except for SSH and `CONTAINER_PROGRAMS`.
     pub target: String,
     pub inner: InnerSource,
 }
@@ -71,7 +71,15 @@ pub(super) enum InnerSource {
     StandardInput,
 }
 
-/// `None` if the command is not a known wrapper.
+/// `None` if the program is not a known wrapper, or is not used as one, as in `docker ps` or `bash run.sh`.
+///
+/// | Command | Target | Inner source |
+/// |---|---|---|
+/// | `sudo -u app psql`, `kubectl exec db1 -- psql` | | The command `psql` |
+/// | `docker exec db1 psql` | `db1` | The command `psql` |
+/// | `bash -c psql`, `eval psql` | | The line `psql` |
+/// | `ssh db1 psql` | `db1` | The line `psql` |
+/// | `ssh db1` | `db1` | Standard input |
 pub(super) fn wrapped_command(command: &Command) -> Option<WrappedCommand> {
     let (program, arguments) = command.words.split_first()?;
     let program = programs::base_name(program);

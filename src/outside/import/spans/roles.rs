@@ -117,6 +117,15 @@ fn client_role(request: &Request, position: CallPathPosition, options: &TrackedO
     }
 }
 
+/// The first row that applies decides:
+///
+/// | The handler | Role |
+/// |---|---|
+/// | Is below a delivery | `Other` |
+/// | Serves a read such as a `GET` | `IgnoredRequest` |
+/// | Is not selected, and is outside any call or directly below a tool | `IgnoredRequest` |
+/// | Is below a call or a proxy, and only forwards | `Proxy` |
+/// | Any other | `Delivery` |
 fn handler_role(request: &Request, position: CallPathPosition, caller_is_tool: bool, only_forwards: bool) -> SpanRole {
     // The call has already arrived. This is an inner layer of the same server, or a consumer that works for the call.
     if position == CallPathPosition::BelowDelivery {

@@ -132,17 +132,17 @@ impl Span {
     pub(in crate::import) fn memory_usage(&self) -> MemoryUsage {
         // Memory is measured in ordinary spans. A tool run counts as `CALL_WEIGHT` of them. So does an entry of a
         // browser's HAR file, which is converted to a span.
-        let weight = if self.format == LogFormat::Har || self.is_tool() { CALL_WEIGHT } else { 1 };
+        let base_weight = if self.format == LogFormat::Har || self.is_tool() { CALL_WEIGHT } else { 1 };
         let span_names = [&*self.trace_id, &*self.service_name];
         let Some(request) = self.request() else {
-            return MemoryUsage { weight, text_bytes: memory::bytes_for_long_names(span_names) };
+            return MemoryUsage { base_weight, text_bytes: memory::bytes_for_long_names(span_names) };
         };
 
         let request_names = [&*request.operation, &*request.target, request.key.text().unwrap_or_default()];
         let name_bytes = memory::bytes_for_long_names(request_names.into_iter().chain(span_names));
         let argument_bytes = request.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         let result_bytes = request.result_excerpt.as_deref().map_or(0, str::len);
-        MemoryUsage { weight, text_bytes: name_bytes + argument_bytes + result_bytes }
+        MemoryUsage { base_weight, text_bytes: name_bytes + argument_bytes + result_bytes }
     }
 
     pub(super) fn request(&self) -> Option<&Request> {
@@ -204,6 +204,17 @@ fn is_complete_export(record: &SpanRecord) -> bool {
     record.string_attribute(&["retryscope.outcome"]).is_some_and(|outcome| !outcome.starts_with("not known"))
 }
 
+/// The first row that applies decides. A *request* is a `Handler` in a server or consumer, and otherwise a `Client`.
+///
+/// | The span | Activity |
+/// |---|---|
+/// | Is named by `--effect`, or without that option is an exported commit | `Effect`, or `Other` if it failed |
+/// | Is named by `--match` | A request |
+/// | Names a database | `Database`, or `Other` if it has no usable [`statement`] |
+/// | Runs a tool, or belongs to a server or consumer | A request |
+/// | Calls a language model | `ModelRequest` |
+/// | Is internal, or is another MCP request | `Other` |
+/// | Anything else, such as a client's `POST` | A request |
 fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interner) -> Activity {
     let matches = |pattern: &Pattern| pattern.matches_span(record);
     let database = record.database().map(Fingerprint::of);
@@ -265,12 +276,10 @@ fn statement(record: &SpanRecord, options: &TrackedOptions) -> Option<Statement>
         // A write that timed out or lost its connection may have been applied. After any other error, it wrote nothing,
         // and so counts as a read.
         write @ Statement::Write(_) if record.has_failed => {
-            let outcome = failure::outcome_of_span_error(&record.error_message());
-            Some(if matches!(outcome, Some(CallOutcome::TimedOut | CallOutcome::ConnectionReset)) {
-                write
-            } else {
-                Statement::Read
-            })
+            match failure::outcome_of_span_error(&record.error_message()) {
+                Some(CallOutcome::TimedOut | CallOutcome::ConnectionReset) => Some(write),
+                _ => Some(Statement::Read),
+            }
         }
         statement => Some(statement),
     }

@@ -72,6 +72,7 @@ pub(in crate::import) fn is_understood(script: &str) -> bool {
     })
 }
 
+/// `None` for a change to the schema, and for a statement that is empty or has an unknown verb.
 fn classify_one(tokens: &[&str]) -> Option<Statement> {
     let tokens = &tokens[verb_index(tokens)?..];
     // Go's libraries write `sql.tx.rollback`, and MongoDB's `orders.insert`.

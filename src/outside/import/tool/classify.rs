@@ -27,6 +27,15 @@ const FILE_TOOL_WORDS: &str = "write edit replace create insert append patch del
     string content multi file files directory";
 const HTTP_WORDS: &str = "http fetch request api curl";
 
+/// The first row that applies decides the access:
+///
+/// | Tool | Example | Access |
+/// |---|---|---|
+/// | Changes only the workspace | `Edit`, `mcp__fs__write_file` | `Idempotent` |
+/// | Is known to read | `git_status` | `Read` |
+/// | Is given an HTTP request or a query | `http_request`, `run_sql` | That of the request or query |
+/// | Has a telling name | `get_order`, `create_issue` | That of the name |
+/// | Any other | `frobnicate` | `MayWrite` |
 pub(super) fn classify_tool(tool: &str, input: &Map<String, Value>) -> (Access, ToolKind) {
     let base_name = access::base_name(tool);
     let name_words = words::split(base_name);
@@ -108,7 +117,9 @@ fn classify_query(tool: &str, name_words: &[String], input: &Map<String, Value>)
     let access = match sql::classify(query) {
         Some(Statement::Write(WriteKind::Insert)) => Access::Create,
         Some(Statement::Read | Statement::Transaction(_)) if sql::is_understood(query) => Access::Read,
+        // Another kind of write, or a script with an unknown statement, as in `SELECT 1; COPY ...`.
         Some(_) => Access::MayWrite,
+        // No statement was recognised, so only the tool's name is left as evidence.
         None => Access::of_name(tool).unwrap_or(Access::MayWrite),
     };
     Some((access, ToolKind::Sql))

@@ -68,6 +68,14 @@ pub(super) fn source_text(tool: &str, input: &Map<String, Value>) -> Option<Sour
 }
 
 /// The source in an argument such as `code` or `script`.
+///
+/// | Tool | Arguments | Source |
+/// |---|---|---|
+/// | `run_code` | `{"code": "ls -l", "language": "bash"}` | Shell, by its language |
+/// | `run_shell` | `{"code": "ls -l"}` | Shell, by the tool's name |
+/// | `run_script` | `{"script": "ls -l"}` | Shell, by the script's first words |
+/// | `run_code` | `{"code": "ls -l"}` | Code, by default |
+/// | `run_script` | `{"script": "deploy"}` | None |
 fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Option<SourceText> {
     let name_has = |wanted: &str| name_words.iter().any(|word| word == wanted);
     let code = first_text(input, &CODE_FIELDS)?;

@@ -127,6 +127,13 @@ fn parse_python_repr(text: &str) -> Option<Value> {
 }
 
 /// The content of a value that is only a wrapper: an envelope, a content block, or a list of one block.
+///
+/// | Value | Content |
+/// |---|---|
+/// | `{"type": "text", "text": "ok"}`, alone or as a list of one | `"ok"` |
+/// | `{"content": "ok"}` or `{"output": "ok", "success": true}` | `"ok"` |
+/// | `{"content": [], "structuredContent": {"id": 7}}` | `{"id": 7}` |
+/// | `{"id": 7, "content": "Hi"}`, a string, or a list of two blocks | `None` |
 fn wrapper_content(output: &Value) -> Option<&Value> {
     if let Some([block]) = output.as_array().map(Vec::as_slice) {
         return if block["json"].is_object() { Some(&block["json"]) } else { block_text(block) };

@@ -191,7 +191,7 @@ impl Conversation {
             container_id,
             memory_usage: MemoryUsage {
                 // The fixed cost of an empty conversation. One unit of weight is about 512 bytes.
-                weight: CONVERSATION_WEIGHT,
+                base_weight: CONVERSATION_WEIGHT,
                 text_bytes: memory::bytes_for_long_names([session_name]),
             },
             ..Self::default()

@@ -45,7 +45,8 @@ pub(super) fn unwrap_subagent_line(mut record: Value) -> Value {
     line
 }
 
-/// `None` if the record is not a message.
+/// `None` if the record is not recognised. A known record that adds nothing to the conversation, such as a system
+/// prompt or Claude Code's bookkeeping, gives a `ParsedRecord` without entries.
 pub(super) fn parse(record: &Value) -> Option<ParsedRecord> {
     let kind = record["type"].as_str().unwrap_or_default();
     // Claude Code wraps each message in a line with its own metadata.
@@ -165,12 +166,13 @@ fn add_gemini_cli_calls(message: &Value, parsed: &mut ParsedRecord) {
         let mut parts = call["result"].as_array().into_iter().flatten();
         let response = parts.find_map(|part| part.get("functionResponse")).map(|part| &part["response"]);
         let has_failed = call["status"] == "error" || call["status"] == "cancelled";
-        if let Some(response) = response.or(call.get("resultDisplay")) {
-            parsed.entries.push(gemini_result(&id, response, has_failed));
-        } else if has_failed {
+        let output = match response.or(call.get("resultDisplay")) {
+            Some(output) => output,
             // A call that failed without any output has only its status as a result.
-            parsed.entries.push(gemini_result(&id, &call["status"], has_failed));
-        }
+            None if has_failed => &call["status"],
+            None => continue,
+        };
+        parsed.entries.push(gemini_result(&id, output, has_failed));
     }
 }
 

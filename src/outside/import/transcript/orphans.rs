@@ -78,20 +78,22 @@ impl OrphanCallCounts {
 
 /// The scoped id under which to look for an orphan's call. `None` if the import must warn in any case.
 fn scoped_call_id(conversation: &Conversation, orphan: &OrphanResult) -> Option<Fingerprint> {
-    if orphan.is_ambiguous {
-        // After a timeout, a retry may follow. To match the retry to a call in another conversation, the import needs a
-        // session id and a time. Without them it could miss a duplicate, so it must warn even if the call exists.
-        let can_match_retry = conversation.has_session_id && orphan.has_time;
-        if can_match_retry { Some(id_in_session(&orphan.call_id, &conversation.session_name)) } else { None }
-    } else if orphan.call_id.len() >= RANDOM_ID_BYTES_MIN {
-        // A long id is random, so no other session uses it for a different call.
-        Some(id_in_any_session(&orphan.call_id))
-    } else if conversation.has_session_id {
-        // A short id, such as `call_1`, identifies a call only within its session.
-        Some(id_in_session(&orphan.call_id, &conversation.session_name))
-    } else {
-        None
+    // A long id is random, so no other session uses it for a different call.
+    let has_random_id = orphan.call_id.len() >= RANDOM_ID_BYTES_MIN;
+    if has_random_id && !orphan.is_ambiguous {
+        return Some(id_in_any_session(&orphan.call_id));
     }
+
+    // Any other call must be in the same session. A short id, such as `call_1`, identifies a call only there. And after
+    // an ambiguous result, a retry may follow, which the import matches to the call by session id and time.
+    if !conversation.has_session_id {
+        return None;
+    }
+    // Without a time, the import could miss that retry, so it must warn even if the call exists.
+    if orphan.is_ambiguous && !orphan.has_time {
+        return None;
+    }
+    Some(id_in_session(&orphan.call_id, &conversation.session_name))
 }
 
 fn id_in_session(call_id: &str, session_name: &str) -> Fingerprint {

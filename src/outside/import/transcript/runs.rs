@@ -121,7 +121,7 @@ impl TracedSteps {
         for mut child in children.into_iter().filter(Value::is_object) {
             child["trace_id"] = trace.clone();
             let child_usage = self.add(child, line, options).unwrap_or_default();
-            usage.weight += child_usage.weight;
+            usage.base_weight += child_usage.base_weight;
             usage.text_bytes += child_usage.text_bytes;
         }
     }
@@ -263,7 +263,7 @@ impl TracedStep {
         let names = [id, &self.name, &self.trace].into_iter().filter_map(Value::as_str);
         let error_bytes = self.status_message.to_string().len();
         let text_bytes = self.input.0.len() + self.output.0.len() + error_bytes + memory::bytes_for_long_names(names);
-        MemoryUsage { weight: TRACED_STEP_WEIGHT, text_bytes }
+        MemoryUsage { base_weight: TRACED_STEP_WEIGHT, text_bytes }
     }
 
     fn name(&self) -> &str {

@@ -13,7 +13,7 @@ const CURL_COULD_NOT_CONNECT: i64 = 7;
 const CURL_HTTP_ERROR: i64 = 22;
 const CURL_TIMED_OUT: i64 = 28;
 
-/// How one curl command failed. `None` if it reports no failure of a known kind.
+/// How one curl command failed. `None` if it succeeded, or if the output does not show how it failed.
 ///
 /// `place` is this curl's position in its command line, and `output` comes from the whole line. `prints_status` says
 /// whether it ran with `-w '%{http_code}'`, which prints the HTTP status after the response.
@@ -62,7 +62,8 @@ fn curl_exit_code(place: &PlaceInCommand, output: ShellOutput<'_>) -> Option<i64
 /// Decides whether a number at the end of the output is the status of a failed request.
 fn failure_in_final_number(printed: &str, place: &PlaceInCommand, prints_status: bool) -> Option<CallOutcome> {
     let failure = parse_final_error_status(printed)?;
-    // A number such as 500 claims nothing about the effect, so it is always accepted.
+    // After a 500, the request may or may not have taken effect. Mistaking such a number for a status therefore cannot
+    // hide an effect, so it needs no further evidence.
     if failure.is_ambiguous() {
         return Some(failure);
     }

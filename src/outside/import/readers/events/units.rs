@@ -58,6 +58,15 @@ impl LoggedTime {
 }
 
 /// Gives each event its final time. Returns a warning if the unit is in doubt.
+///
+/// | Besides ambiguous numbers, the log has (first match) | They count | Warning |
+/// |---|---|---|
+/// | A `Date` | Seconds | No |
+/// | An `Elapsed` time | Milliseconds | Yes |
+/// | A call that would last over 15 minutes if they were seconds | Milliseconds | Yes |
+/// | None of these | Seconds | Yes |
+///
+/// A log without ambiguous numbers keeps its times. It gets a warning only for elapsed times with an unusual timeout.
 pub(super) fn resolve_ambiguous_times(events: &mut [Event]) -> Option<String> {
     let has_date = events.iter().any(|event| matches!(event.logged_at, LoggedTime::Date(_)));
     let has_elapsed = events.iter().any(|event| matches!(event.logged_at, LoggedTime::Elapsed { .. }));

@@ -6,13 +6,13 @@
 //!
 //! The rules are heuristics. They look at each result's [`ResultConfirmation`]:
 //!
-//! | Confirmation | Example | Can be doubted |
+//! | First result | Example | Becomes |
 //! |---|---|---|
-//! | `Confirmed` | `Done`, or `{"id": 7}` | No |
-//! | `Content` | A long text, such as a web page | No |
-//! | `Running` | `{"status": "pending"}` | Yes |
-//! | `Empty` | `{}` | Yes |
-//! | `Unclear` | Any other short message | Yes |
+//! | `Confirmed` | `Done`, or `{"id": 7}` | (It stays a success.) |
+//! | `UnrelatedContent` | A long text, such as a web page | (It stays a success.) |
+//! | `Running` | `{"status": "pending"}` | `TimedOut`, if it is repeated before the user speaks again |
+//! | `Unclear` | A short message that confirms nothing | `Unconfirmed`, if the repeat shows that a success looks different |
+//! | `Empty` | `{}` | `Unconfirmed`, in the same case, or if a tool that creates things is repeated before the user speaks again |
 
 use serde_json::Value;
 
