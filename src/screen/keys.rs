@@ -222,8 +222,14 @@ pub(crate) fn display_name(event: &KeyEvent, ascii: bool) -> Option<String> {
     }
 }
 
-/// A hint for a character key that is not bound in this context. The hint names a screen on which the key works:
-/// `X does nothing here; on the Map tab: next x-axis parameter`.
+/// A hint for a key that is not bound in this context. `None` if it is not a character key, or is pressed with Alt,
+/// Super or Meta.
+///
+/// | The key | Hint |
+/// |---|---|
+/// | Picks a run, but a lesson is open | `3 does nothing here; press Esc first to pick a strategy or a fault` |
+/// | Works on another screen | `X does nothing here; on the Map tab: next x-axis parameter` |
+/// | Works nowhere | `ß does nothing here; press ? for help` |
 pub(crate) fn unbound_key_hint(context: Context, event: &KeyEvent) -> Option<String> {
     let KeyCode::Char(_) = event.code else { return None };
     let table_name = name_in_key_table(event)?;
@@ -231,15 +237,12 @@ pub(crate) fn unbound_key_hint(context: Context, event: &KeyEvent) -> Option<Str
     let binding_elsewhere =
         binding_of_key(Context::Run, &table_name).or_else(|| BINDINGS.iter().find(|row| row.has_key(&table_name)));
 
+    let picks_run = binding_elsewhere.is_some_and(|row| row.keys == DIGITS || matches!(row.action, Action::Fault(_)));
     let advice = match binding_elsewhere {
+        Some(_) if picks_run && context.is_lesson() => "press Esc first to pick a strategy or a fault".to_owned(),
         Some(binding) => {
-            let picks_run = binding.keys == DIGITS || matches!(binding.action, Action::Fault(_));
-            if picks_run && context.is_lesson() {
-                "press Esc first to pick a strategy or a fault".to_owned()
-            } else {
-                let location_phrase = binding.contexts[0].into_str();
-                format!("{location_phrase}: {}", binding.help)
-            }
+            let location_phrase = binding.contexts[0].into_str();
+            format!("{location_phrase}: {}", binding.help)
         }
         None => "press ? for help".to_owned(),
     };

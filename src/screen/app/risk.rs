@@ -75,6 +75,12 @@ impl App {
         if hides_right_answer { self.risk_to_hidden_answer(lesson, command) } else { None }
     }
 
+    /// | The quiz | Closed by | Asks first |
+    /// |---|---|---|
+    /// | Standalone | Any command | If it has votes, and right answers that are still to be shown |
+    /// | In a workshop | A choice from the menu | Never |
+    /// | In a workshop | Esc | Always |
+    /// | In a workshop | Another command | If it is on an open question |
     fn risk_of_closing_quiz(&self, command: Command) -> Option<Risk> {
         let quiz = &self.lesson_or_quiz;
         if quiz.workshop_quiz.is_none() {
@@ -124,17 +130,25 @@ impl App {
         if is_safe { None } else { Some(Risk::RevealsRightAnswer) }
     }
 
-    /// How the user must press the key again in order to confirm. Only `AnyPress` accepts a held key. `AfterPause`
-    /// leaves time to read the prompt, which protects the vote of an audience.
+    /// How the user must press the key again in order to confirm:
+    ///
+    /// | Timing | A held key confirms | A quick double press confirms | A press after a pause confirms |
+    /// |---|---|---|---|
+    /// | `AfterPause` | no | no | yes |
+    /// | `DoublePressOrPause` | no | yes | yes |
+    /// | `AnyPress` | yes | yes | yes |
     pub(super) fn confirmation_for(&self, risk: Risk) -> ConfirmationTiming {
-        match risk {
-            Risk::RevealsRightAnswer | Risk::LeavesQuiz | Risk::ReopensVote if self.has_voting_audience() => {
-                ConfirmationTiming::AfterPause
-            }
-            Risk::DiscardsQuiz | Risk::DiscardsEdits => ConfirmationTiming::DoublePressOrPause,
-            _ if self.has_voting_audience() || self.has_edits() => ConfirmationTiming::DoublePressOrPause,
-            _ => ConfirmationTiming::AnyPress,
+        let disturbs_vote = matches!(risk, Risk::RevealsRightAnswer | Risk::LeavesQuiz | Risk::ReopensVote);
+        if disturbs_vote && self.has_voting_audience() {
+            // The pause gives the speaker time to read the prompt.
+            return ConfirmationTiming::AfterPause;
         }
+
+        let may_lose_work = matches!(risk, Risk::DiscardsQuiz | Risk::DiscardsEdits) || self.has_edits();
+        if may_lose_work || self.has_voting_audience() {
+            return ConfirmationTiming::DoublePressOrPause;
+        }
+        ConfirmationTiming::AnyPress
     }
 
     /// The request for confirmation, if quitting would lose answers or edits, or end a talk.

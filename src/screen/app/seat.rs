@@ -157,8 +157,10 @@ impl Seat {
     pub fn shows_list(&self) -> bool {
         match self.app.top_layer() {
             Layer::Screen(PlaceView::Advice) => !self.app.shows_advice_result(),
-            Layer::Screen(view) => matches!(view, PlaceView::Levels | PlaceView::WhatIf | PlaceView::Fix),
-            layer => matches!(layer, Layer::Modal(_) | Layer::Details { .. }),
+            Layer::Screen(PlaceView::Levels | PlaceView::WhatIf | PlaceView::Fix)
+            | Layer::Modal(_)
+            | Layer::Details { .. } => true,
+            _ => false,
         }
     }
 

@@ -142,11 +142,14 @@ fn parts(area: Rect, input: &ViewInput<'_>) -> [Rect; 3] {
 
 /// The lines of the status message that replaces the key bar, if any.
 ///
-/// Some screens have a *caption*, a sentence that narrates the run. Those screens show errors and confirmations in the
-/// caption instead.
+/// Some screens have a *caption*, a sentence that narrates the run. That decides what a message replaces:
+///
+/// | Message | With a caption | Without a caption |
+/// |---|---|---|
+/// | `Elsewhere`, a hint about the pressed key, such as "This is the last page." | The key bar | The key bar |
+/// | `Problem`, an error, or `News`, a confirmation | The caption | The key bar |
 fn footer_message(input: &ViewInput<'_>, area: Rect) -> Vec<Line<'static>> {
     let (role, text) = match input.message {
-        // This is a hint about the key that was just pressed, such as "This is the last page."
         Some(StatusMessage::Elsewhere(text)) => (StyleRole::WARNING, text),
         Some(StatusMessage::Problem(text)) if !input.has_caption => (StyleRole::Bad, text),
         Some(StatusMessage::News(text)) if !input.has_caption => (StyleRole::Title, text),

@@ -220,7 +220,8 @@ impl Screen {
             // The first changes of a canvas erase the screen and draw everything.
             with_row_sizes(changes, doubled_before, doubled_row)
         } else if doubled_row != doubled_before {
-            // A row that changes its size may lose its text, so write every cell again while no row is doubled.
+            // A row that changes its size may lose its text, so reset the old doubled row, write every cell in normal
+            // size, and only then double the new row.
             let no_doubled_row = None;
             with_row_sizes(canvas.escapes_for_full_redraw(no_doubled_row), doubled_before, doubled_row)
         } else if self.overwrites_next_frame {

@@ -43,8 +43,12 @@ pub(super) fn offer_next_steps(entries: &mut Vec<Entry>, app: &App, input: &View
     }
 }
 
-/// After a duplicate, suggests the digit of the strategy that fixes it, in place of the hint for playing. If no
-/// strategy fixes it, suggests the key for the Why screen.
+/// After a duplicate, turns one hint into a suggestion:
+///
+/// | The fix | The hint that changes | Becomes |
+/// |---|---|---|
+/// | A strategy of the grid, such as the fourth | Play | `4 see the fix` |
+/// | None of those strategies | Why | `w see the fix` |
 fn offer_fix(entries: &mut [Entry], input: &ViewInput<'_>) {
     if !fix::is_needed(input.trace()) {
         return;

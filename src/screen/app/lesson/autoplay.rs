@@ -1,7 +1,8 @@
 //! Autoplay, also called kiosk mode, in which the lesson turns its own pages and starts again after the last one.
 //!
 //! Each page plays its run, and then stays for its reading time. A page with 20 words stays for 2.5 s + 20 × 0.35 s.
-//! Some pages pause their run midway. Autoplay waits for a reading time there too, and then plays on.
+//! Some pages pause their run midway. Such a stop lasts 0.35 s for each word of its sentence. The 2.5 s count only once
+//! for each page, when its run has ended.
 
 use std::time::Duration;
 
@@ -43,11 +44,12 @@ impl App {
         }
 
         self.talk.autoplay_elapsed = Some(Duration::ZERO);
+        let is_last_page = self.lesson_or_quiz.is_at_end();
         if self.is_page_unfinished() {
             self.start_or_resume_playback();
-        } else if self.lesson_or_quiz.is_at_end() {
+        } else if is_last_page {
             self.lesson_or_quiz.restart();
-            // A page always loads at its end, and `play_page` rewinds it.
+            // The first page loads with its run already played. `play_page` rewinds that run, and plays it.
             self.load_page_at_end();
             self.play_page();
         } else {

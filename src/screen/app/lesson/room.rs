@@ -24,7 +24,7 @@ impl App {
     }
 
     /// Shows the join screen with the computer's current address. A computer can have several addresses, so if the
-    /// screen is already shown, this moves on to the next address.
+    /// screen is already shown, this moves on to the next address, unless refreshing the addresses finds a change.
     pub(in crate::app) fn show_join_screen(&mut self) {
         let was_shown = self.overlay == Some(Overlay::Join);
         self.open_overlay(Overlay::Join);

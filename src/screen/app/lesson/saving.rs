@@ -4,7 +4,7 @@
 //! A standalone quiz is saved only if the user has named a file with `--out`. A workshop has two quizzes, which the
 //! host saves with Ctrl-S.
 //!
-//! For example, `q` in the middle of a quiz warns that a second `q` discards the answers, and calls
+//! With `--out`, `q` in the middle of a quiz warns that a second `q` discards the answers, and calls
 //! `save_abandoned_quiz`. The warning stays if the save fails. Once the file is written,
 //! "The answers so far are saved" replaces the warning.
 
@@ -15,6 +15,15 @@ use crate::screens::reply::SaveRequest;
 impl App {
     /// Takes the runtime's confirmation or error message, tells the user, and keeps it for the results page.
     /// The confirmation is empty if the user has named no file.
+    ///
+    /// The first row that applies decides:
+    ///
+    /// | Situation | The result appears |
+    /// |---|---|
+    /// | No file was named, so nothing was written. | Nowhere |
+    /// | The app is asking whether to quit. | In that prompt |
+    /// | In a workshop, no results page is visible. | In a status message |
+    /// | Any other | Only on the results page |
     pub(crate) fn record_quiz_save(&mut self, save_result: Result<String, String>) {
         let has_no_file_to_save_to = save_result.as_ref().is_ok_and(String::is_empty);
         if has_no_file_to_save_to {
@@ -62,10 +71,13 @@ impl App {
         }
     }
 
-    /// The result of the latest attempt to save. If a workshop has received more votes since a successful save, the
-    /// confirmation is out of date, and this returns `None`.
+    /// The result of the latest attempt to save. `None` if there was no attempt, or if its confirmation is out of date.
     pub(crate) fn current_quiz_save(&self) -> Option<&Result<String, String>> {
-        self.last_quiz_save.as_ref().filter(|save_result| save_result.is_err() || !self.has_unsaved_workshop_quiz())
+        match self.last_quiz_save.as_ref()? {
+            // The workshop has received more votes since the save.
+            Ok(_) if self.has_unsaved_workshop_quiz() => None,
+            save_result => Some(save_result),
+        }
     }
 
     pub(super) fn has_unsaved_workshop_quiz(&self) -> bool {

@@ -32,21 +32,21 @@ impl App {
                 self.search_screen_mut().turn_to(tab);
             }
 
-            _ => match view_opened_by(action) {
-                // `Ordinary` says that the summary was opened by its key, and not by stepping past the end of a run.
-                Some(PlaceView::Summary) if self.active_view() != PlaceView::Summary => {
-                    self.open_summary(PlaceOrigin::Ordinary);
+            // `Ordinary` says that the summary was opened by its key, and not by stepping past the end of a run.
+            Action::Summary if self.active_view() != PlaceView::Summary => self.open_summary(PlaceOrigin::Ordinary),
+            // From a lesson page, the user explores whatever that page shows.
+            Action::PickRun if self.active_view() == PlaceView::LessonPage => self.explore_page(),
+            // The levels are another part of the workshop, so they replace its quiz. The quiz's votes are kept.
+            Action::Challenges if self.lesson_or_quiz.workshop_quiz.is_some() => {
+                self.close_quiz();
+                self.open_view(PlaceView::Levels);
+            }
+
+            _ => {
+                if let Some(view) = view_opened_by(action) {
+                    self.toggle_view(view);
                 }
-                // From a lesson page, the user explores whatever that page shows.
-                Some(PlaceView::Run) if self.active_view() == PlaceView::LessonPage => self.explore_page(),
-                // The levels are another part of the workshop, so they replace its quiz. The quiz's votes are kept.
-                Some(PlaceView::Levels) if self.lesson_or_quiz.workshop_quiz.is_some() => {
-                    self.close_quiz();
-                    self.open_view(PlaceView::Levels);
-                }
-                Some(view) => self.toggle_view(view),
-                None => {}
-            },
+            }
         }
     }
 

@@ -1,8 +1,14 @@
 //! Refuses to open a screen that would give away an answer.
 //!
 //! A lesson page stops a run at its timeout, and asks how often the customer will be charged. If the speaker pressed
-//! `w`, the "Why" screen would show both charges. So the app shows a message instead. Games, quizzes and lessons each
-//! have a function that lists the actions to refuse.
+//! `w`, the "Why" screen would show both charges. So the app shows a message instead.
+//!
+//! | Situation | Refused |
+//! |---|---|
+//! | An unfinished game | Why, What if, Compare, the editor, Search and Map |
+//! | A lesson's open question, or its run before the end | Why, What if, Compare |
+//! | A quiz's question | Most keys that lead to another screen |
+//! | A quiz's results, before the answers are shown | What if |
 
 use crate::app::{App, PlaceView};
 use crate::keys::Action::{

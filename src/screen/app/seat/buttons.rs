@@ -56,7 +56,7 @@ pub(super) fn for_screen(app: &App) -> Vec<SeatButton> {
 
     let mut buttons = match context {
         Context::FixIt => setting_buttons(app),
-        // The order is reversed so that "next" comes last, where `game_buttons` puts it to avoid a double tap.
+        // The order is reversed so that "next" comes last. A double tap could otherwise hit it, and skip the result.
         Context::FixSolved => game::buttons::after_fix().iter().rev().map(SeatButton::from_game_button).collect(),
         _ => app.visible_game_state().map(|state| game_buttons(state, groups.bottom_row)).unwrap_or_default(),
     };
@@ -86,11 +86,15 @@ fn key_button(app: &App, context: Context, (key, usual_label): &KeyButton) -> Se
 }
 
 fn is_available(app: &App, action: Action) -> bool {
-    let has_nowhere_to_go = action == Action::Close && app.escape_effect().is_none();
     // An overlay, such as the help, takes the keys itself, so the rules of the screen below do not apply.
-    app.overlay.is_some() || (app.refusal_reason(action).is_none() && !has_nowhere_to_go)
+    if app.overlay.is_some() {
+        return true;
+    }
+    let has_nowhere_to_go = action == Action::Close && app.escape_effect().is_none();
+    !has_nowhere_to_go && app.refusal_reason(action).is_none()
 }
 
+/// A more specific label for Esc. `None` keeps the button's usual label.
 fn escape_label(app: &App) -> Option<&'static str> {
     if app.overlay.is_some() || app.working_context() == Context::Typing {
         return None;

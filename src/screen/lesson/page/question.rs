@@ -135,6 +135,15 @@ pub(super) fn add_answer(text: &mut TextBlock, input: &PageInput<'_>, question: 
 }
 
 /// An option on the answer page, marked as right or wrong.
+///
+/// | Option | Votes are shown | Row, in a wide terminal |
+/// |---|---|---|
+/// | Right | no | `The answer is 3: Two` |
+/// | Right | yes | `✓ 3 Two`, and its bars |
+/// | Wrong | no | `✗ 2 One` |
+/// | Wrong | yes | `✗ 2 One`, and its bars |
+///
+/// The option that a single user picked also gets `(your answer)`.
 fn revealed_option(input: &PageInput<'_>, index: usize, option: &Choice, columns: usize) -> Line<'static> {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
@@ -193,6 +202,7 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
         // Only the speaker can tell a room behind one router from one person voting repeatedly.
         let most = input.most_votes_from_one_address;
         let warning = if most >= SAME_ADDRESS_WARNING { format!(", {most} from one address") } else { String::new() };
+        // For example, "18 voted, 12 from one address; v shows them".
         let count = format!("{} voted{warning}; {toggle}", poll.turnout_this_round());
         // A narrow screen drops the last sentences. "Second vote" comes first, in case Tab was pressed by mistake.
         return if is_first_round {
@@ -208,6 +218,8 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
             format!("Second count; Tab goes back. 1-{options} adds a hand, V types numbers.")
         };
     }
+
+    // A single user answers.
     if poll.is_closed {
         return "Already revealed. Press Home twice to start over.".to_owned();
     }
@@ -224,9 +236,13 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
 fn shows_votes(lesson: &LessonState) -> bool {
     let poll = lesson.poll();
     let counts_hands = lesson.has_voting_audience() && !lesson.phones;
+    if counts_hands {
+        return true;
+    }
+
     let has_votes = poll.totals_by_option().flatten().any(|count| count > 0);
     let is_secret = lesson.phones && lesson.page().kind == PageKind::Question && !poll.is_shown;
-    counts_hands || (has_votes && !is_secret)
+    has_votes && !is_secret
 }
 
 /// Appends a bar and a count for each round of voting, if votes are shown. All bars share one scale.

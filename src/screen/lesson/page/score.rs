@@ -124,6 +124,13 @@ fn with_right_votes(topic: LineBuilder, score: QuestionScore, votes_max: u32, co
     topic.progress_bar(StyleRole::Good, bar_columns, permille, Glyph::Bar, Glyph::Dot).text(StyleRole::Text, count)
 }
 
+/// One sentence for each row that applies:
+///
+/// | Who has answered | Sentence |
+/// |---|---|
+/// | A single user | `You got 2 of 4 right, 1 skipped.` |
+/// | A room | `The room got 50 % right.` |
+/// | A room, in both rounds of a question | `Discussed questions: 30 % right before, 70 % after.` |
 fn score_sentences(score: &Score) -> Vec<String> {
     let mut sentences = Vec::new();
     let skipped = if score.skipped > 0 { format!(", {} skipped", score.skipped) } else { String::new() };

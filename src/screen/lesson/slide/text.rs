@@ -130,7 +130,8 @@ fn text_block(input: &PageInput<'_>, title: Option<&str>, link: Option<&str>, co
     text
 }
 
-/// The lines of the largest QR code that leaves space for the text. `None` if the link is not a web address.
+/// The lines of the largest QR code that leaves space for the text. `None` if the link is not a web address, or
+/// if even the smallest code is too large.
 fn largest_qr_code(area: Rect, input: &PageInput<'_>, title: Option<&str>, link: &str) -> Option<Vec<Line<'static>>> {
     if !is_web_address(link) {
         return None;

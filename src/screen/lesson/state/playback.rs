@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use retryscope_core::internal::lesson::{self, StopPoint};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::View;
 use retryscope_core::model::{Text, Time};
 use retryscope_core::trace::{EventKind, Trace};
@@ -51,28 +52,37 @@ impl LessonState {
     }
 
     /// The simulated time from which the page plays. If the previous page showed the same run up to 00:30, this page
-    /// continues from there. Otherwise it starts at zero.
+    /// continues from there, unless that would skip its stop. Otherwise it starts at zero.
     pub(crate) fn page_start(&self) -> Time {
-        let (previous_run, previous_end) = if self.page().kind == PageKind::Answer {
-            // An answer continues from the end of its question. The question is not always on the previous page,
-            // because a quiz asks all its questions first. But both pages share a beat, whose `at` ends the question.
-            let question_end = self.beat().at;
-            (self.current_beat_run(), question_end)
-        } else if self.is_first_page() {
-            return Time::ZERO;
-        } else {
-            self.run_and_end_time_of(self.pages[self.page_index - 1])
-        };
-        let (run, end) = self.run_and_end_time_of(self.page());
-
-        // A page always plays from the start if it compares runs, or shows its run as a chat between user and agent.
+        // A page always plays from the start if it has several runs, or shows its run as a chat between user and agent.
         let staging = self.staging();
         let shows_one_stage = self.beat().screen == View::Run && staging.versus.is_none() && staging.chat.is_none();
-        let can_continue = shows_one_stage && previous_run == run && previous_end <= end;
-        // Only a summary needs its runs to find its stop, and a summary never continues.
-        let no_summary_runs = [];
-        let would_skip_stop = self.speaker_stop(&no_summary_runs).is_some_and(|stop| stop.at <= previous_end);
-        if can_continue && !would_skip_stop { previous_end } else { Time::ZERO }
+        if !shows_one_stage {
+            return Time::ZERO;
+        }
+
+        let Some((previous_run, previous_end)) = self.previous_run_and_end_time() else { return Time::ZERO };
+        let (run, end) = self.run_and_end_time_of(self.page());
+        if run != previous_run || end < previous_end {
+            return Time::ZERO;
+        }
+
+        // Only a summary needs its runs to find its stop, and this page is not a summary.
+        let would_skip_stop = self.speaker_stop(&[]).is_some_and(|stop| stop.at <= previous_end);
+        if would_skip_stop { Time::ZERO } else { previous_end }
+    }
+
+    /// The run that this page may continue, and the time up to which it was shown. `None` on the first page.
+    fn previous_run_and_end_time(&self) -> Option<(RunSpec, Time)> {
+        if self.page().kind == PageKind::Answer {
+            // An answer continues from the end of its question. The question is not always on the previous page,
+            // because a quiz asks all its questions first. But both pages share a beat, whose `at` ends the question.
+            return Some((self.current_beat_run(), self.beat().at));
+        }
+        if self.is_first_page() {
+            return None;
+        }
+        Some(self.run_and_end_time_of(self.pages[self.page_index - 1]))
     }
 
     /// The playback of the page from `start`, given all runs that it shows. It takes no time if the page is a still.
@@ -80,9 +90,10 @@ impl LessonState {
         let staging = self.staging();
         let screen = self.beat().screen;
         let (_, page_end_time) = self.run_and_end_time_of(self.page());
+        let is_chat = screen == View::Run && staging.chat.is_some();
         let (pace, end) = match screen {
             View::Summary => (Pace::SUMMARY, clock::end(runs)),
-            View::Run if staging.chat.is_some() => (Pace::CHAT, page_end_time),
+            View::Run if is_chat => (Pace::CHAT, page_end_time),
             View::Run | View::CompareStrategies | View::CompareFaults => (Pace::PAGE, page_end_time),
         };
         let end = end.min(clock::end(runs));
@@ -104,7 +115,7 @@ impl LessonState {
         // The setup sentence stays until the stop, or until the end if there is no stop. If that leaves too little time
         // to read the sentence, delay the start of the run.
         let setup_time = schedule.stop_time().unwrap_or(schedule.duration());
-        let is_summary_or_chat = pace != Pace::PAGE;
+        let is_summary_or_chat = screen == View::Summary || is_chat;
         let needs_reading_time = self.setup_sentence().is_some() && !is_summary_or_chat;
         if needs_reading_time && let Some(delay) = SETUP_TIME_MIN.checked_sub(setup_time) {
             return PlaybackSchedule::new(runs, pace.delayed_by(delay), range);

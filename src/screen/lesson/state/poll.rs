@@ -149,10 +149,10 @@ impl LessonState {
         let votes_by_phone = self.phones;
         let Some(poll) = self.asked_poll_mut() else { return };
         poll.choice = Some(option);
-        if !has_audience {
-            poll.pick_unless_closed(option);
-        } else if !votes_by_phone {
-            self.count_hand(StepDirection::Forward);
+        match (has_audience, votes_by_phone) {
+            (false, _) => poll.pick_unless_closed(option),
+            (true, false) => self.count_hand(StepDirection::Forward),
+            (true, true) => {}
         }
     }
 

@@ -33,6 +33,14 @@ impl LessonState {
 
     /// Applies a key to the count that is being typed, and returns whether it used the key. An unused key ends the
     /// typing, and keeps its usual meaning.
+    ///
+    /// | Key | Effect on a count of 12 |
+    /// |---|---|
+    /// | `5` | It becomes 125 if it has just been edited, and otherwise 5. |
+    /// | Backspace | It becomes 1. |
+    /// | Enter, `↓` or space | Typing moves to the next option, or ends after the last option. |
+    /// | `↑` | Typing moves to the previous option, if there is one. |
+    /// | Esc | Typing ends, and the count stays. |
     pub(crate) fn type_into_hand_count(&mut self, key: &KeyEvent) -> bool {
         // Taking the state ends the typing, unless a branch below stores it again.
         let Some(typed) = self.typed_count.take().filter(|typed| typed.page == self.page_index) else { return false };
@@ -56,7 +64,6 @@ impl LessonState {
             }
             KeyCode::Enter | KeyCode::Down | KeyCode::Char(' ') => self.start_typing_option(typed.option + 1),
             KeyCode::Up => self.start_typing_option(typed.option.saturating_sub(1)),
-            // Esc only ends the typing.
             KeyCode::Esc => {}
             _ => return false,
         }

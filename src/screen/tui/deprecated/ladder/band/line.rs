@@ -47,8 +47,11 @@ impl Line {
     pub(super) fn of(message: &Message, trace: &Trace, axis: &Axis, rows: u16) -> Self {
         let start = message.sent_at;
         let latency = trace.scenario().network.latency;
-        let arrival = message.arrives_at().unwrap_or(start + latency);
-        let end = if message.arrives_at().is_some() { arrival } else { start + SimDuration::ms(latency.as_ms() / 2) };
+        let (arrival, end) = match message.arrives_at() {
+            Some(arrival) => (arrival, arrival),
+            // A lost message heads for its usual arrival time, but its line ends halfway.
+            None => (start + latency, start + SimDuration::ms(latency.as_ms() / 2)),
+        };
         let start_x = axis.dot(start);
         Self {
             message: *message,
