@@ -101,18 +101,17 @@ fn needs_operation_id(run: &RunSpec) -> bool {
 
 /// How to set up the record that pins the key.
 fn record_precautions(run: &RunSpec) -> Vec<String> {
-    if !needs_operation_id(run) {
-        return Vec::new();
-    }
     let [name_the_operation, pin_the_key, ..] = recipe::STEPS;
-    let Some(pin) = run.key_source().pin_options() else { return vec![name_the_operation.into(), pin_the_key.into()] };
-
-    let mut items = vec![name_the_operation.into()];
-    let is_every_argument_material = pin.material.is_none();
-    if is_every_argument_material && harness_may_resend_key(run) {
-        items.push("State the material arguments, or every reworded retry goes to a person.".into());
+    match run.key_source().pin_options() {
+        // Without a list, every argument is material, even a description that the model rewords.
+        Some(PinOptions { material: None, .. }) if harness_may_resend_key(run) => vec![
+            name_the_operation.into(),
+            "State the material arguments, or every reworded retry goes to a person.".into(),
+        ],
+        Some(_) => vec![name_the_operation.into()],
+        None if needs_operation_id(run) => vec![name_the_operation.into(), pin_the_key.into()],
+        None => Vec::new(),
     }
-    items
 }
 
 /// Whether the harness can send the operation again without making a new key for each attempt.

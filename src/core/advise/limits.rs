@@ -9,7 +9,7 @@ use crate::search::{Bounds, explore};
 const CALLS_MAX: u32 = 12;
 
 /// The bounds of the exhaustive search: up to two faults in the first three calls. If an SDK retries, the bounds also
-/// cover an outage, and up to 12 calls of one attempt.
+/// cover an outage, and up to 12 calls of one attempt. For example, an SDK with 5 retries gets faults in 6 calls.
 pub fn bounds(scenario: &Scenario) -> Bounds {
     let bounds = Bounds { calls: 3, faults: 2, ..Bounds::default() };
     let Some(sdk) = &scenario.strategy.transport else { return bounds };

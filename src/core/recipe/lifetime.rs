@@ -8,6 +8,8 @@
 //! | 24 h | 30 s | 23 h |
 //! | 5 min | 30 s | 270 s |
 //! | 20 s | 30 s | 0 s, which sends once |
+//! | The service stores no keys. | any | 0 s, which sends once |
+//! | Keys never expire. | any | no limit |
 
 use crate::model::SimDuration;
 use crate::model::spec::RunSpec;
@@ -26,8 +28,6 @@ pub(crate) fn longest_safe_resend_period(run: &RunSpec) -> Option<SimDuration> {
 
 /// Whether the first agent pins its key, and resends it for longer than [`longest_safe_resend_period`].
 pub(crate) fn key_lifetime_lacks_margin(run: &RunSpec) -> bool {
-    run.key_source()
-        .pin_options()
-        .zip(longest_safe_resend_period(run))
-        .is_some_and(|(pin, longest)| pin.key_lifetime > longest)
+    let Some(pin) = run.key_source().pin_options() else { return false };
+    longest_safe_resend_period(run).is_some_and(|longest| pin.key_lifetime > longest)
 }

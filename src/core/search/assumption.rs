@@ -161,6 +161,8 @@ impl Assumption {
 }
 
 /// The assumptions that have failed: one sentence for the first, and one for all others.
+///
+/// Four give "It wrongly assumes that A." and "It also wrongly assumes that B; that C; and that D."
 pub fn describe_wrong_assumptions<'a>(failed: impl IntoIterator<Item = &'a Assumption>) -> Vec<String> {
     let clauses: Vec<&str> = failed.into_iter().map(|assumption| assumption.clause.as_str()).collect();
     let Some((first, others)) = clauses.split_first() else { return Vec::new() };

@@ -144,14 +144,14 @@ impl Lateness {
         Self::Listed(vec![(delay, 1.0)])
     }
 
-    /// The distribution as text.
+    /// The distribution as text: "always 40 s", "10 s with 0.9, 40 s with 0.1" or "log-uniform from 40 s to 2 h".
     pub fn describe(&self) -> String {
         match self {
             Self::Listed(delays) => {
-                let each = delays.iter().map(|(delay, probability)| match delays.len() {
-                    1 => format!("always {}", delay.human()),
-                    _ => format!("{} with {probability}", delay.human()),
-                });
+                if let [(only_delay, _probability)] = delays[..] {
+                    return format!("always {}", only_delay.human());
+                }
+                let each = delays.iter().map(|(delay, probability)| format!("{} with {probability}", delay.human()));
                 each.collect::<Vec<_>>().join(", ")
             }
             Self::Tail { from, to } => format!("log-uniform from {} to {}", from.human(), to.human()),

@@ -112,7 +112,18 @@ pub fn without_copies(mut bounds: Bounds) -> Bounds {
     bounds
 }
 
-/// Everything that a check with these extra runs leaves out, as a comma-separated list.
+/// Everything that a check with these extra runs leaves out, as a comma-separated list with these parts:
+///
+/// | Part | Example | Listed if |
+/// |---|---|---|
+/// | Main gaps | "more faults, other crashes" | Always |
+/// | Kinds of fault | "outages, expired leases" | The bounds allow a fault. |
+/// | Circumstances | "a second worker" | Neither the file nor an ordinary event has them. |
+/// | Combinations | "other combinations" | Ordinary events were run. |
+/// | Long work | "work that outlasts the lock of 30 s" | The contract rules such work out. |
+/// | Delays | "other delays" | The bounds allow a fault. |
+///
+/// If the bounds allow no fault, the list starts with "any injected fault", which covers all kinds and delays.
 pub fn describe_untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
     untested_given_stated_fault(StatedFault::NotCovered, spec, bounds, extra)
 }

@@ -23,7 +23,10 @@ pub enum CulpritSetting {
 }
 
 impl CulpritSetting {
-    /// The setting behind the outcome `harm` of a simulated run. `None` if its faults or restarts explain it.
+    /// The setting behind the outcome `harm` of a simulated run. `None` if no setting is shown to be the cause:
+    /// a fault, a restart or a person explains the harm, or the cause cannot be isolated.
+    ///
+    /// If the run has a duplicate, this explains the first duplicate, whatever `harm` is.
     pub fn find(run: &Trace, harm: OutcomeKind) -> Option<Self> {
         let Some(first) = duplicate::all_in(run).into_iter().next() else { return Self::of_false_report(run, harm) };
         match first.origin {
@@ -34,8 +37,13 @@ impl CulpritSetting {
         }
     }
 
-    /// The setting behind a false report, in a run without a duplicate. A lease or another agent is blamed only if
-    /// the harm disappears when the run is simulated again without it.
+    /// The setting behind a false report, in a run without a duplicate. The first row that applies decides:
+    ///
+    /// | Condition | Culprit |
+    /// |---|---|
+    /// | A round trip takes longer than the timeout of the agent that made the report. | `TimeoutTooShort` |
+    /// | The run has a lease, and the harm disappears without leases. | `ExpiredLease` |
+    /// | The run has no faults, another agent had an effect, and the harm needs other agents. | `ConflictingAgents` |
     fn of_false_report(run: &Trace, harm: OutcomeKind) -> Option<Self> {
         let spec = run.spec();
         let outcome_per_agent = run.kinds();
@@ -53,9 +61,14 @@ impl CulpritSetting {
         // Calls are numbered across all agents. Without the other agents, a fault on "call 2" would hit a different
         // request, so a run with faults cannot be compared.
         let has_faults = !spec.base_scenario().fault.plan.is_empty();
-        if has_faults || ends_in(&without_other_agents(spec, agent), harm) {
+        if has_faults {
             return None;
         }
+        let goes_wrong_alone = ends_in(&without_other_agents(spec, agent), harm);
+        if goes_wrong_alone {
+            return None;
+        }
+
         // An effect without a task was in the ledger before the run.
         let others_effect = run.ledger().iter().find(|effect| effect.task.is_some() && effect.agent != agent)?;
         Some(Self::ConflictingAgents(others_effect.agent, agent))

@@ -42,7 +42,13 @@ struct NewStart {
     origin: DuplicateOrigin,
 }
 
-/// The duplicates of a simulated run, in the order of the ledger.
+/// The duplicates of a simulated run, in the order of the ledger. The first row that applies gives the origin:
+///
+/// | An earlier effect came from | Origin |
+/// |---|---|
+/// | The same call | `ExpiredLease` if a queue delivered the call, otherwise `NetworkCopy` |
+/// | The same agent | `Person` or `Restart` if it started again between the two requests, otherwise `Retry` |
+/// | Another agent | `Workers` |
 pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
     let stores_keys = run.spec().settings().contract.stores_keys();
     let new_starts = new_starts(run);
@@ -60,10 +66,10 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
         let request = run.message(copy_of.unwrap_or(request_id));
 
         // Compare this effect with the earlier ones, and remember it for the later ones.
-        let is_new_call = applied_calls.insert(call);
-        let is_new_key = match effect.key {
-            Some(key) => applied_keys.insert((task.index(), run.key_text(key))),
-            None => true,
+        let call_was_already_applied = !applied_calls.insert(call);
+        let is_repeated_key = match effect.key {
+            Some(key) => !applied_keys.insert((task.index(), run.key_text(key))),
+            None => false,
         };
         let first_agent = *first_agent_of_task.entry(task.index()).or_insert(effect.agent);
         let previous_request = last_request_of_agent.insert(effect.agent, request);
@@ -72,7 +78,7 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
             continue;
         }
 
-        let origin = if !is_new_call {
+        let origin = if call_was_already_applied {
             // One call has two effects, so it was delivered twice.
             run.lease_of(request).map_or(DuplicateOrigin::NetworkCopy, DuplicateOrigin::ExpiredLease)
         } else if let Some(previous_request) = previous_request {
@@ -81,7 +87,7 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
             // This is the agent's first effect, so it repeats the work of another agent.
             DuplicateOrigin::Workers(first_agent, effect.agent)
         };
-        duplicates.push(Duplicate { origin, key_was_already_applied: stores_keys && !is_new_key });
+        duplicates.push(Duplicate { origin, key_was_already_applied: stores_keys && is_repeated_key });
     }
     duplicates
 }

@@ -92,6 +92,9 @@ impl Failure {
     }
 
     /// Lists every cause: a setting such as a short timeout, the scenario's crash, its circumstances, and the faults.
+    ///
+    /// For example: "a response takes 45 s, but the client waits only 30 s; the agent crashes after 40 s and restarts
+    /// 5 s later".
     fn describe_causes(&self, describe_plan: fn(&FaultPlan) -> String) -> String {
         let Counterexample { plan, at: settled_at, .. } = &self.counterexample;
         let mut causes = Vec::from_iter(self.describe_harmful_setting());
@@ -136,8 +139,8 @@ impl Failure {
         priority::needs_service_change(self.spec.settings(), &self.counterexample.plan)
     }
 
-    /// For a crash: the state that the agent must save, and how to say so in a scenario file. `None` if no saved state
-    /// prevents the failure.
+    /// For a crash: the state that the agent must save, and how to say so in a scenario file. `None` if the trigger is
+    /// not [`Trigger::Crash`], or if no saved state prevents the failure.
     pub fn hint(&self) -> Option<String> {
         let Trigger::Crash(agent) = self.trigger else { return None };
         crash::hint(&self.spec, agent)

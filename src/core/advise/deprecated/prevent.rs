@@ -104,7 +104,7 @@ fn forbidden_in_search(scenario: &Scenario) -> fn(OutcomeKind) -> bool {
     }
 }
 
-/// Simulates the scenario with the policy of `fix`. `None` if it still goes wrong.
+/// Simulates the scenario with the policy of `fix`. `None` if it still goes wrong, or has too many events.
 ///
 /// `earlier_changes` describes the changes that `scenario` already has, such as a service that supports keys.
 fn rerun(scenario: &Scenario, fix: Fix, earlier_changes: Vec<String>) -> Option<Prevention> {
@@ -162,10 +162,11 @@ impl Prevention {
         if self.is_safe() {
             return describe_pass(&self.swept);
         }
-        let not_searched = "Other faults were not tried, because the search would take too long.";
         // For example, "It escalates to a person even without faults."
-        let problem_without_faults = self.swept.baseline_problem();
-        problem_without_faults.unwrap_or(not_searched).to_owned()
+        if let Some(problem) = self.swept.baseline_problem() {
+            return problem.to_owned();
+        }
+        "Other faults were not tried, because the search would take too long.".to_owned()
     }
 }
 

@@ -132,7 +132,8 @@ impl Changes {
         is_corrected_by(failing, &self.client_steps().collect::<Vec<_>>())
     }
 
-    /// A heading, and what the client can change today.
+    /// A heading such as "Your client needs 2 changes", and a step for each change that the client can make today. A
+    /// client that needs no change gets a single remark instead.
     pub fn client_lines(&self) -> Vec<AdviceLine> {
         if self.client.is_empty() {
             return vec![AdviceLine::Remark("Your client already follows the recipe.".to_owned())];
@@ -203,6 +204,7 @@ impl Changes {
         let service = self.service.iter().copied().map(FixChange::Service);
         let changed = with_fix(&self.run, &self.client_steps().chain(service).collect::<Vec<_>>());
         let resend_period = match lifetime::longest_safe_resend_period(&changed) {
+            // Even the changed service does not keep a key long enough for a resend.
             Some(SimDuration::ZERO) => return None,
             Some(safe_period) => safe_period.min(PinOptions::DEFAULT_KEY_LIFETIME),
             // The service's keys never expire.

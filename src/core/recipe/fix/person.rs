@@ -11,7 +11,7 @@ use crate::trace::steps::{self, StepKind};
 use crate::trace::{Message, Payload, Trace};
 
 /// The wait that this run needs, which is the time that its slowest request takes. `None` if the person already waits
-/// that long, or if nobody has the operation run again.
+/// that long, if nobody has the operation run again, if no request arrives, or if the run has too many events.
 pub(super) fn wait_time_for_this_run(run: &RunSpec) -> Option<SimDuration> {
     let current_wait = run.person_wait_time()?;
     let trace = run.simulate().ok()?;

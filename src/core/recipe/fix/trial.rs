@@ -28,9 +28,10 @@ pub(super) fn without(changes: &[FixChange], unwanted: FixChange) -> Vec<FixChan
     changes.iter().copied().filter(|change| *change != unwanted).collect()
 }
 
-/// Whether the changed run is right, or ends in an honest unknown.
+/// Whether the changed run is right, or ends in an honest unknown. If the service rejects the operation, an honest
+/// failure is accepted too.
 pub(super) fn is_corrected_by(run: &RunSpec, changes: &[FixChange]) -> bool {
-    // Outcomes are ordered from best to worst. The limit is an honest unknown, and only `Rejected` raises it.
+    // Outcomes are ordered from best to worst.
     let limit =
         run.circumstances().iter().map(worst_acceptable_outcome).fold(OutcomeKind::HonestUnknown, OutcomeKind::max);
     ends_no_worse_than(&with_fix(run, changes), limit)
@@ -58,6 +59,7 @@ const fn worst_acceptable_outcome(circumstance: &Circumstance) -> OutcomeKind {
 }
 
 /// Whether the run's outcome is no worse than `limit`, even once a request still in flight at its end has arrived.
+/// False if the run has too many events to tell.
 pub(super) fn ends_no_worse_than(spec: &RunSpec, limit: OutcomeKind) -> bool {
     // First reject what a cheap simulation without a trace can reject.
     let is_within_limit = spec.outcome_with(&mut Simulator::default()).is_ok_and(|(_, worst)| worst <= limit);

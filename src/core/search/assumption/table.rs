@@ -69,6 +69,15 @@ fn person_waits_long_enough(agent: &AgentProfile) -> Option<AssumptionRow> {
 }
 
 /// If the agent stops resending before its key expires, only a slow request can do harm. Otherwise any late retry can.
+///
+/// For a service that keeps keys for 24 h:
+///
+/// | The agent | Assumes that |
+/// |---|---|
+/// | Resends a pinned key for 23 h | "no request takes more than 1 h to arrive and end, …" |
+/// | Resends a pinned key for 24 h or more, or does not pin its key | "every retry arrives within the 24 h …" |
+///
+/// `None` if no keys are used, or if they never expire.
 fn key_retention(agent: &AgentProfile) -> Option<AssumptionRow> {
     if !agent.uses_keys() {
         return None;

@@ -161,7 +161,8 @@ impl Witness {
         checked_spec: &RunSpec,
     ) -> Option<Result<JudgedRun, TooManyEvents>> {
         let has_copy = self.plan.calls.iter().any(|fault| matches!(fault.request, RequestDelivery::Copied { .. }));
-        if !self.affects_verdict || (has_copy && !bounds.kinds.contains(&FaultKind::Copied)) {
+        let needs_excluded_copy = has_copy && !bounds.kinds.contains(&FaultKind::Copied);
+        if !self.affects_verdict || needs_excluded_copy {
             return None;
         }
         for delay in self.delays_mut() {
@@ -170,7 +171,8 @@ impl Witness {
         self.run()
     }
 
-    /// Runs it with its full delays, and extends the simulation so that every late message arrives.
+    /// Runs it with its full delays, and extends the simulation so that every late message arrives. `None` if it is
+    /// not a valid run, or has too many events.
     pub(super) fn run_ignoring_search_limits(mut self) -> Option<JudgedRun> {
         let longest = self.delays_mut().map(|delay| *delay).max().unwrap_or_default();
         let settings = self.spec.settings();

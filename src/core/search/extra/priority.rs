@@ -22,7 +22,15 @@ impl FailureRank {
     }
 }
 
-/// Whether only a change to the service can make this run safe, because even a pinned key does not help.
+/// Whether only a change to the service can make this run safe, because even a pinned key does not help. That is so
+/// if any row applies:
+///
+/// | In the run | And the service |
+/// |---|---|
+/// | The client times out during the work. | Can work on two requests with one key at the same time |
+/// | The service crashes. | (any service) |
+/// | A request is delivered twice. | Stores no keys, has forgotten the key, or can work on both at the same time |
+/// | A request or its copy is late. | Would have forgotten the key, if the recipe's last resend were that late |
 pub(crate) fn needs_service_change(settings: &Scenario, plan: &FaultPlan) -> bool {
     let contract = &settings.contract;
     let retries_during_work = contract.processing > settings.strategy.timeout;
@@ -78,6 +86,6 @@ pub(crate) fn key_expiry_margin(settings: &Scenario) -> Option<SimDuration> {
 fn can_last_resend_outlive_key(settings: &Scenario, delay: SimDuration) -> bool {
     let Some(margin) = key_expiry_margin(settings) else { return false };
     // If the margin takes up the whole retention, the recipe sends only once, and a late request is harmless.
-    let retention_exceeds_margin = settings.contract.retention.holds(margin);
-    retention_exceeds_margin && delay > margin
+    let recipe_resends = settings.contract.retention.holds(margin);
+    recipe_resends && delay > margin
 }

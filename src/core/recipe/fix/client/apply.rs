@@ -24,43 +24,54 @@ impl ClientChange {
             Self::TreatRewordingAsRetry => treat_rewording_as_retry(parts),
             Self::KeepArguments => keep_arguments(parts),
             Self::LetPersonWait(wait) => person::lengthen_wait(parts, wait),
-            _ => parts.change_policies(|strategy, _key| self.apply_to_strategy(strategy)),
-        }
-    }
-
-    /// Makes a change that concerns only the fields of a strategy.
-    fn apply_to_strategy(self, strategy: &mut Strategy) {
-        match self {
-            Self::RepeatKeyInSdk => {
+            Self::RepeatKeyInSdk => parts.change_policies(|strategy, _key| {
                 if let Some(sdk) = &mut strategy.transport {
                     sdk.repeats_key = true;
                 }
-            }
-            Self::RaiseTimeout(timeout) => {
+            }),
+            Self::RaiseTimeout(timeout) => parts.change_policies(|strategy, _key| {
                 strategy.timeout = strategy.timeout.max(timeout);
                 if let Some(sdk) = &mut strategy.transport {
                     sdk.timeout = sdk.timeout.max(timeout);
                 }
+            }),
+            Self::TurnOffSdkRetries => parts.change_policies(|strategy, _key| strategy.transport = None),
+            Self::DropArgumentCache => parts.change_policies(|strategy, _key| {
+                if strategy.memo == SuccessCache::ByArguments {
+                    strategy.memo = SuccessCache::None;
+                }
+            }),
+            Self::DropLookupByArguments => parts.change_policies(|strategy, _key| {
+                if strategy.verify.looks_alike() {
+                    drop_lookup(strategy);
+                }
+            }),
+            Self::DropLookupByKey => parts.change_policies(|strategy, _key| {
+                if strategy.verify == Verify::ByKey {
+                    drop_lookup(strategy);
+                }
+            }),
+            Self::StopGuessing(correction) => parts.change_policies(|strategy, _key| correction.apply(strategy)),
+            Self::EscalateFailedLookup => parts.change_policies(|strategy, _key| {
+                let guesses_after_failed_lookup =
+                    matches!(strategy.on_unverified, Reaction::Fail | Reaction::Completed);
+                if strategy.verify == Verify::ByKey && guesses_after_failed_lookup {
+                    strategy.on_unverified = Reaction::Escalate;
+                }
+            }),
+            Self::StopRetryingRefusal => parts.change_policies(|strategy, _key| {
+                if strategy.on_refused == Reaction::Retry {
+                    strategy.on_refused = Reaction::Fail;
+                }
+            }),
+            Self::ReportRefusalAsFailed => parts.change_policies(|strategy, _key| {
+                if strategy.on_refused == Reaction::Completed {
+                    strategy.on_refused = Reaction::Fail;
+                }
+            }),
+            Self::EscalateAfterLastAttempt => {
+                parts.change_policies(|strategy, _key| strategy.on_exhausted = OnExhausted::Escalate);
             }
-            Self::TurnOffSdkRetries => strategy.transport = None,
-            Self::DropArgumentCache if strategy.memo == SuccessCache::ByArguments => strategy.memo = SuccessCache::None,
-            Self::DropLookupByArguments if strategy.verify.looks_alike() => drop_lookup(strategy),
-            Self::DropLookupByKey if strategy.verify == Verify::ByKey => drop_lookup(strategy),
-            Self::StopGuessing(correction) => correction.apply(strategy),
-            // `on_unverified` is the reaction to an inconclusive lookup. "Failed" and "completed" would be guesses.
-            Self::EscalateFailedLookup
-                if strategy.verify == Verify::ByKey
-                    && matches!(strategy.on_unverified, Reaction::Fail | Reaction::Completed) =>
-            {
-                strategy.on_unverified = Reaction::Escalate;
-            }
-            Self::StopRetryingRefusal if strategy.on_refused == Reaction::Retry => strategy.on_refused = Reaction::Fail,
-            Self::ReportRefusalAsFailed if strategy.on_refused == Reaction::Completed => {
-                strategy.on_refused = Reaction::Fail;
-            }
-            Self::EscalateAfterLastAttempt => strategy.on_exhausted = OnExhausted::Escalate,
-            // The `if` of an arm above was false, so this strategy does not have the defect.
-            _ => {}
         }
     }
 }

@@ -42,13 +42,15 @@ pub(super) fn runs_without_effect(profile: &AgentProfile) -> Vec<Witness> {
 
 /// The runs in which an effect is not confirmed to the client, so that a report of "failed" would be false.
 pub(super) fn runs_without_confirmation(profile: &AgentProfile) -> Vec<Witness> {
-    let run = || Witness::of_profile(profile).with_lost_lookups();
-    // No call gets a clear response.
-    let mut all = Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().with_fault_from_call(1, fault)));
-    // Call 1 gets no clear response, and the retries get a 503.
+    // No call gets a clear response. The lookups are lost too, because they would reveal the effect.
+    let lost_lookups = || Witness::of_profile(profile).with_lost_lookups();
+    let mut all = Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| lost_lookups().with_fault_from_call(1, fault)));
+    // Call 1 gets no clear response, the lookups are lost, and the retries get a 503.
     all.extend(
-        FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().with_fault_on_call(1, fault).with_fault_from_call(2, Unavailable)),
+        FAULTS_THAT_HIDE_AN_EFFECT
+            .map(|fault| lost_lookups().with_fault_on_call(1, fault).with_fault_from_call(2, Unavailable)),
     );
+
     // The attempt times out while the service is still working.
     all.push(slow_service(profile, longest_plausible_processing(profile)));
     // A copy gets a 409 while the original is being processed, and the client sees that response first.

@@ -24,12 +24,16 @@ pub(in crate::search) fn hint(crashed_run: &RunSpec, agent: AgentId) -> Option<S
     let saving_key = Crash { key: Survival::Kept, ..crash.clone() };
     let saving_both = Crash { progress: Survival::Kept, ..saving_key.clone() };
     let key_is_enough = is_harmless(crashed_run, agent, &saving_key);
-    if !key_is_enough && !is_harmless(crashed_run, agent, &saving_both) {
+    let advised = if key_is_enough {
+        saving_key
+    } else if is_harmless(crashed_run, agent, &saving_both) {
+        saving_both
+    } else {
         return None;
-    }
-    let advised = if key_is_enough { saving_key } else { saving_both };
+    };
 
-    // A `PerRun` key is random and held in memory, so it has to be saved. No other kind of key is lost in a crash.
+    // A `PerRun` key is random and held in memory, so it has to be saved. No other kind of key is lost in a crash, so
+    // with any other key, the harm came from forgetting the attempts.
     let saves = match strategy.key {
         KeyPolicy::PerRun if key_is_enough => "saves its key before the first request",
         KeyPolicy::PerRun => "saves its key and each attempt before sending",
