@@ -163,6 +163,15 @@ fn explain_chosen_run(args: &ImportArgs, analysis: &Analysis) -> Result<Option<E
 }
 
 /// Shows the results as JSON, as text or in the TUI. Returns the TUI's exit status, or `EXIT_OK` if it did not open.
+///
+/// | First case that applies | Output |
+/// |---|---|
+/// | `--format json` | The JSON report |
+/// | `--format text`, `--check`, or no terminal | The findings, and then the run's events and policy |
+/// | There is a run, and either a finding or `--show-run` | The TUI, and then the findings and the run's policy |
+/// | Anything else | As for `--format text` |
+///
+/// Text includes the run's events and policy only if [`ImportArgs::describes_run`] is true.
 fn show_results(
     args: &ImportArgs,
     analysis: &Analysis,
@@ -208,16 +217,14 @@ fn no_writes_error(args: &ImportArgs, summary: &Summary) -> Option<String> {
         return None;
     }
 
-    let problem = if has_match_option && has_trace_option {
-        "found no call that --match and --trace select".to_owned()
-    } else if has_match_option {
-        "found no call that --match selects".to_owned()
-    } else if has_trace_option {
-        "found no call that --trace selects".to_owned()
-    } else if summary.spans > 0 {
-        format!("found no call that may write in {}; --match selects other spans", counted(summary.spans, "span"))
-    } else {
-        "found no call".to_owned()
+    let problem = match (has_match_option, has_trace_option) {
+        (true, true) => "found no call that --match and --trace select".to_owned(),
+        (true, false) => "found no call that --match selects".to_owned(),
+        (false, true) => "found no call that --trace selects".to_owned(),
+        (false, false) if summary.spans > 0 => {
+            format!("found no call that may write in {}; --match selects other spans", counted(summary.spans, "span"))
+        }
+        (false, false) => "found no call".to_owned(),
     };
     let is_only_file = args.files.len() == 1 && summary.files == 1;
     Some(if is_only_file { format!("{}: {problem}", super::input::shown(&args.files[0])) } else { problem })

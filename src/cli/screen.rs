@@ -175,8 +175,9 @@ fn first_screen(args: &WalkthroughArgs, lesson: LessonState, selected_run: Optio
 /// watches the scenario file.
 fn run_app(app: App, args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Result<u8, Failure> {
     let mut runtime = runtime_with_saving(app);
-    // This is `None` without `--room`.
-    let autosave = room::open_resumable_workshop(&args.room, args.short, app_of(&mut runtime))?;
+    // The runtime now owns the app, so borrow it back. Without `--room`, no workshop opens and nothing is autosaved.
+    let app = app_of(&mut runtime);
+    let autosave = room::open_resumable_workshop(&args.room, args.short, app)?;
 
     // The talk still works if the notes cannot be shared.
     let presenter = NotesFolder::of_this_user().and_then(Presenter::register).ok();

@@ -116,12 +116,12 @@ fn event_statement(trace: &Trace, event: &Event) -> Option<String> {
         EventKind::Held { request, .. } => {
             note("S", format!("{} waits for an earlier request with its key", name(request)))
         }
-        // The harness answers a call without sending it: from its record if it has one, or else from its cache of
-        // successes.
-        EventKind::Remembered if steps::call_ended_unsent(trace, event.agent, at).is_some() => {
-            note("A", "answers from its record".to_owned())
+        EventKind::Remembered => {
+            // A saved success comes from a pinned key's record or from a cache. Only an answer from the record is
+            // logged as an unsent call.
+            let is_from_record = steps::call_ended_unsent(trace, event.agent, at).is_some();
+            note("A", if is_from_record { "answers from its record" } else { "uses a cached success" }.to_owned())
         }
-        EventKind::Remembered => note("A", "uses a cached success".to_owned()),
         EventKind::Resending { attempt, .. } => note("A", format!("the HTTP library retries attempt {attempt}")),
         // The simulator also uses the event of a crash for a repeated turn.
         EventKind::HarnessCrashed { .. } if steps::repeats_turn(trace, event.agent, at) => {
@@ -150,6 +150,7 @@ fn is_direct(trace: &Trace, message: &Message) -> bool {
     !is_copy && trace.is_on_time(message) && !trace.is_unseen(message.id)
 }
 
+/// For example, `A-xW: 00:00 request 1 is lost`, or `A-)W: 00:00 request 1, takes 90 s`.
 fn departure(trace: &Trace, message: &Message) -> Option<String> {
     let (from, _) = sender_and_receiver(message);
     let label = format!("{} {}", message.sent_at, label(trace, message));
@@ -167,6 +168,7 @@ fn departure(trace: &Trace, message: &Message) -> Option<String> {
     }
 }
 
+/// For example, `A->>S: 00:00 to 00:02 request 1`, or `W->>S: 01:30 request 1 arrives` after a delay.
 fn arrival(trace: &Trace, message: &Message, at: Time, suffix: &str) -> String {
     let (from, to) = sender_and_receiver(message);
     let label = label(trace, message);

@@ -77,6 +77,15 @@ fn solve_mend(challenge: &ChallengeSpec) -> Result<String, String> {
 /// Describes the par of a level, or why no player can reach it. A player acts only at *stops*, the moments at which the
 /// game pauses, such as after a timeout. The grader also tries delays that end between two stops, so it may find a
 /// solution that nobody can play.
+///
+/// | Fewest tricks in a game | Fewest with any delay | `rules.par` | Result |
+/// |---|---|---|---|
+/// | 2 | 2 | 2, or absent | `Ok`: "its par is 2 tricks" |
+/// | 2 | 2 | 3 | `Err`: the stated par is wrong |
+/// | 2 | 1 | Any | `Err`: nobody can play the best solution |
+/// | No game wins | 1 | Any | `Err`: nobody can play any solution |
+/// | No game wins | No solution | 3 | `Err`: the level must not state a par |
+/// | No game wins | No solution | Absent | That of [`claim_unbreakable`] |
 fn solve_level(level: &ChallengeSpec) -> Result<String, String> {
     let stated_par = level.rules().par;
     let par_with_any_delay = level.best_moves().map(|moves| moves.count());

@@ -102,6 +102,11 @@ enum ReadOutcome {
     NotALog,
 }
 
+/// | The file holds | If the user named it | If it was found in a directory |
+/// |---|---|---|
+/// | A valid record or log | `Imported` | `Imported` |
+/// | What may be a log, in an unsupported format | An error | An error |
+/// | Something unrelated | An error | `NotALog` |
 fn read(listed: &ListedFile, importer: &mut Importer, counter: &mut ByteCounter<'_>) -> Result<ReadOutcome, FileError> {
     let path = listed.path.as_path();
     let file_error = |error: ImportError| FileError::new(path, error);

@@ -8,6 +8,7 @@ use std::io::{Write as _, stderr, stdout};
 use std::thread;
 
 use clap::{Args, ValueEnum};
+use retryscope_core::model::scenario::Expect;
 use retryscope_core::model::text::cause;
 use retryscope_core::trace::feed::Feed as _;
 
@@ -74,7 +75,10 @@ impl McpOptions {
 
     /// The style of the errors that are not sent as an HTTP status.
     pub(super) fn error_style(&self) -> Errors {
-        if self.errors == ErrorStyle::Protocol { Errors::Protocol } else { Errors::Result }
+        match self.errors {
+            ErrorStyle::Protocol => Errors::Protocol,
+            ErrorStyle::Result | ErrorStyle::Http => Errors::Result,
+        }
     }
 
     pub(super) fn settings(&self) -> Settings {
@@ -114,17 +118,7 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
     let summary = RunSummary::new(&lab.engine, result.map_err(Failure::Output)?);
 
     let report = if options.is_proxy() {
-        let mut parts = Vec::new();
-        if let Some(evidence) = summary.evidence_text() {
-            parts.push(format!("Evidence: {evidence}.\n"));
-        }
-        // This is a failure that counts only under `--strict`, such as a task that no fault touched.
-        if let Some(failure) = summary.strict_failure(expected.as_ref()) {
-            parts.push(format!("Failed {failure}.\n"));
-        }
-        parts.push(executions_report(&lab.engine));
-        parts.push(summary.advice_text(expected.as_ref()));
-        parts.concat()
+        proxy_report(&lab, &summary, expected.as_ref())
     } else {
         summary.text(expected.as_ref())
     };
@@ -137,6 +131,21 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
         return Err(lab_error.into());
     }
     Ok(signals.status().unwrap_or(if has_failed { EXIT_FAILED } else { EXIT_OK }))
+}
+
+/// The closing report of a lab that forwarded to a real server.
+fn proxy_report(lab: &StdioLab, summary: &RunSummary, expected: Option<&Expect>) -> String {
+    let mut parts = Vec::new();
+    if let Some(evidence) = summary.evidence_text() {
+        parts.push(format!("Evidence: {evidence}.\n"));
+    }
+    // This is a failure that counts only under `--strict`, such as a task that no fault touched.
+    if let Some(failure) = summary.strict_failure(expected) {
+        parts.push(format!("Failed {failure}.\n"));
+    }
+    parts.push(executions_report(&lab.engine));
+    parts.push(summary.advice_text(expected));
+    parts.concat()
 }
 
 /// Follows the latest stdio lab: in the TUI, or as an event log with `--format` or without a terminal.

@@ -45,10 +45,17 @@ pub(super) fn message_with_file_name(error: &Error, unexpanded_options: &Options
 }
 
 /// Bodies are sent as UTF-8. A file in Windows-1252, as Windows PowerShell's `Set-Content` writes it, is converted.
+///
+/// | The file is | Result |
+/// |---|---|
+/// | UTF-8 or UTF-16 | Its text |
+/// | Windows-1252 | Its text, with a warning |
+/// | Windows-1252, and the request declares an encoding other than UTF-8 | An error |
+/// | Other invalid UTF-8, such as an image | An error |
 fn read_body(file: &Path, headers: &[String]) -> Result<String, String> {
     let bytes = input::read_text_bytes(file)?;
     let Some(text) = as_windows_1252(&bytes) else {
-        // The usual case: the file needs no conversion.
+        // The file is either UTF-8, or invalid in a way that `decode_utf8` reports.
         return input::decode_utf8(file, bytes);
     };
 

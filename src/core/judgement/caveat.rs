@@ -53,6 +53,9 @@ pub fn of_run(trace: &Trace) -> Option<Caveat> {
 }
 
 /// If the horizon has cut off a request, simulates the run again with no horizon to see if the result changes.
+///
+/// `None` if every request has arrived, or if the late ones change nothing. Also `None` for an observed run, which
+/// cannot be simulated again.
 pub fn late_request(trace: &Trace) -> Option<LateRequest> {
     let last_event = trace.event(trace.event_count().checked_sub(1)?)?;
     let ended_with_message_in_flight = matches!(last_event.what, EventKind::Ended { never_landed: 1.. });

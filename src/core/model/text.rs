@@ -35,7 +35,8 @@ impl Text {
     /// Sanitises `raw`. Safe text is unchanged.
     ///
     /// [Hidden](is_hidden) characters and leading combining marks become `\u{..}`. Marks beyond the fourth on one base
-    /// are dropped. So are emoji joiners and variation selectors, because terminals disagree about the resulting width.
+    /// are dropped. Emoji joiners and variation selectors are also dropped, because terminals disagree about the
+    /// resulting width.
     pub fn new(raw: &str) -> Self {
         let mut safe = String::with_capacity(raw.len());
         let mut marks_on_base = 0;

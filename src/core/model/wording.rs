@@ -194,6 +194,18 @@ fn ends_with_any(name: &str, endings: &[&str]) -> bool {
 
 /// The same text in other words, or with a greeting or a label in front of it. `name` is the argument's name, and
 /// `noun` is the word for the task's effect, such as `ticket`.
+///
+/// The first rule that applies, and changes how the text starts, wins:
+///
+/// | Kind | Text | Result |
+/// |---|---|---|
+/// | Any | Hi, Sam | Greetings, Sam |
+/// | Any | It has shipped. Thank you. | Thank you. It has shipped. |
+/// | Message | See you soon | Hello! See you soon |
+/// | Heading | Printer is jammed | Jammed printer |
+/// | Heading | Chairs for the Berlin office | Berlin office: chairs |
+/// | Heading | Slow login | Ticket: Slow login (a `subject` gets "Regarding:") |
+/// | Any | Help me (a message, which starts like "Hello!") | FYI: Help me |
 fn reworded(name: &str, text: &str, noun: &str) -> String {
     let mut candidates = vec![with_other_opening(text), with_sentences_swapped(text)];
     if ends_with_any(name, &MESSAGE_NAMES) {

@@ -127,6 +127,15 @@ impl OperationRecord {
     }
 
     /// Whether an invocation may send its next attempt.
+    ///
+    /// | State | The key | An attempt is in flight | Decision |
+    /// |---|---|---|---|
+    /// | `Completed`, `Failed` | | | `ReturnStoredResult` |
+    /// | `Ready` | | | `Send` |
+    /// | `Sending`, `Unknown` | has expired | yes | `WaitUntil` the last such attempt times out |
+    /// | `Sending`, `Unknown` | has expired | no | `KeyExpired` |
+    /// | `Sending`, `Unknown` | is valid | yes | Wait for at most `wait_before_resend`, and then `Send` |
+    /// | `Sending`, `Unknown` | is valid | no | `Send` |
     pub(super) fn decide(
         &self,
         invocation: Invocation,

@@ -66,8 +66,8 @@ pub fn who(trace: &Trace, event: &Event) -> Actor {
 fn sending_actor(trace: &Trace, message: &Message) -> Actor {
     // A log may show only one end of a message. The event then belongs to the side that was observed: the agent for a
     // request or for a response that arrived, and the service for a response that was only sent.
-    let is_half_observed = trace.is_unseen(message.id);
-    if is_half_observed {
+    let is_partly_observed = trace.is_unseen(message.id);
+    if is_partly_observed {
         let was_seen_at_agent = message.is_outbound() || message.arrives_at().is_some();
         return if was_seen_at_agent { Actor::Agent } else { Actor::Service };
     }
@@ -241,6 +241,14 @@ fn narrate_attempt_start(
 }
 
 /// Narrates a lookup's read, including any charge that it missed. `lag` is how stale the read is.
+///
+/// | Case | "The lookup reads the ledger … and finds" |
+/// |---|---|
+/// | A match | `ch_1, for acme and $49.00.` |
+/// | No match, for a real client | `no match.` |
+/// | The charge is younger than `lag` | `no charge for acme and $49.00. ch_1 has existed since 00:02, but the read is stale.` |
+/// | The charge is older | `no matching charge. ch_1 from 00:02 does not match the query.` |
+/// | No charge has the task's arguments | `no charge for acme and $49.00.` |
 fn narrate_read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimDuration) -> String {
     let task = trace.task_of(event.agent);
     let noun = &task.effect().noun;
@@ -299,21 +307,21 @@ fn narrate_processing_start(trace: &Trace, at: Time, request: MessageId, until: 
 }
 
 fn narrate_service_crash(trace: &Trace, event: &Event, request: MessageId, key_recorded: bool) -> String {
-    let key_state = if key_recorded {
-        let effect = trace.task_of(event.agent).effect();
-        let blocks_retries = trace.scenario().contract.unfinished == UnfinishedKey::InProgress;
-        // A request normally arrives before the service acts on it. If the trace shows no such arrival, use the time of
-        // the crash.
-        let arrived_at = trace.message(request).arrives_at().unwrap_or(event.at).min(event.at);
-        let lock = match lock_expiry(trace, request, arrived_at) {
-            Some(until) if blocks_retries && until > event.at => format!(" The key stays locked until {until}."),
-            _ => String::new(),
-        };
-        format!("The idempotency key is recorded, but the {} is not {}.{lock}", effect.noun, effect.made())
-    } else {
-        "No idempotency key is recorded.".to_owned()
+    let label = trace.message_label(request);
+    if !key_recorded {
+        return format!("The service crashes on {label}. No idempotency key is recorded. No response is sent.");
+    }
+
+    let effect = trace.task_of(event.agent).effect();
+    let blocks_retries = trace.scenario().contract.unfinished == UnfinishedKey::InProgress;
+    // The lock counts from the request's arrival. If the trace shows no arrival before the crash, use the crash's time.
+    let arrived_at = trace.message(request).arrives_at().unwrap_or(event.at).min(event.at);
+    let lock = match lock_expiry(trace, request, arrived_at) {
+        Some(until) if blocks_retries && until > event.at => format!(" The key stays locked until {until}."),
+        _ => String::new(),
     };
-    format!("The service crashes on {}. {key_state} No response is sent.", trace.message_label(request))
+    let key_state = format!("The idempotency key is recorded, but the {} is not {}.", effect.noun, effect.made());
+    format!("The service crashes on {label}. {key_state}{lock} No response is sent.")
 }
 
 /// Narrates a success without a request. It comes from the record of a pinned key, or else from the client's cache.

@@ -249,9 +249,8 @@ impl Timeline {
             | EventKind::Unheard { .. }
             | EventKind::ReadFailed { .. }
             | EventKind::Held { until: None, .. } => self.add_service_action(at, this_event, Prominence::Major),
-            // A request that is held behind another with its key is routine. One that is held forever
-            // (`until: None`) has matched the arm above.
-            EventKind::Held { .. } | EventKind::Began { .. } | EventKind::Read { .. } => {
+            // A request that is held behind another with its key is routine, unless it is held forever.
+            EventKind::Held { until: Some(_), .. } | EventKind::Began { .. } | EventKind::Read { .. } => {
                 self.add_service_action(at, this_event, Prominence::Minor);
             }
             EventKind::Paused { .. } => self.add_agent_action(event, this_event, Prominence::Minor),

@@ -64,8 +64,16 @@ impl Trace {
         warnings
     }
 
-    /// Follows the call from its request to its response, and warns of the first part of the fault that had no chance.
-    /// For example, a fault loses both messages. The lost request gets no response, so only part of it is injected.
+    /// Warns of the first part of a call's fault that was never injected. `None` if the fault is empty, if all of it
+    /// was injected, or if an observed run cannot show otherwise.
+    ///
+    /// | The fault asks for | But | The warning ends with |
+    /// |---|---|---|
+    /// | Anything on call 3 | There is no third call | "the run makes 2 calls" |
+    /// | A server error | The request is lost | "its request never reaches a running service" |
+    /// | A server error | The request arrives, and causes no error | "the service never processes it" |
+    /// | A lost response | The request is lost | "there is no response to it" |
+    /// | Only a redelivery after a lease | The response is in time | "it is acknowledged within its lease" |
     fn unused_call_fault(&self, fault: &CallFault) -> Option<String> {
         if *fault == CallFault::none(fault.call) {
             return None;

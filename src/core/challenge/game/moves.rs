@@ -80,7 +80,7 @@ impl Game {
         let can_turn_on = self.trick_count() < rules.move_limit as usize;
         (0..rules.offered_circumstances.len())
             .map(Move::ToggleCircumstance)
-            .filter(move |switch| can_turn_on || self.has_played(*switch))
+            .filter(move |toggle| can_turn_on || self.has_played(*toggle))
     }
 
     /// Whether the rules offer a trick, and the player has one left.
@@ -220,6 +220,12 @@ impl Game {
     }
 
     /// The circumstance of a trick, as early as it can happen without changing what the player has seen.
+    ///
+    /// | Trick | It happens now, or half a latency later if |
+    /// |---|---|
+    /// | `Crash` | Something else has happened at this instant |
+    /// | `SecondWorker` | The player can still reword a call |
+    /// | `SecondOperation` | The player has added a second worker |
     fn circumstance_starting_now(&self, trick: Trick) -> Option<Circumstance> {
         let now = self.now.since(Time::ZERO);
         let half_latency_later = now + self.time_from_halfway();

@@ -23,23 +23,24 @@ impl ChallengeSpec {
             return by_plans;
         }
 
-        let games = match self.play_every_game() {
+        match self.play_every_game() {
             GameSearchResult::Winnable { tricks } => {
-                return Grade::unsolved(format!("Keep trying: {} can do it.", counted(tricks, "trick")));
+                Grade::unsolved(format!("Keep trying: {} can do it.", counted(tricks, "trick")))
             }
             // No game was won, but the search by plans has broken the strategy, or failed to finish.
-            _ if !by_plans.is_solved() => return by_plans,
+            GameSearchResult::Incomplete | GameSearchResult::Unwinnable { .. } if !by_plans.is_solved() => by_plans,
             GameSearchResult::Incomplete => {
-                return Grade::unsolved("Unknown: there are too many games to try them all.".to_owned());
+                Grade::unsolved("Unknown: there are too many games to try them all.".to_owned())
             }
-            GameSearchResult::Unwinnable { games } => games,
-        };
-
-        let games = thousands(games);
-        let trick_limit = counted(self.rules.move_limit, "trick");
-        let plans_feedback = &by_plans.told;
-        let feedback = format!("None of the {games} games with up to {trick_limit} wins. {plans_feedback}");
-        Grade { told: feedback, ..by_plans }
+            // Both searches confirm the claim.
+            GameSearchResult::Unwinnable { games } => {
+                let games = thousands(games);
+                let trick_limit = counted(self.rules.move_limit, "trick");
+                let plans_feedback = &by_plans.told;
+                let feedback = format!("None of the {games} games with up to {trick_limit} wins. {plans_feedback}");
+                Grade { told: feedback, ..by_plans }
+            }
+        }
     }
 
     fn judge_claim_by_plans(&self, spec: &RunSpec) -> Grade {

@@ -109,8 +109,8 @@ fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewordin
     if matches!(key, KeySource::Pinned(_)) {
         return;
     }
-    // A bare `"key": "per-intent"` could be pinned or hashed, so the key of a reworded retry is unknown. The simulator
-    // then ignores the rewording, which leaves nothing to imitate.
+    // On its own, `"key": "per-intent"` could be pinned or hashed, so the key of a reworded retry is unknown. The
+    // simulator then ignores the rewording, which leaves nothing to imitate.
     if !key.is_known_after_rewording(strategy) {
         return;
     }

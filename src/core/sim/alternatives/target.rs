@@ -110,18 +110,16 @@ impl FaultTarget {
 
     /// A description that follows the message's label. `plan` is the one to which the alternative was applied.
     pub(super) fn describe(self, kind: AlternativeKind, plan: &FaultPlan) -> String {
-        if kind == AlternativeKind::Late
-            && let Some(delay) = self.delay_in(plan)
-        {
-            return format!("arrives late, after {}", delay.human());
-        }
         match kind {
             AlternativeKind::OnTime => "arrives on time",
             AlternativeKind::Lost if matches!(self, Self::Copy { is_last: false, .. }) => "is lost, with later copies",
             AlternativeKind::Lost => "is lost",
             AlternativeKind::ResponseLost => "loses its response",
             AlternativeKind::Reset => "loses its connection",
-            AlternativeKind::Late => "arrives late",
+            AlternativeKind::Late => match self.delay_in(plan) {
+                Some(delay) => return format!("arrives late, after {}", delay.human()),
+                None => "arrives late",
+            },
             AlternativeKind::Twice => "arrives twice",
         }
         .to_owned()

@@ -2,8 +2,8 @@
 //!
 //! A message's delivery is known when it is sent, so that sentence also tells of a delay or a loss.
 
-use crate::model::Effect;
 use crate::model::text::capital;
+use crate::model::{Effect, Time};
 use crate::trace::{Delivery, Event, Message, MessageId, Notice, Payload, Response, Trace};
 
 pub(super) fn narrate_send(trace: &Trace, message: &Message, event: &Event) -> String {
@@ -19,18 +19,7 @@ pub(super) fn narrate_send(trace: &Trace, message: &Message, event: &Event) -> S
 
     match (message.payload, message.delivery) {
         (Payload::Request { copy_of: Some(original), .. }, Delivery::Arrives(arrives_at)) => {
-            let original_label = trace.message_label(original);
-            if let Some(lease) = trace.lease_of(message) {
-                let lease = lease.human();
-                return format!(
-                    "No response to {original_label} came within its lease of {lease}, so the queue redelivers it."
-                );
-            }
-            let behind = match trace.message(original).arrives_at() {
-                Some(original_arrives_at) => arrives_at.since(original_arrives_at),
-                None => arrives_at - event.at,
-            };
-            format!("The network duplicates {original_label}: the copy is {} behind.", behind.human())
+            narrate_copy(trace, message, original, event.at, arrives_at)
         }
         (Payload::Request { .. }, Delivery::Arrives(_)) if trace.is_resend(id) => {
             format!("The transport layer sends {label}{delay}.")
@@ -75,6 +64,23 @@ pub(super) fn narrate_send(trace: &Trace, message: &Message, event: &Event) -> S
             format!("{} fails with an error{delay}.", capital(&trace.message_label(to)))
         }
     }
+}
+
+/// For example, "The network duplicates request 1: the copy is 2 s behind." A message queue can also send a copy, if
+/// no response comes within a time limit, its *lease*.
+fn narrate_copy(trace: &Trace, copy: &Message, original: MessageId, sent_at: Time, arrives_at: Time) -> String {
+    let original_label = trace.message_label(original);
+    if let Some(lease) = trace.lease_of(copy) {
+        let lease = lease.human();
+        return format!(
+            "No response to {original_label} came within its lease of {lease}, so the queue redelivers it."
+        );
+    }
+    let behind = match trace.message(original).arrives_at() {
+        Some(original_arrives_at) => arrives_at.since(original_arrives_at),
+        None => arrives_at - sent_at,
+    };
+    format!("The network duplicates {original_label}: the copy is {} behind.", behind.human())
 }
 
 /// Narrates a message that was observed at one end only.
