@@ -174,23 +174,26 @@ fn first_keys(trace: &Trace) -> Vec<Key> {
 
 /// How a key is derived from the call, and what becomes of it on a retry.
 fn origin_of_key(source: &KeySource) -> Option<String> {
-    let origin = "The key is made from the operation ID, the tool and a hash of the first arguments.";
-    let on_retry = match source {
+    let text = match source {
+        KeySource::None | KeySource::PerAttempt | KeySource::PerRun | KeySource::AfterFirst => return None,
+        KeySource::Pinned(pin) if pin.sends_once() => return None,
+        KeySource::Pinned(_) => {
+            "The key is made from the operation ID, the tool and a hash of the first arguments. It is pinned: saved \
+             with those arguments, and resent with them."
+        }
+        KeySource::PerIntent => {
+            "The key is made from the operation ID, the tool and a hash of the first arguments. The harness keeps no \
+             record of the operation."
+        }
         KeySource::Hashed => {
-            let text = "The key is hashed from the tool and the arguments of every call, so other words change it.";
-            return Some(text.to_owned());
+            "The key is hashed from the tool and the arguments of every call, so other words change it."
         }
         KeySource::HashedWithId => {
-            let text = "The key is made from the operation ID, the tool and a hash of each call's arguments, so other \
-                        words change it.";
-            return Some(text.to_owned());
+            "The key is made from the operation ID, the tool and a hash of each call's arguments, so other words \
+             change it."
         }
-        KeySource::Pinned(pin) if pin.sends_once() => return None,
-        KeySource::Pinned(_) => "It is pinned: saved with those arguments, and resent with them.",
-        KeySource::PerIntent => "The harness keeps no record of the operation.",
-        KeySource::None | KeySource::PerAttempt | KeySource::PerRun | KeySource::AfterFirst => return None,
     };
-    Some(format!("{origin} {on_retry}"))
+    Some(text.to_owned())
 }
 
 fn service(trace: &Trace) -> Vec<Paragraph> {

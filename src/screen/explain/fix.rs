@@ -63,6 +63,14 @@ pub(crate) fn find(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Optio
 
 /// The fix for a real client, whose code is unknown. It starts from a simulated client that follows the recipe, with
 /// the recorded timing, and finds the changes that even such a client would need.
+///
+/// | First case that applies | Needed change |
+/// |---|---|
+/// | The service stores no keys, and the fix leaves the service alone. | Send once. |
+/// | Even the simulated client needs changes. | Those changes |
+/// | The duplicate had the same key as the original. | The service must save each key with its effect. |
+/// | The outcome is a false failure. | Report "unknown". |
+/// | Otherwise | Pin the key. |
 fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<Fix> {
     let recorded = history.trace.scenario();
     let Strategy { max_attempts, timeout, backoff, .. } = recorded.strategy;

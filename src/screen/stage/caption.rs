@@ -85,6 +85,13 @@ pub(crate) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRol
 }
 
 /// The caption of a run that has ended.
+///
+/// | Ledger and report | Duplicate | Caption |
+/// |---|---|---|
+/// | Both known | No | The explanation: its headline and its detail |
+/// | Both known | Yes | The explanation, naming the duplicating request. Only its headline until keys are introduced. |
+/// | Not both known | No | The explanation's headline, and the last event |
+/// | Not both known | Yes | An agent's wrong belief, or else the explanation |
 fn at_end(scene: &Scene<'_>) -> Caption {
     let Scene { trace, snapshot, .. } = scene;
     let history = RunHistory { trace, snapshot };

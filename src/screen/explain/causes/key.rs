@@ -18,38 +18,42 @@ impl RunHistory<'_> {
     fn clause_about_keys(self, original: &Charge, duplicate: &Charge) -> String {
         let trace = self.trace;
         let is_recording = trace.observed().is_some();
-        if is_recording && original.key.is_none() && duplicate.key.is_none() {
-            return "no key was seen that would have marked the repeat".to_owned();
-        }
+        let is_known_to_ignore_keys = trace.knows_contract() && !trace.scenario().contract.stores_keys();
 
-        if trace.knows_contract() && !trace.scenario().contract.stores_keys() {
-            // Blame the service alone only if the requests shared a key. Otherwise, both sides need a fix.
-            let clause = match (original.key, duplicate.key) {
-                (None, None) => "the requests had no key, and this service would not have honoured one",
-                (one, other) if one != other => {
-                    "the requests had no key in common, and this service would not have honoured one"
-                }
-                _ => "this service does not honour keys, so it could not spot the repeat",
-            };
-            return clause.to_owned();
-        }
-
-        match (original.key, duplicate.key) {
-            (None, None) => "without a key, the service could not spot the repeat".to_owned(),
-            (None, _) | (_, None) => "only one of the requests had a key, so the service ran both".to_owned(),
-            (Some(one), Some(other)) if one == other => {
-                if trace.knows_contract() {
-                    why_not_deduplicated(trace, duplicate, original)
-                } else {
-                    "the key was the same, but the service ran both".to_owned()
-                }
+        let clause = match (original.key, duplicate.key) {
+            // Neither request had a key.
+            (None, None) if is_recording => "no key was seen that would have marked the repeat",
+            (None, None) if is_known_to_ignore_keys => {
+                "the requests had no key, and this service would not have honoured one"
             }
+            (None, None) => "without a key, the service could not spot the repeat",
+
+            // Both requests had the same key.
+            (one, other) if one == other => return self.why_same_key_failed(original, duplicate),
+
+            // The requests had no key in common. If the service also ignores keys, both sides need a fix.
+            _ if is_known_to_ignore_keys => {
+                "the requests had no key in common, and this service would not have honoured one"
+            }
+            (None, _) | (_, None) => "only one of the requests had a key, so the service ran both",
             // A key that was not observed has a placeholder as its text, so two such keys look alike.
             (Some(one), Some(other)) if trace.key_text(one) == trace.key_text(other) => {
-                "the recording does not show whether the keys were the same".to_owned()
+                "the recording does not show whether the keys were the same"
             }
-            (Some(_), Some(_)) => self.why_keys_differ(original, duplicate).to_owned(),
+            (Some(_), Some(_)) => self.why_keys_differ(original, duplicate),
+        };
+        clause.to_owned()
+    }
+
+    fn why_same_key_failed(self, original: &Charge, duplicate: &Charge) -> String {
+        if !self.trace.knows_contract() {
+            return "the key was the same, but the service ran both".to_owned();
         }
+        if !self.trace.scenario().contract.stores_keys() {
+            return "this service does not honour keys, so it could not spot the repeat".to_owned();
+        }
+        // For example, `the idempotency key had expired after 20 s`.
+        why_not_deduplicated(self.trace, duplicate, original)
     }
 
     fn why_keys_differ(self, original: &Charge, duplicate: &Charge) -> &'static str {

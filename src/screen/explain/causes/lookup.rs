@@ -64,7 +64,7 @@ impl LookupMiss {
 }
 
 impl RunHistory<'_> {
-    /// Why the lookup that ended with this event gave no result. `None` if it gave one.
+    /// Why the lookup that ended with this event gave no result. `None` if it gave one, or the event ends no lookup.
     pub(super) fn lookup_failure(self, end: &Event) -> Option<LookupFailure> {
         let (lookup, failure) = match end.what {
             EventKind::LookupTimedOut { lookup } => (lookup, LookupFailure::TimedOut),
@@ -80,6 +80,16 @@ impl RunHistory<'_> {
     }
 
     /// Why the lookup that ended with this event did not find `effect`.
+    ///
+    /// Suppose that a request arrives at 10 s and takes effect at 20 s, and that the read lag is 5 s:
+    ///
+    /// | The ledger is read | Result |
+    /// |---|---|
+    /// | Never, or its result does not reach the agent in time | `NoResult` |
+    /// | At 8 s | `BeforeArrival` |
+    /// | At 15 s | `BeforeEffect` |
+    /// | At 22 s | `StaleData` |
+    /// | At 30 s | `NoMatch` |
     pub(super) fn lookup_miss(self, end: &Event, effect: &Charge) -> LookupMiss {
         let result_message = end.what.message().map(|id| self.trace.message(id));
         let Some(read) = result_message.and_then(|result| self.ledger_read_for(result)) else {

@@ -79,6 +79,12 @@ impl<'a> RunHistory<'a> {
     }
 
     /// Explains an agent that reported "unknown" or "failed", or wrongly reported "completed".
+    ///
+    /// | A person has decided | Outcome | Headline | Detail |
+    /// |---|---|---|---|
+    /// | Yes | An honest "unknown" | The decision | None |
+    /// | Yes | Any other | The outcome | The decision |
+    /// | No | Any | The outcome | The shortcut, or else the last obstacle |
     fn explain_other_outcome(self, agent: AgentId, kind: OutcomeKind) -> Explanation {
         let shortcut = self.shortcut_cause(agent, kind);
         let decision = self.decision_of_person(agent);
@@ -225,8 +231,10 @@ impl<'a> RunHistory<'a> {
             (OutcomeKind::FalseSuccess, _) if may_have_seen_success => return None,
             (_, Report::UnknownEscalate) => format!("no response settled the outcome, so {name} asked a person"),
             (_, Report::Completed) => format!("{name} reported \"completed\" without a successful response"),
-            (OutcomeKind::FalseFailure, _) => format!("{name} reported \"failed\", which it could not know"),
-            _ => format!("{name} gave up and reported \"failed\""),
+            (OutcomeKind::FalseFailure, Report::Failed | Report::FailedBecause(_)) => {
+                format!("{name} reported \"failed\", which it could not know")
+            }
+            (_, Report::Failed | Report::FailedBecause(_)) => format!("{name} gave up and reported \"failed\""),
         };
         Some(Cause::new(at, StageAnchor::Agent(Event { at, agent, what: EventKind::Reported(report) }), &clause))
     }

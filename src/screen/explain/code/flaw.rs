@@ -68,12 +68,10 @@ fn flaw_in_keys(
     original: &Charge,
     duplicate: &Charge,
 ) -> Option<Flaw<HarnessLineId>> {
-    if policy == KeyPolicy::None {
-        return Some(Flaw { id: HarnessLineId::Call, note: "no key" });
-    }
-    let spec = history.trace.spec();
     let lacks_a_key = original.key.is_none() || duplicate.key.is_none();
     let note = match policy {
+        // No line makes a key, so the note goes beside `send(args)`.
+        KeyPolicy::None => return Some(Flaw { id: HarnessLineId::Call, note: "no key" }),
         // This policy sends a key only with retries.
         KeyPolicy::AfterFirst if lacks_a_key => "none at first",
         // The pseudocode sends a key with every attempt, so it is not to blame. An SDK may have retried without the
@@ -83,10 +81,10 @@ fn flaw_in_keys(
         // A `PerRun` key lasts until the agent starts over. In this name and note, a "run" is one start of the agent.
         KeyPolicy::PerRun if history.has_lost_key_in_crash(original, duplicate) => "lost in a crash",
         KeyPolicy::PerRun => "new in each run",
-        KeyPolicy::PerIntent if spec.key_source().is_hashed() => "new if reworded",
-        KeyPolicy::PerIntent | KeyPolicy::AfterFirst | KeyPolicy::None => return None,
+        KeyPolicy::PerIntent if history.trace.spec().key_source().is_hashed() => "new if reworded",
+        KeyPolicy::PerIntent | KeyPolicy::AfterFirst => return None,
     };
-    Some(Flaw { id: harness::key_line_id(spec), note })
+    Some(Flaw { id: harness::key_line_id(history.trace.spec()), note })
 }
 
 /// The line of the service that repeated an effect under one key, or saved a key without its effect.

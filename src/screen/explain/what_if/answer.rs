@@ -193,7 +193,15 @@ impl RunEnding {
         vec![long, short]
     }
 
-    /// Such as `there are 2 charges instead of 1`, for a run in which every agent reports "completed".
+    /// The clauses for a run in which every agent reports "completed". The table counts each operation's effects.
+    ///
+    /// | Before | After | Longest clause |
+    /// |---|---|---|
+    /// | Any | 1 and 0 | `1 of the 2 operations has no charge` |
+    /// | Any | 2 and 1 | `2 operations end with 3 charges` |
+    /// | 2, reported "completed" | 2 | `there are still 2 charges` |
+    /// | 1 | 2 | `there are 2 charges instead of 1` |
+    /// | 1, reported "unknown" | 1 | `the agent reports "completed", and there is 1 charge` |
     fn clauses_about_count(&self, before: &Self, effect: &Effect) -> Vec<String> {
         let operations = self.counts.len();
         // A total would hide an operation without an effect.

@@ -36,7 +36,18 @@ pub(crate) const fn key_context(edit: &Edit) -> Context {
     if edit.typed.is_some() { Context::Typing } else { Context::Edit }
 }
 
-/// Handles a key as text input. A digit starts typing in a field that takes numbers.
+/// Handles a key as text input. `Ignored` means that the key is not used for typing.
+///
+/// | Typing | Key | Result |
+/// |---|---|---|
+/// | No | A digit, in a field for a number or a duration | Starts typing |
+/// | No | Any other | `Ignored` |
+/// | Yes | A character | Inserts it |
+/// | Yes | Enter (`Open`) | Applies the text, if it is valid |
+/// | Yes | Esc (`Close`) | Discards the text |
+/// | Yes | Backspace (`Remove`) | Deletes the last character |
+/// | Yes | A key with any other action | `Ignored` |
+/// | Yes | A key without an action | `Handled`, with no effect |
 pub(crate) fn type_key(edit: &mut Edit, key: &KeyEvent) -> ScreenReply {
     let is_shortcut = key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT | KeyModifiers::SUPER);
     let character = if is_shortcut { None } else { key.code.as_char() };

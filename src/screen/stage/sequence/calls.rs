@@ -45,7 +45,7 @@ impl Stage<'_> {
             let forms = [tool].into_iter().chain(short_forms);
             return label.with_required(StyleRole::Text, forms);
         };
-        let mut label = label.with_required(StyleRole::Title, self.with_glyph(Glyph::Differs, ["changes"]));
+        let mut label = label.with_required(StyleRole::Title, self.forms_with_glyph(Glyph::Differs, ["changes"]));
         for change in changed_arguments(trace.args(previous), trace.args(args)) {
             label = label.with_optional(FieldRank::High, StyleRole::Title, abbreviations(appearance, &change.name));
         }

@@ -215,8 +215,14 @@ impl Stage<'_> {
         }
     }
 
-    /// The second line of an effect that has a key, such as `with key 25D8`. It also says why the key did not prevent a
-    /// duplicate, as in `with new key 5180` or `with key 25D8 ignored`.
+    /// The second line of an effect, which says why its key did not prevent a duplicate. `None` if it has no key.
+    ///
+    /// | First case that applies | Line |
+    /// |---|---|
+    /// | The service is known to ignore keys. | `with key 25D8 ignored` |
+    /// | An earlier effect has the same key. | `with key 25D8 again` |
+    /// | The effect is a duplicate, and the service is known to honour keys. | `with new key 5180` |
+    /// | Otherwise | `with key 25D8` |
     fn key_line(&self, row_index: usize, charge: &Charge) -> Option<Label> {
         let key = charge.key?;
         let trace = self.scene.trace;

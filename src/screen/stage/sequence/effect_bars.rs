@@ -81,7 +81,7 @@ impl Stage<'_> {
         self.scene.trace.ledger().get(row.effect()?.index())
     }
 
-    /// The row's text starts to the right of the bars of these effects.
+    /// The number of revealed effects up to and including this row. The row's text starts to the right of their bars.
     pub(super) fn effect_count_through_row(&self, index: usize) -> usize {
         let before_diagram = self.diagram.totals_before_start.map_or(0, |totals| totals.effects);
         before_diagram + self.diagram.rows.iter().take(index + 1).filter_map(|row| self.revealed_effect(row)).count()

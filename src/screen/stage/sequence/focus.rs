@@ -65,9 +65,10 @@ fn next_row_if_arrow_is_moving(
 
 impl Stage<'_> {
     pub(super) fn find_focus(&self) -> Focus {
-        let rows = if self.scene.is_finished() { self.rows_of_causes() } else { Some(self.rows_of_latest_event()) };
-        let Some(rows) = rows else { return Focus::Everything };
+        if self.scene.is_finished() { self.focus_on_causes() } else { self.focus_on(self.rows_of_latest_event()) }
+    }
 
+    fn focus_on(&self, rows: Vec<usize>) -> Focus {
         let messages = rows.iter().filter_map(|index| self.diagram.message_in(&self.diagram.rows[*index]));
         Focus::Only { messages: messages.collect(), rows }
     }
@@ -80,19 +81,19 @@ impl Stage<'_> {
     }
 
     /// The rows of the outcome's causes and of the ledger's entries. Any other event at the same time as one of those
-    /// rows is included. `None` if the outcome has no causes.
-    fn rows_of_causes(&self) -> Option<Vec<usize>> {
+    /// rows is included.
+    fn focus_on_causes(&self) -> Focus {
         let Scene { trace, snapshot, causes, .. } = self.scene;
         // A scene lists its causes only if they are numbered on the stage. Otherwise they are worked out here.
         let causes = if causes.is_empty() { RunHistory { trace, snapshot }.explain().causes } else { causes.to_vec() };
         if causes.is_empty() {
-            return None;
+            return Focus::Everything;
         }
 
         let locations = causes.iter().filter_map(|cause| self.locate_anchor(cause.place));
         let mut focused_times: Vec<_> = locations.map(|(index, _)| self.diagram.rows[index].at).collect();
         focused_times.extend(self.rows_in_view().filter(|(_, row)| row.ledger.is_some()).map(|(_, row)| row.at));
-        Some(self.event_rows(|_, row| focused_times.contains(&row.at)))
+        self.focus_on(self.event_rows(|_, row| focused_times.contains(&row.at)))
     }
 
     fn event_rows(&self, is_wanted: impl Fn(usize, &Row) -> bool) -> Vec<usize> {

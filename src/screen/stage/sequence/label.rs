@@ -125,7 +125,7 @@ impl Label {
         self
     }
 
-    /// A field that does not fit is then left out instead of being cut.
+    /// Lowers each rank by one, so that no field is required. A field that does not fit is left out, and not cut.
     pub(super) fn with_all_fields_optional(mut self) -> Self {
         for field in &mut self.fields {
             field.rank = field.rank.demoted();
@@ -214,7 +214,7 @@ impl Label {
 
 impl Stage<'_> {
     /// Puts a glyph before each form. One more form follows: the shortest text without the glyph.
-    pub(super) fn with_glyph<'f>(&self, glyph: Glyph, forms: impl IntoIterator<Item = &'f str>) -> Vec<String> {
+    pub(super) fn forms_with_glyph<'f>(&self, glyph: Glyph, forms: impl IntoIterator<Item = &'f str>) -> Vec<String> {
         let forms: Vec<&str> = forms.into_iter().collect();
         let marked = forms.iter().map(|form| format!("{} {form}", self.scene.appearance.glyph(glyph)));
         marked.chain(forms.last().map(|form| (*form).to_owned())).collect()

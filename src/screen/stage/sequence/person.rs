@@ -141,24 +141,23 @@ impl Stage<'_> {
     /// The Agent column's label in a row in which the person looks or decides.
     pub(super) fn person_in_agent_column(&self, entry: AgentEntry) -> Option<Label> {
         let runs_again = matches!(entry, AgentEntry::PersonDecides { runs_again: true, .. });
-        // On a phone, say `person reruns it`, because `person chooses "failed"` would shrink to `person failed`.
-        if self.columns.is_for_phone && runs_again {
-            return Some(
-                self.empty_label()
+        let has_person_column = self.columns.person.is_some();
+        let label = self.empty_label();
+        match (has_person_column, runs_again) {
+            // On a phone, say `person reruns it`, because `person chooses "failed"` would shrink to `person failed`.
+            (_, true) if self.columns.is_for_phone => Some(
+                label
                     .with_required(StyleRole::Title, ["person"])
                     .with_required(PERSON_STYLE_ROLE, ["reruns it", "reruns", "redo"]),
-            );
+            ),
+            // `person finds nothing`, or `person chooses "failed"`
+            (false, _) => Some(with_action(label, self.scene.trace, entry)),
+            // The Person column has those words, so this column shows only what the agent does as a result.
+            (true, true) => {
+                Some(label.with_required(PERSON_STYLE_ROLE, ["runs the operation again", "runs it again", "again"]))
+            }
+            (true, false) => None,
         }
-        if self.columns.person.is_none() {
-            return Some(with_action(self.empty_label(), self.scene.trace, entry));
-        }
-
-        // The Person column has the words, so this column shows only what the agent does as a result.
-        if !runs_again {
-            return None;
-        }
-        let forms = ["runs the operation again", "runs it again", "again"];
-        Some(self.empty_label().with_required(PERSON_STYLE_ROLE, forms))
     }
 
     /// Draws an arrow from the person's border to the start of `span`. It passes behind the borders, and behind the

@@ -150,8 +150,8 @@ fn replay_near_miss(trace: &Trace, at: Time, request: MessageId, charge: Option<
     let id = trace.effect_id(effect.id);
     let name = capitalised_name(trace, request);
 
-    // The key is not due to expire, so a later repeat would not have won. An earlier one depends on the lock.
-    // While a service works on a request, it locks the key to keep repeats out.
+    // The key is not due to expire, so a later repeat would not have won. Whether an earlier repeat would have won
+    // depends on the lock: while a service works on a request, it locks the key to keep repeats out.
     let contract = &trace.scenario().contract;
     let lock_outlasts_work = contract.lock.holds(contract.processing);
     Some(if lock_outlasts_work {

@@ -107,6 +107,15 @@ pub(super) fn runs_by_outcome(grid: &Grid) -> Counts {
 }
 
 /// Says how many runs end in a duplicate, and what the agents report.
+///
+/// | States a common report | Duplicates | Example |
+/// |---|---|---|
+/// | Yes | 0 | `All 16 runs report "completed", and none ends in a duplicate.` |
+/// | Yes | 7 | `All 16 runs report "completed", and 7 end in a duplicate.` |
+/// | No | 0 | `None of 16 runs ends in a duplicate.` |
+/// | No | 7 | `7 of 16 runs end in a duplicate, and 5 of them report "completed".` |
+///
+/// Only the last of these is shortened to fit `width`.
 pub(super) fn totals_sentence(input: &PageInput<'_>, width: usize) -> String {
     let grid = input.view.grid;
     let counts = runs_by_outcome(grid);

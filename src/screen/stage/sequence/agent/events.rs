@@ -20,10 +20,10 @@ impl Stage<'_> {
         let message_names = names::of_message_content(payload);
         match payload {
             Payload::Response { answer: Response::Success { .. }, .. } => {
-                label.with_required(StyleRole::Good, self.with_glyph(Glyph::Done, message_names.forms()))
+                label.with_required(StyleRole::Good, self.forms_with_glyph(Glyph::Done, message_names.forms()))
             }
             Payload::Response { .. } | Payload::LookupFailed { .. } => {
-                label.with_required(StyleRole::Lost, self.with_glyph(Glyph::Trouble, message_names.forms()))
+                label.with_required(StyleRole::Lost, self.forms_with_glyph(Glyph::Trouble, message_names.forms()))
             }
             Payload::Finding { found: Some(charge), more, .. } => {
                 let found = format!("{} {}", message_names.long, trace.effect_id(charge));
@@ -53,7 +53,7 @@ impl Stage<'_> {
             && steps::repeats_turn(self.scene.trace, agent, at)
         {
             let (glyph, role, forms) = repeated_turn_words(event);
-            return label.with_required(role, self.with_glyph(glyph, forms.iter().copied()));
+            return label.with_required(role, self.forms_with_glyph(glyph, forms.iter().copied()));
         }
 
         let (glyph, role, forms): (_, _, &[&str]) = match event {
@@ -77,7 +77,7 @@ impl Stage<'_> {
             // Of the events in this column, only `HarnessResumed` remains.
             _ => (Glyph::Resumed, StyleRole::Title, &["restarts"]),
         };
-        label.with_required(role, self.with_glyph(glyph, forms.iter().copied()))
+        label.with_required(role, self.forms_with_glyph(glyph, forms.iter().copied()))
     }
 
     fn with_report(&self, label: Label, report: Report) -> Label {
@@ -98,7 +98,7 @@ impl Stage<'_> {
             }
             Report::Failed => vec![report.to_string()],
         };
-        label.with_required(role, self.with_glyph(glyph, forms.iter().map(String::as_str)))
+        label.with_required(role, self.forms_with_glyph(glyph, forms.iter().map(String::as_str)))
     }
 }
 

@@ -13,7 +13,18 @@ use crate::stage::sequence::label::{FieldRank, Label};
 use crate::theme::{Glyph, StyleRole};
 
 impl Stage<'_> {
-    /// The row of an attempt. The layout has chosen the kind of `text` to suit the rows above.
+    /// The row of an attempt. Its `text` continues the rows above it, so that the `it` of `harness sends it` is the
+    /// call that those rows quote.
+    ///
+    /// | `text` | Chosen if | Words | Followed by |
+    /// |---|---|---|---|
+    /// | `SendsBoxedRecord`, new | A box just above shows the record and its key. | `harness then sends it` | Nothing |
+    /// | `SendsBoxedRecord`, old | An earlier attempt has that box. | `harness resends the saved call` | Any key |
+    /// | `MentionsRecord`, new | The record explains the run, but has no box. | `harness saves and sends` | Any key |
+    /// | `MentionsRecord`, old | The same, on a retry | `harness finds it, resends` | Any key |
+    /// | `ResendsCall` | The call is quoted, and the previous arguments are sent. | `harness resends` | The key, or `no key` |
+    /// | `SendsCall` | Any other call is quoted. | `harness sends it` | The key, or `no key` |
+    /// | `NumberOnly` | Otherwise | `attempt 2` | The key, or `no key` |
     pub(super) fn attempt_label(
         &self,
         label: Label,
@@ -23,60 +34,58 @@ impl Stage<'_> {
         key: Option<Key>,
         text: AttemptText,
     ) -> Label {
-        match text {
-            // The usual case: `attempt 2`. Below a quote of the model's call: `harness sends it` or `harness resends`.
-            AttemptText::NumberOnly | AttemptText::SendsCall | AttemptText::ResendsCall => {
-                let label = self.with_attempt_words(label, number, key, text);
-                let label = self.with_key_unless_on_arrow(label, key, row);
-                self.with_operation_id(label, agent)
-            }
-            // The row mentions a pinned key's record: `harness saves and sends` if the record is new, and otherwise
-            // `harness finds it, resends`.
-            AttemptText::MentionsRecord { is_new } => {
-                let label = self.with_record_text(label, key, is_new);
-                let label = if key.is_some() { self.with_key_unless_on_arrow(label, key, row) } else { label };
-                self.with_operation_id(label, agent)
-            }
-            // A new record is drawn as a box, which already shows the key. Only a retry needs the key in its own row:
-            //
-            //     ┏━ harness saves ━━ key 25D8 ┓
-            //     ┃ acme  $49  "March invoice" ┃
-            //     ┗━ under invoice-7 ━━━━━━━━━━┛
-            //     harness then sends it           <- the first attempt
-            //     ...
-            //     harness resends  key 25D8       <- a retry
+        // A real client may have no model, and so no harness. Its attempts are numbered even below a quoted call.
+        let text = match text {
+            AttemptText::SendsCall | AttemptText::ResendsCall if self.scene.is_real_client() => AttemptText::NumberOnly,
+            other => other,
+        };
+        // A lesson page that compares keys says how each key is made. Elsewhere, this list is empty and adds nothing.
+        let how_key_is_made = || self.key_source_forms(number, key).unwrap_or_default();
+
+        let label = match text {
             AttemptText::SendsBoxedRecord { is_new, .. } => {
                 let label = self.sends_boxed_record_label(label, is_new);
-                if !is_new && key.is_some() { self.with_key_unless_on_arrow(label, key, row) } else { label }
+                return if is_new { label } else { self.with_any_key(label, key, row) };
             }
-        }
-    }
-
-    fn with_attempt_words(&self, label: Label, number: u32, key: Option<Key>, text: AttemptText) -> Label {
-        // A lesson page that compares keys says how each key is made: `makes a new key`. Elsewhere, this list is empty.
-        let how_key_is_made = self.key_source_forms(number, key).unwrap_or_default();
-
-        // A real client may have no model, and so no harness. Its attempts are always numbered.
-        if text == AttemptText::NumberOnly || self.scene.is_real_client() {
-            let short = if number == 1 { "sends".to_owned() } else { format!("try {number}") };
-            let attempt = label.with_required(StyleRole::Title, [format!("attempt {number}"), short]);
-            return attempt.with_optional(FieldRank::High, StyleRole::Text, how_key_is_made.iter().copied());
-        }
-
-        let harness = label.with_required(StyleRole::Title, ["harness"]);
-        if text == AttemptText::ResendsCall {
-            let resends = harness.with_optional(FieldRank::Medium, StyleRole::Text, ["resends"]);
-            resends.with_optional(FieldRank::High, StyleRole::Text, how_key_is_made.iter().copied())
-        } else if how_key_is_made.is_empty() {
-            harness.with_optional(FieldRank::Medium, StyleRole::Text, ["sends it"])
-        } else {
+            // For a new record without a key, `with_record_text` chooses other words, such as `sends without a key`.
+            AttemptText::MentionsRecord { is_new } => {
+                let label = self.with_record_text(label, key, is_new);
+                return self.with_operation_id(self.with_any_key(label, key, row), agent);
+            }
+            // `harness resends`, or `harness resends makes a new key`
+            AttemptText::ResendsCall => label
+                .with_required(StyleRole::Title, ["harness"])
+                .with_optional(FieldRank::Medium, StyleRole::Text, ["resends"])
+                .with_optional(FieldRank::High, StyleRole::Text, how_key_is_made().iter().copied()),
+            AttemptText::SendsCall if how_key_is_made().is_empty() => label
+                .with_required(StyleRole::Title, ["harness"])
+                .with_optional(FieldRank::Medium, StyleRole::Text, ["sends it"]),
             // `harness makes a new key`
-            harness.with_optional(FieldRank::High, StyleRole::Text, how_key_is_made.iter().copied())
+            AttemptText::SendsCall => label.with_required(StyleRole::Title, ["harness"]).with_optional(
+                FieldRank::High,
+                StyleRole::Text,
+                how_key_is_made().iter().copied(),
+            ),
+            // `attempt 2`, or `attempt 2 makes a new key`
+            AttemptText::NumberOnly => {
+                let short = if number == 1 { "sends".to_owned() } else { format!("try {number}") };
+                let attempt = label.with_required(StyleRole::Title, [format!("attempt {number}"), short]);
+                attempt.with_optional(FieldRank::High, StyleRole::Text, how_key_is_made().iter().copied())
+            }
+        };
+        self.with_operation_id(self.with_key_or_no_key(label, key, row), agent)
+    }
+
+    /// Appends the request's key on a coloured background (a *chip*), unless it has no key or its arrow shows the key.
+    fn with_any_key(&self, label: Label, key: Option<Key>, row: &Row) -> Label {
+        match key {
+            Some(key) if !self.arrow_shows_key(row) => self.with_key_chip(label, FieldRank::High, key),
+            _ => label,
         }
     }
 
-    /// Appends the request's key on a coloured background (a *chip*), or else `no key`.
-    fn with_key_unless_on_arrow(&self, label: Label, key: Option<Key>, row: &Row) -> Label {
+    /// Appends the key's chip or the words `no key`, unless they go on the request's arrow.
+    fn with_key_or_no_key(&self, label: Label, key: Option<Key>, row: &Row) -> Label {
         if self.arrow_shows_key(row) {
             return label;
         }
@@ -95,8 +104,8 @@ impl Stage<'_> {
         match message.payload {
             // A request that starts no attempt is a retry by the SDK.
             Payload::Request { key, .. } => {
-                let retry = self.with_glyph(Glyph::More, ["the SDK retries", "SDK retry", "SDK"]);
-                self.with_key_unless_on_arrow(label.with_required(StyleRole::Title, retry), key, row)
+                let retry = self.forms_with_glyph(Glyph::More, ["the SDK retries", "SDK retry", "SDK"]);
+                self.with_key_or_no_key(label.with_required(StyleRole::Title, retry), key, row)
             }
             Payload::Lookup { .. } => {
                 let noun = &trace.task_of(message.agent).effect().noun;

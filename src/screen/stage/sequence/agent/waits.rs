@@ -36,6 +36,8 @@ enum NextBelow {
     EndOfActivity(Time),
     /// A later part of the same activity, which gets the label instead.
     LaterPart,
+    /// The diagram ends before the activity does, so the duration is unknown.
+    EndOfDiagram,
 }
 
 impl Stage<'_> {
@@ -47,7 +49,7 @@ impl Stage<'_> {
             AgentActivity::BackingOff { since } => ("backs off", since),
             AgentActivity::Down { since } => ("is down for", since),
         };
-        let NextBelow::EndOfActivity(until) = self.next_below(index)? else { return None };
+        let NextBelow::EndOfActivity(until) = self.next_below(index) else { return None };
         // The duration appears only once the activity is over.
         if until > self.scene.revealed_until() {
             return None;
@@ -71,23 +73,23 @@ impl Stage<'_> {
         Some(self.empty_label().with_required(StyleRole::Text, forms).with_all_fields_optional())
     }
 
-    /// Searches downwards from the wait row at `index`. `None` if the search reaches the end of the diagram.
-    fn next_below(&self, index: usize) -> Option<NextBelow> {
+    /// Searches downwards from the wait row at `index`.
+    fn next_below(&self, index: usize) -> NextBelow {
         let activity = self.diagram.rows[index].sole_agent_activity();
         for row in &self.diagram.rows[index + 1..] {
             // A backoff can start without an entry.
             if let AgentActivity::BackingOff { since } = row.sole_agent_activity()
                 && row.sole_agent_activity() != activity
             {
-                return Some(NextBelow::EndOfActivity(since));
+                return NextBelow::EndOfActivity(since);
             }
             if let Some(entry) = row.agent_cell {
-                return Some(NextBelow::EndOfActivity(entry.at));
+                return NextBelow::EndOfActivity(entry.at);
             }
             if row.can_show_wait_duration() {
-                return Some(NextBelow::LaterPart);
+                return NextBelow::LaterPart;
             }
         }
-        None
+        NextBelow::EndOfDiagram
     }
 }

@@ -40,10 +40,10 @@ impl Stage<'_> {
                 label.with_required(StyleRole::Title, ["the lock expires", "unlocks"])
             }
             LedgerEntry::OutageStarts => {
-                label.with_required(StyleRole::Lost, self.with_glyph(Glyph::Down, ["goes down"]))
+                label.with_required(StyleRole::Lost, self.forms_with_glyph(Glyph::Down, ["goes down"]))
             }
             LedgerEntry::OutageEnds => {
-                label.with_required(StyleRole::Text, self.with_glyph(Glyph::Resumed, ["is up again", "is up"]))
+                label.with_required(StyleRole::Text, self.forms_with_glyph(Glyph::Resumed, ["is up again", "is up"]))
             }
         })
     }
@@ -183,7 +183,7 @@ impl Stage<'_> {
             row.at <= self.scene.revealed_until() && matches!(message.payload, Payload::Request { .. });
         (is_effect_unknown && is_shown_request).then(|| {
             self.empty_label()
-                .with_required(StyleRole::Unknown, self.with_glyph(Glyph::Unsure, ["not in the log", "unknown"]))
+                .with_required(StyleRole::Unknown, self.forms_with_glyph(Glyph::Unsure, ["not in the log", "unknown"]))
         })
     }
 
@@ -197,6 +197,6 @@ impl Stage<'_> {
 
     /// Adds a glyph and words in the colour of faults.
     fn with_fault_text(&self, label: Label, glyph: Glyph, forms: &[&str]) -> Label {
-        label.with_required(StyleRole::Lost, self.with_glyph(glyph, forms.iter().copied()))
+        label.with_required(StyleRole::Lost, self.forms_with_glyph(glyph, forms.iter().copied()))
     }
 }

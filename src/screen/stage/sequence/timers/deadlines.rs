@@ -59,7 +59,7 @@ impl Stage<'_> {
 
             let label = self
                 .label_with_agent_name(agent)
-                .with_required(WAIT_ROLE, self.with_glyph(Glyph::TimedOut, [DEADLINE_LABEL]));
+                .with_required(WAIT_ROLE, self.forms_with_glyph(Glyph::TimedOut, [DEADLINE_LABEL]));
             let line = self.row_area(self.columns.agent_text(), deadline_row);
             write_line(frame, line, &label.fit_to_width(line.width).into_line());
             deadline_rows.push(deadline_row);
