@@ -145,27 +145,37 @@ async fn parse(request: Request<Incoming>) -> Result<Command, ControlError> {
             format!("{name}: query parameters are not supported; use the JSON body"),
         ));
     }
-    if matches!(route, Route::Result) {
-        return Ok(Command::Result);
-    }
 
-    // `Fault` cannot deserialise the names that only the lab has, such as `gateway-502`. So look the name up first. If
-    // it is known, parse the body with a string in place of the fault.
-    match parse_body::<Value>(&body)?["fault"].as_str().and_then(faults::named) {
-        Some(named) => parse_command(route, &body, |_: String| named),
-        None => parse_command(route, &body, |fault: Fault| fault),
+    match route {
+        Route::Result => Ok(Command::Result),
+        Route::Fault => match named_fault(&body)? {
+            Some(named) => parse_injection(&body, |_name: String| named),
+            None => parse_injection(&body, |fault: Fault| fault),
+        },
+        Route::Reset => match named_fault(&body)? {
+            Some(named) => parse_reset(&body, |_name: String| named),
+            None => parse_reset(&body, |fault: Fault| fault),
+        },
     }
 }
 
-/// Parses the body of `fault` or `reset`, whose field `fault` has the type `F`.
-fn parse_command<F: DeserializeOwned>(
-    route: Route,
+/// The fault that the body names, if the lab knows that name.
+///
+/// `Fault` cannot deserialise the names that only the lab has, such as `gateway-502`. So a body with a known name is
+/// parsed with a string in place of the fault.
+fn named_fault(body: &[u8]) -> Result<Option<Fault>, ControlError> {
+    Ok(parse_body::<Value>(body)?["fault"].as_str().and_then(faults::named))
+}
+
+fn parse_injection<F: DeserializeOwned>(
     body: &[u8],
     into_fault: impl FnOnce(F) -> Fault,
 ) -> Result<Command, ControlError> {
-    if matches!(route, Route::Fault) {
-        return Ok(Command::InjectFault(into_fault(parse_body::<FaultBody<F>>(body)?.fault)));
-    }
+    let FaultBody { fault } = parse_body(body)?;
+    Ok(Command::InjectFault(into_fault(fault)))
+}
+
+fn parse_reset<F: DeserializeOwned>(body: &[u8], into_fault: impl FnOnce(F) -> Fault) -> Result<Command, ControlError> {
     let ResetBody { fault, expect } = parse_body(body)?;
     Ok(Command::Reset { fault: fault.map(into_fault), expect: expect.and_then(|count| NonZeroU32::new(count.get())) })
 }

@@ -118,6 +118,15 @@ fn is_mcp_item(item: &Value) -> bool {
 }
 
 /// The part of a tool's result that holds its return value.
+///
+/// | The result has | The output is |
+/// |---|---|
+/// | `"structuredContent": {"result": 7}` | `7` |
+/// | `"structuredContent": {"id": 7}` | `{"id": 7}` |
+/// | Only `"content": [{"text": "done"}]` | `"done"` |
+/// | Only `content`, with one block that has no text | That block |
+/// | Only `content`, with no block or several | The list of blocks |
+/// | Neither field | The whole result |
 fn tool_output(result: &Value) -> &Value {
     let structured = &result["structuredContent"];
     if !structured.is_null() {

@@ -28,6 +28,14 @@ impl Message {
 }
 
 /// Classifies the HTTP response to a tool call. `message` is the JSON-RPC response in its body, if there is one.
+///
+/// | Status | `message` | Outcome |
+/// |---|---|---|
+/// | 2xx | Present | That of the message, but a header can mark a success as a replay |
+/// | 202 | Absent | `Accepted` |
+/// | Another 2xx | Absent | `Ambiguous` |
+/// | 400 | The error "invalid params" | That of the message |
+/// | Any other case | | That of the status and the headers |
 pub(crate) fn classify_http_response(
     status: StatusCode,
     headers: &HeaderMap,

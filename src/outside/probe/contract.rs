@@ -141,6 +141,7 @@ fn assumption(check: Check, finding: &Finding, contract: &Contract) -> Option<&'
         });
     }
 
+    // A check that passed, or only warned, needs no assumption.
     let defect = finding.defect?;
     let is_like_crash = matches!(check, Check::Disconnect | Check::AfterError | Check::Restart)
         && matches!(defect, Defect::Duplicate | Defect::LostWrite | Defect::StuckKey);
@@ -150,16 +151,14 @@ fn assumption(check: Check, finding: &Finding, contract: &Contract) -> Option<&'
         return Some("failed; approximated as a service crash, which explore injects by default");
     }
 
-    // These are the defects for which `Report::contract` sets a field.
-    let is_in_contract = match defect {
-        Defect::Duplicate => {
-            contract.keys == Keys::Ignored
-                || matches!(check, Check::Replay | Check::Concurrent | Check::VolatileHeaders)
-        }
-        Defect::WrongReplay => check == Check::ChangedBody,
-        _ => false,
-    };
-    if is_in_contract { None } else { Some("failed in a way that a contract cannot express") }
+    match (check, defect) {
+        // `Report::contract` sets a field for each of these.
+        (Check::Replay | Check::Concurrent | Check::VolatileHeaders, Defect::Duplicate)
+        | (Check::ChangedBody, Defect::WrongReplay) => None,
+        // A contract that ignores keys explains a duplicate in any check.
+        (_, Defect::Duplicate) if contract.keys == Keys::Ignored => None,
+        _ => Some("failed in a way that a contract cannot express"),
+    }
 }
 
 fn today() -> String {

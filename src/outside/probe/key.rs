@@ -42,8 +42,13 @@ pub(super) struct KeyLocation {
 }
 
 impl KeyLocation {
-    /// Finds the key in a sample request, by `name` or else by the usual names. If it is absent, it is added as a
-    /// header. A name without a hyphen, space or colon could equally be a field, so it is also added to a JSON body.
+    /// Finds the key in a sample request, by `name` or else by the usual names. If the sample has no key:
+    ///
+    /// | `name` | The key is added as |
+    /// |---|---|
+    /// | None | The header `Idempotency-Key` |
+    /// | `X-Ref` | That header |
+    /// | `ref`, which could name a header or a field | That header, and also that field if the body is a JSON object |
     pub(super) fn find(name: Option<&str>, headers: &HeaderMap, query: &str, body: &str) -> Result<Self, Error> {
         let mut location = Self::find_present(name, headers, query, body);
         if location.is_nowhere() {
@@ -56,8 +61,13 @@ impl KeyLocation {
         location.require_somewhere()
     }
 
-    /// Finds the key in a sample call of an MCP tool. If it is absent, it is added under `name`. Without a `name`, it
-    /// is added to `_meta`, which no input schema rejects.
+    /// Finds the key in a sample call of an MCP tool. If the sample has no key:
+    ///
+    /// | `name` | The key is added as |
+    /// |---|---|
+    /// | None | `idempotencyKey` in `_meta`, which no input schema rejects |
+    /// | `_meta.ref` | `ref` in `_meta` |
+    /// | `ref` | The tool's argument `ref` |
     pub(super) fn find_for_tool(name: Option<&str>, headers: &HeaderMap, arguments: &str) -> Result<Self, Error> {
         let mut location = Self::find_present(name, headers, "", arguments);
         if location.is_nowhere() {

@@ -219,13 +219,14 @@ impl Reply {
 
     /// The kind of response, for use in a sentence.
     pub(super) fn describe_status(&self) -> String {
-        if !self.is_tool_result
-            && let Some(status) = self.status
-        {
-            let has_error_body = status < 300 && !self.is_success();
-            return if has_error_body { format!("{status} with an error body") } else { status.to_string() };
+        // The HTTP status of an MCP response does not say whether the tool succeeded.
+        let meaningful_status = if self.is_tool_result { None } else { self.status };
+        match meaningful_status {
+            Some(status @ ..300) if !self.is_success() => format!("{status} with an error body"),
+            Some(status) => status.to_string(),
+            None if self.is_success() => "a result".to_owned(),
+            None => "an error".to_owned(),
         }
-        if self.is_success() { "a result".to_owned() } else { "an error".to_owned() }
     }
 }
 

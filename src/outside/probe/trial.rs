@@ -21,6 +21,7 @@ pub(super) enum ExchangeResult {
     NotSent(String),
 }
 
+/// For example, `201 (replay) {"id":7}`, `201 Location: /orders/7`, or from an MCP tool, `error Out of stock`.
 impl fmt::Display for ExchangeResult {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -42,7 +42,7 @@ impl InvalidRequests {
     }
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 enum InvalidRequestKind {
     WriteOverLimit,
     MalformedWrite,
@@ -80,17 +80,19 @@ impl Engine {
         let mut state = self.lock();
         state.current_run.invalid_requests.add(1, &mask_text(why));
 
-        // The size limits are the lab's own, so a write beyond them may be correct. And if the lab is a proxy for a
-        // real service, any invalid request may be a write that the service would have accepted.
         let is_proxy = state.upstream.is_some();
-        let may_be_correct_write = kind == InvalidRequestKind::WriteOverLimit || is_proxy;
         let Some(ledger) = state.ledger() else { return };
-        if may_be_correct_write {
-            // The run can now pass only if `--expect` states the number of effects.
-            ledger.record_refused_write();
-        } else if kind == InvalidRequestKind::MalformedWrite {
+        // After a refused write, the run can pass only if `--expect` states the number of effects.
+        if is_proxy {
+            // Any invalid request may be a write that the real service would have accepted.
+            return ledger.record_refused_write();
+        }
+        match kind {
+            // The size limits are the lab's own, so a write beyond them may be correct.
+            InvalidRequestKind::WriteOverLimit => ledger.record_refused_write(),
             // The ledger forgets this at the next write, which may be the client's correction.
-            ledger.record_malformed_write();
+            InvalidRequestKind::MalformedWrite => ledger.record_malformed_write(),
+            InvalidRequestKind::OtherRequest => {}
         }
     }
 }

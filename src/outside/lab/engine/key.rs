@@ -75,6 +75,13 @@ impl KeyRule {
     ///
     /// The option `--key` names the header or field by which the lab tells tasks apart. That may be an idempotency key
     /// (`--key Idempotency-Key`) or business data (`--key order_id`), so the lab has to judge by the name.
+    ///
+    /// | `--key` | The mock of `--any-path` accepts a key | A real service is assumed to accept a key |
+    /// |---|---|---|
+    /// | Not given | In the usual places | In the usual places |
+    /// | `idempotency_key` | Only under that name, at the top level | Only under that name, at any depth |
+    /// | `meta.ref` | Only at that path | In the usual places |
+    /// | `order_id` | In the usual places, and with `--contract keyed` also in `order_id` | In the usual places |
     pub(crate) fn for_lab(options: &Options, contract: &Contract) -> Cow<'static, Self> {
         // A vendor's contract says where the key is, whatever `--key` names.
         if let Some(vendor) = VendorRule::for_contract(contract) {

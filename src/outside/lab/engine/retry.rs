@@ -98,18 +98,17 @@ impl SentRequest {
         query_differences: &FieldDifferences,
         hints: &TaskHints<'_>,
     ) -> Option<DefectDetail> {
+        let FieldDifferences { missing_fields, defective_field, .. } = query_differences;
+        let missing_parameters =
+            if missing_fields.is_empty() { None } else { Some(DefectDetail::IncompleteQuery(missing_fields.clone())) };
+        let defective_parameter =
+            defective_field.as_ref().map(|field| DefectDetail::IncompleteQuery(vec![field.name.clone()]));
+
         let defects = [
             body.defect.clone(),
             self.dropped_key(later, hints).map(DefectDetail::MissingKey),
-            if query_differences.missing_fields.is_empty() {
-                None
-            } else {
-                Some(DefectDetail::IncompleteQuery(query_differences.missing_fields.clone()))
-            },
-            query_differences
-                .defective_field
-                .as_ref()
-                .map(|field| DefectDetail::IncompleteQuery(vec![field.name.clone()])),
+            missing_parameters,
+            defective_parameter,
             headers::first_dropped(self.headers(), later.headers())
                 .map(|name| DefectDetail::MissingHeader(name.to_string())),
             has_doubled_path_segments(self.path(), later.path())

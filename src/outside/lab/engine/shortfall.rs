@@ -8,6 +8,9 @@
 //! - The client works without a fault. The *baseline* is an earlier run that shows whether it does.
 //! - The fault hit the write, and not just the login.
 //! - A delay was longer than the client's timeout. A client that waits 120 s outlasts a delay of 90 s without a retry.
+//!
+//! With `--any-path`, a mock stands in for any API, and makes up its responses. That mock can itself break the client,
+//! for example by answering the login without a token.
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::trace::Verdict;
@@ -21,7 +24,7 @@ use crate::lab::config::options::Options;
 pub(crate) enum TestShortfall {
     /// The client does not complete even if no fault is injected.
     FailsWithoutFault,
-    /// With `--any-path`, a mock accepts any request, and makes up a response. The client failed even so.
+    /// Under `--any-path`, every task got a success, but the client failed. It probably could not use a response.
     FailsAfterSuccess,
     /// Under `--any-path`, the client gave up at a request that may be a login.
     WriteNotIdentified,
@@ -62,7 +65,6 @@ impl TestShortfall {
 }
 
 /// What made the client fail.
-#[derive(PartialEq, Eq)]
 enum FailureCause {
     /// It fails by itself: this run had no fault, or the client failed in the baseline too.
     Client,
@@ -73,51 +75,48 @@ enum FailureCause {
 }
 
 impl EngineState {
-    /// `None` if the run tested what it was meant to. `assessment` holds the verdict, and the facts behind it.
+    /// `assessment` holds the verdict, and the facts behind it.
+    ///
+    /// `None` does not mean a pass. A run also gets `None` if it has a plainer problem, such as a client that sent
+    /// nothing. And in the deprecated mode without a ledger, the checks that need one are skipped.
     pub(super) fn shortfall(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
         self.client_shortfall(assessment, options).or_else(|| self.fault_shortfall(assessment))
     }
 
     /// Checks whether the client may have failed before it reached its write.
+    ///
+    /// If the client sent a request and did not report "completed", the first matching row applies:
+    ///
+    /// | Cause | Condition | Shortfall |
+    /// |---|---|---|
+    /// | `Client` | `--any-path`, or the run could otherwise pass | `FailsWithoutFault` |
+    /// | `Unknown` | `--any-path`, and every task got a success | `FailsAfterSuccess` |
+    /// | `Unknown` | `--any-path` without `--match`, and the verdict is "exactly once" | `WriteNotIdentified` |
+    /// | Any | Otherwise | None |
     fn client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
         if !self.has_client_failed() {
             return None;
         }
-        // The mock of `--any-path` may itself have broken the client. Report that even if the run fails anyway.
-        if self.is_any_path {
-            return self.client_shortfall_with_made_up_responses(assessment, options);
-        }
-
-        // A client that fails by itself must not pass. It could pass if its login was counted as the one effect, or if
-        // `--at-most-once` allows it to have no effect.
-        let could_pass = assessment.verdict == Some(Verdict::ExactlyOnce) || options.at_most_once;
-        let fails_by_itself = self.simulator.calls() > 0 && self.failure_cause() == FailureCause::Client;
-        if could_pass && fails_by_itself { Some(TestShortfall::FailsWithoutFault) } else { None }
-    }
-
-    /// Explains a client's failure under `--any-path`. That mock makes up its responses, so it can itself break the
-    /// client, for example by answering a login without a token.
-    fn client_shortfall_with_made_up_responses(
-        &self,
-        assessment: &Assessment,
-        options: &Options,
-    ) -> Option<TestShortfall> {
-        // A request that `--match` leaves out is not a call, but it gets a made-up response too.
-        let has_sent_request = self.simulator.calls() > 0 || self.has_unmatched_request();
+        // A request that `--match` leaves out is not a call, but under `--any-path` it gets a made-up response too.
+        let has_sent_request = self.simulator.calls() > 0 || (self.is_any_path && self.has_unmatched_request());
         if !has_sent_request {
             return None;
         }
+
+        // A failed client could pass if its login was counted as the one effect, or if `--at-most-once` allows it to
+        // have no effect.
+        let could_pass = assessment.verdict == Some(Verdict::ExactlyOnce) || options.at_most_once;
         match self.failure_cause() {
-            FailureCause::Client => return Some(TestShortfall::FailsWithoutFault),
-            // The baseline has shown that the client can use the mock's responses.
-            FailureCause::Fault => return None,
-            FailureCause::Unknown => {}
+            // Under `--any-path`, report this for a failing run too, because the mock may be to blame.
+            FailureCause::Client if could_pass || self.is_any_path => Some(TestShortfall::FailsWithoutFault),
+            FailureCause::Unknown if self.is_any_path => self.any_path_shortfall_without_baseline(assessment, options),
+            FailureCause::Client | FailureCause::Unknown | FailureCause::Fault => None,
         }
+    }
 
-        // Only a deprecated mode runs without a ledger.
+    /// The client has failed, and no baseline shows whether it can use the mock's responses.
+    fn any_path_shortfall_without_baseline(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
         let ledger = &self.ledger_state.as_ref()?.ledger;
-
-        // If every task got a success and the client still failed, it probably could not use a response.
         if ledger.has_success_for_every_task() {
             return Some(TestShortfall::FailsAfterSuccess);
         }
@@ -140,16 +139,8 @@ impl EngineState {
 
     /// Checks in turn that the fault was injected, that it hit the write, and that it was more than a harmless delay.
     fn fault_shortfall(&self, assessment: &Assessment) -> Option<TestShortfall> {
-        let simulator = &self.simulator;
-        let plan = &self.setup.scenario.fault.plan;
-        let Some(first_faulted_call) = simulator.faulted_calls().next() else {
-            // No call got a fault, but a lookup may have. A fault for lookup 2 has hit if the client sent two or more.
-            let has_hit_lookup = plan.lookups.iter().any(|fault| fault.lookup.get() as usize <= simulator.lookups());
-            if plan.is_empty() || has_hit_lookup {
-                return None;
-            }
-            // If the client made no call, then that is the problem to report, and not the unused fault.
-            return if simulator.calls() == 0 { None } else { Some(TestShortfall::FaultNotInjected) };
+        let Some(first_faulted_call) = self.simulator.faulted_calls().next() else {
+            return self.shortfall_without_faulted_call();
         };
 
         let ledger = &self.ledger_state.as_ref()?.ledger;
@@ -157,6 +148,20 @@ impl EngineState {
             return Some(TestShortfall::FaultMissedWrite { request: first_faulted_call });
         }
         self.longest_outlasted_delay(ledger).map(TestShortfall::ClientOutlastedDelay)
+    }
+
+    fn shortfall_without_faulted_call(&self) -> Option<TestShortfall> {
+        let plan = &self.setup.scenario.fault.plan;
+        // The fault may be meant for a lookup. A fault for lookup 2 has hit if the client sent two or more.
+        let has_hit_lookup = plan.lookups.iter().any(|fault| fault.lookup.get() as usize <= self.simulator.lookups());
+        if plan.is_empty() || has_hit_lookup {
+            return None;
+        }
+        // If the client made no call, then that is the problem to report, and not the unused fault.
+        if self.simulator.calls() == 0 {
+            return None;
+        }
+        Some(TestShortfall::FaultNotInjected)
     }
 
     /// Whether the fault hit only requests that wrote nothing. Suppose that it hit the login, which leaves two cases.

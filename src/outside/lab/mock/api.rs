@@ -136,12 +136,17 @@ pub(super) enum RequestPurpose {
 pub(super) fn response_body(result: &ApiResponse) -> Value {
     match result {
         ApiResponse::Made(Some(charge), _) | ApiResponse::One(charge) => charge_json(charge),
-        ApiResponse::Made(None, _) => json!({ "done": true }),
+        ApiResponse::Made(None, _) => success_body_without_charge(),
         ApiResponse::List(count, page) => {
             json!({ "charges": page.iter().map(charge_json).collect::<Value>(), "count": count })
         }
         ApiResponse::Reported(report) => json!({ "report": report.to_string() }),
     }
+}
+
+/// The body of a success if a crash has stored the key without its effect.
+pub(super) fn success_body_without_charge() -> Value {
+    json!({ "done": true })
 }
 
 fn charge_json(charge: &Charge) -> Value {

@@ -74,9 +74,11 @@ impl Forwarder {
         let mut redirects = 0;
         loop {
             let result = self.send_once(&head, Full::new(body.clone()), disconnect.clone()).await;
-            // Record a failure to connect. Any other result gives `None`, which clears an earlier failure.
-            let unreachable = result.as_ref().err().filter(|error| !error.may_have_arrived());
-            self.engine.set_connection_error(unreachable.map(ClientError::to_string));
+            match &result {
+                Err(error) if !error.may_have_arrived() => self.engine.set_connection_error(Some(error.to_string())),
+                // A connection was made, so an earlier failure to connect no longer applies.
+                _ => self.engine.set_connection_error(None),
+            }
             let mut response = result?;
             set_cookies.extend(response.headers().get_all(SET_COOKIE).iter().cloned());
 

@@ -130,6 +130,9 @@ pub(super) fn rewrite_for_client<B>(upstream: &Uri, request: &Parts, response: &
 /// - A target within the upstream's base path becomes a path on the lab.
 /// - Any other target on the upstream becomes an absolute URL.
 /// - A target on another server gives `None`, and stays unchanged.
+///
+/// With the upstream `https://shop.test/api`, `/api/orders/7` becomes `/orders/7`, and `/login` becomes
+/// `https://shop.test/login`.
 fn lab_location(upstream: &Uri, request: &Parts, target: &str) -> Option<String> {
     let upstream_scheme = upstream.scheme_str()?;
     let upstream_authority = upstream.authority()?.as_str();

@@ -19,7 +19,7 @@ pub struct EventLog<W> {
     printed_events: usize,
     /// Whether the engine was dropping events at the last call of `catch_up`.
     was_full: bool,
-    /// The notice about invalid requests at the last call of `catch_up`.
+    /// The notice about requests that the lab refused, as it was at the last call of `catch_up`.
     last_refusal_notice: Option<String>,
 }
 
@@ -35,7 +35,7 @@ impl<W: Write> EventLog<W> {
         if self.json { json::line(&serde_json::json!({ "serves": url })) } else { format!("The lab serves on {url}\n") }
     }
 
-    /// Prints the engine's new events. As text, it also prints any new notice about dropped events or invalid requests.
+    /// Prints the engine's new events. As text, it also prints any new notice about dropped events or refused requests.
     pub fn catch_up(&mut self, engine: &Engine) -> io::Result<()> {
         self.follow(|trace, run| engine.catch_up(trace, run))?;
 

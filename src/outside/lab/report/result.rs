@@ -182,6 +182,12 @@ impl LabResult {
         }
     }
 
+    /// The result on one line, followed by any warnings. This example is wrapped:
+    ///
+    /// ```text
+    /// Charges: at least 1 (not known). Report: completed. Attempts: 2, keys: 1 (same key), replays: 0.
+    /// Time: 1.2 s.
+    /// ```
     pub fn line(&self) -> String {
         let Self { charges, tasks, attempts, keys, replays, .. } = self;
         let tasks = if *tasks > 1 { format!(" for {tasks} tasks") } else { String::new() };

@@ -140,24 +140,24 @@ impl Judge<'_> {
     /// The probe has already shortened the history, by removing steps for as long as it still failed. So a disturbance
     /// that is left is probably needed for the failure.
     fn history_cause(&self, defect: Defect, operation_count: usize) -> Cause {
+        let has_several_keys = operation_count > 1;
         let has_changed_body = self.trial.has_role(Role::OtherBody);
         let has_hang_up = self.trial.has_role(Role::Abandoned);
         let has_copies = self.trial.has_role(Role::Copy);
 
-        if operation_count > 1 {
-            // The cause could be the disturbance, or the use of several keys.
-            if has_changed_body || has_hang_up || has_copies {
-                return Cause::Unidentified;
-            }
-            // Only ordinary requests are left, so the keys interfere with each other.
-            return if defect == Defect::Duplicate { Cause::KeysEvicted } else { Cause::SharedState };
-        }
-        if has_changed_body {
-            // Blame the refusal of the changed body, unless a hang-up could be the cause as well.
-            return if has_hang_up { Cause::Unidentified } else { Cause::RefusalFreesOrOverwritesKey };
+        // If two possible causes are left, blame neither.
+        let has_disturbance = has_changed_body || has_hang_up || has_copies;
+        if (has_several_keys && has_disturbance) || (has_changed_body && has_hang_up) {
+            return Cause::Unidentified;
         }
 
         match defect {
+            // Only ordinary requests are left, so the keys interfere with each other.
+            Defect::Duplicate if has_several_keys => Cause::KeysEvicted,
+            _ if has_several_keys => Cause::SharedState,
+
+            // Only one key is left, so a disturbance is to blame.
+            _ if has_changed_body => Cause::RefusalFreesOrOverwritesKey,
             Defect::Duplicate if has_hang_up => Cause::HangUpReleasesKey,
             Defect::StuckKey if has_hang_up => Cause::LockNotReleased,
             Defect::LostWrite if has_hang_up => Cause::RecordedBeforeCommit,

@@ -36,6 +36,13 @@ pub(super) fn validate(main_request: &Template, options: &Options) -> Result<(),
 }
 
 /// Why `body` cannot be sent. `None` if it can.
+///
+/// | A body that | Is refused if |
+/// |---|---|
+/// | Is not a JSON object | It is to be the arguments of `--tool`. |
+/// | Looks like JSON, but is invalid | The key belongs in it. |
+/// | Looks like JSON, but is neither valid nor JSON Lines | It is sent as JSON, and is not `--failing-data`. |
+/// | Has no object to hold the key | The key belongs in a JSON field. |
 fn problem(body: &str, syntax: Syntax, main_request: &Template, options: &Options) -> Option<String> {
     let syntax_error = serde_json::from_str::<IgnoredAny>(body).err();
     let must_be_object = options.tool.is_some();

@@ -41,13 +41,13 @@ pub(super) struct AttemptEntry {
     pub is_write: bool,
     /// Whether a retry has repeated this request in full, and has succeeded.
     pub is_resolved: bool,
-    /// `None` while its client waits.
+    /// `None` while the client waits for the response.
     pub ending: Option<AttemptEnding>,
-    /// The ids of the latest requests that have repeated it in full.
+    /// The ids of the latest retries that have repeated this request in full.
     pub complete_retry_ids: Vec<u64>,
-    /// Whether it has the key of a failed request, or repeats one in full.
+    /// Whether this request is itself a retry: it has the key or the whole content of an earlier, failed request.
     pub is_known_retry: bool,
-    /// Its index among the run's calls, if the engine has accepted it as a write.
+    /// This request's index among the run's calls, if the engine has accepted it as a write.
     pub call: Option<usize>,
 }
 

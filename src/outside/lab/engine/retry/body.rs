@@ -57,6 +57,7 @@ fn whole_body_defect(
     retry: &SentRequest,
     retry_decoded: &Bytes,
 ) -> Option<DefectDetail> {
+    // A blank body, such as `{}`, has nothing to lose.
     if is_blank(first_decoded) {
         return None;
     }
@@ -92,6 +93,17 @@ fn whole_body_defect(
     (has_other_type || is_unfinished_multipart).then(|| DefectDetail::BodyContradictsHeader(CONTENT_TYPE.to_string()))
 }
 
+/// Compares the decompressed bodies. If the first attempt sent `{"to":"ann","n":1}`, and the media type is the same:
+///
+/// | The retry sends | Defect |
+/// |---|---|
+/// | That JSON inside a JSON string | `EncodedTwice` |
+/// | That JSON twice in a row | `RepeatedField`, for the whole body |
+/// | `[object Object]` | `BodyContradictsHeader` |
+/// | `{"to":"an` | A lost body |
+/// | `{"to":"","n":1}` | `LostContent`, in the field `to` |
+/// | `{"n":1}` | `MissingFields` |
+/// | `{"to":"bob","n":1}` | None. The change is only listed in `differences`. |
 fn compare_contents(
     first: &SentRequest,
     first_decoded: &Bytes,

@@ -27,6 +27,16 @@ pub(super) struct RetryClues {
 }
 
 impl RetryClues {
+    /// The first matching row applies:
+    ///
+    /// | The later request | Certainty |
+    /// |---|---|
+    /// | Names the same task, as by its key | `Certain` |
+    /// | Has other values | `Possible` |
+    /// | Has a new key, and has lost content | By the number of tasks |
+    /// | Has a new key, and any other defect | `Possible` |
+    /// | Has lost its whole body, its key or a header, or is garbled | `Certain` |
+    /// | Lacks or repeats only some values | By the number of tasks |
     pub(super) fn certainty(&self, task_count: TaskCount) -> RetryCertainty {
         // The request identifies itself as a retry, for example by repeating the failed order's idempotency key.
         if self.pairing.is_same_task() {

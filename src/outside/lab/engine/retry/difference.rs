@@ -171,6 +171,14 @@ impl FieldDifferences {
         }
     }
 
+    /// | Field | First attempt | Retry | Recorded as |
+    /// |---|---|---|---|
+    /// | `to` | `ann` | `"ann"` | The defect `EncodedTwice` |
+    /// | `to` | `ann` | `ann, ann` | A repetition |
+    /// | `to` | `ann@shop.test` | `ann@sh` | The defect `CutText` |
+    /// | `to` | `ann@shop.test` | `bob@shop.test` | A change |
+    /// | `to` | 400 letters | 200 other letters | Both `CutText` and a change |
+    /// | `amount` | `10000000` | `1000000` | A change |
     fn compare_texts(&mut self, field: Field<'_>, first: &[u8], retry: &[u8]) {
         if unquoted(retry).is_some_and(|inner| inner == first) {
             return self.add_defect(field, FieldDefect::EncodedTwice);

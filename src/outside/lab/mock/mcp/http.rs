@@ -140,12 +140,12 @@ async fn respond(
 ) -> io::Result<Reply> {
     let was_initialized = session.is_initialized();
     let mut response = match server.dispatch(&session, message) {
-        NextStep::Execute(call) => {
-            if choose_format(&server.engine, headers) == ResponseFormat::EventStream {
+        NextStep::Execute(call) => match choose_format(&server.engine, headers) {
+            ResponseFormat::EventStream => {
                 return Ok(respond_with_stream(server.clone(), session, call, headers.clone()));
             }
-            respond_with_json(server, &session, call, headers).await?
-        }
+            ResponseFormat::Json => respond_with_json(server, &session, call, headers).await?,
+        },
         // The stateless revision gives a JSON-RPC error an HTTP error status. The older revisions send it with 200.
         NextStep::Respond(body) if stateless::is_declared_in_body(message) => {
             http::json(stateless::http_status(&body), &body)
@@ -162,12 +162,16 @@ async fn respond(
     Ok(into_reply(response))
 }
 
-#[derive(PartialEq, Eq)]
 enum ResponseFormat {
     Json,
     EventStream,
 }
 
+/// | The client accepts | Normally | If the run tests JSON | With `--errors http` |
+/// |---|---|---|---|
+/// | Only JSON, or sends no `Accept` | JSON | JSON | JSON |
+/// | Both formats | Stream | JSON | JSON |
+/// | Only a stream | Stream | Stream | JSON |
 fn choose_format(engine: &Engine, headers: &HeaderMap) -> ResponseFormat {
     if !accepts(headers, sse::MEDIA_TYPE) {
         return ResponseFormat::Json;

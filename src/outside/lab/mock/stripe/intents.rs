@@ -85,6 +85,11 @@ impl Account {
         Ok(error.with_field("payment_intent", self.render_current_intent(id)?))
     }
 
+    /// Whether the intent has a charge, but was never stored.
+    pub(super) fn was_paid_on_creation(&self, id: &str) -> bool {
+        self.intents.get(id).is_err() && self.intent_charge(id).is_some()
+    }
+
     pub(super) fn is_intent_open(&self, id: &str) -> bool {
         self.intents.get(id).is_ok_and(|intent| !intent.is_canceled) && self.intent_charge(id).is_none()
     }

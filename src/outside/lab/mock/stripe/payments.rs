@@ -3,9 +3,9 @@
 //! A payment has two steps. The `prepare_*` methods validate the request and check its card, without any fault. Then
 //! [`StripeMock::pay`] submits it to the engine, which injects faults, deduplicates by key and records the charge.
 //!
-//! A *payment intent* is Stripe's object for one payment, and confirming it charges the card. The mock stores intents
-//! in `self.intents`. The exception is an intent that is paid on creation (`confirm=true`), of which only the charge is
-//! stored.
+//! A *payment intent* is Stripe's object for one payment, and confirming it charges the card. The [`Account`] stores
+//! the intents. The exception is an intent that is paid on creation (`confirm=true`), of which only the charge is
+//! stored, in the ledger.
 
 use hyper::header::HeaderMap;
 use retryscope_core::model::Contract;
@@ -21,13 +21,11 @@ use super::{StripeMock, cards, objects};
 use crate::http::{ApiError, BufferedResponse};
 use crate::lab::engine::{CallEnd, CallHooks};
 use crate::lab::error_format::mark_replayed;
-use crate::lab::mock::api::{self, ApiResponse};
+use crate::lab::mock::api;
 use crate::lab::mock::identity::{Payer, charge_call};
 
 /// The `customer` argument in the ledger if a request names no customer.
 pub(super) const GUEST: &str = "no customer";
-/// The `object` argument in the ledger for `POST /v1/charges`.
-const DIRECT_CHARGE: &str = "charge";
 /// The `object` argument in the ledger for a payment intent that was created with `confirm=true`.
 pub(super) const PAID_ON_CREATION: &str = "payment_intent";
 
@@ -39,8 +37,26 @@ const ERROR_NOT_STORED: &str = "Stripe stores a 500 under its key and replays it
 pub(super) struct Payment {
     args: Args,
     payer: Payer,
-    /// The existing payment intent that it confirms.
-    intent_id: Option<String>,
+    endpoint: Endpoint,
+}
+
+/// How the client asked for a payment.
+#[derive(Debug)]
+enum Endpoint {
+    CreateCharge,
+    CreateAndConfirmIntent,
+    ConfirmIntent { id: String },
+}
+
+impl Endpoint {
+    /// The ledger has no field for the endpoint, so an extra argument, `object`, records it.
+    const fn object_argument(&self) -> &'static str {
+        match self {
+            Self::CreateCharge => "charge",
+            Self::CreateAndConfirmIntent => PAID_ON_CREATION,
+            Self::ConfirmIntent { .. } => CONFIRMATION,
+        }
+    }
 }
 
 /// An [`Account`] holds the Stripe objects that the client has created in the current run.
@@ -55,7 +71,7 @@ impl Account {
                 None => StripeError::missing("source"),
             });
         }
-        self.check_card_and_build_payment(DIRECT_CHARGE, params)
+        self.check_card_and_build_payment(Endpoint::CreateCharge, params)
     }
 
     /// `POST /v1/payment_intents` with `confirm=true`. After a decline the intent exists, and can be confirmed again.
@@ -65,7 +81,7 @@ impl Account {
             let message = "This PaymentIntent cannot be confirmed without a payment method.";
             return Err(StripeError::bad_request_with_code("payment_intent_unexpected_state", message));
         }
-        match self.check_card_and_build_payment(PAID_ON_CREATION, params) {
+        match self.check_card_and_build_payment(Endpoint::CreateAndConfirmIntent, params) {
             Err(error) if error.is_decline() => {
                 let id = self.intents.peek_next_id();
                 self.create_intent(params)?;
@@ -82,45 +98,46 @@ impl Account {
 
         // An unknown id fails here. The errors below include this JSON.
         let intent_json = self.render_current_intent(id)?;
-        let Ok(intent) = self.intents.get(id) else {
-            // The intent was paid on creation, so it cannot be confirmed again.
+        if self.was_paid_on_creation(id) {
             return Err(StripeError::unexpected_state("confirm", intent_json));
-        };
+        }
 
-        let mut params = intent.params.with_changes(params);
+        let params = self.intents.get(id)?.params.with_changes(params);
         params.validate_intent()?;
-        params.fields.insert("payment_intent".to_owned(), id.into());
         if self.card_to_charge(&params).is_none() {
             return Err(StripeError::unexpected_state("confirm", intent_json));
         }
 
-        // Do not reject a valid request here because its intent is already paid. It may be a retry that needs a replay.
-        // The engine checks the state of the intent when the request arrives.
-        match self.check_card_and_build_payment(CONFIRMATION, &params) {
+        match self.check_card_and_build_payment(Endpoint::ConfirmIntent { id: id.to_owned() }, &params) {
+            // Accept a valid request even if its intent is already paid, because it may be a retry that needs a replay.
+            // The engine checks the state of the intent when the request arrives.
+            Ok(payment) => Ok(payment),
             // The request is invalid, and the intent is also paid or cancelled. Report the state of the intent.
             Err(_) if !self.is_intent_open(id) => Err(StripeError::unexpected_state("confirm", intent_json)),
             Err(error) if error.is_decline() => {
                 let decline_with_intent = self.record_decline(id, error)?;
                 Err(decline_with_intent)
             }
-            result => result,
+            Err(error) => Err(error),
         }
     }
 
-    /// `endpoint` says how the client asked for the payment. The ledger stores it as the argument `object`.
-    fn check_card_and_build_payment(&self, endpoint: &str, params: &Params) -> Result<Payment, StripeError> {
+    fn check_card_and_build_payment(&self, endpoint: Endpoint, params: &Params) -> Result<Payment, StripeError> {
         if let Some(card) = self.card_to_charge(params) {
             cards::authorize(card)?;
         }
 
         // A retry must repeat the endpoint and every parameter, so all of them go into the arguments.
         let mut fields = params.fields.clone();
+        if let Endpoint::ConfirmIntent { id } = &endpoint {
+            fields.insert("payment_intent".to_owned(), id.as_str().into());
+        }
         fields.remove("amount");
-        fields.insert("object".to_owned(), endpoint.into());
+        fields.insert("object".to_owned(), endpoint.object_argument().into());
         fields.insert("customer".to_owned(), params.text("customer").unwrap_or(GUEST).into());
         fields.insert("amountCents".to_owned(), params.payment_amount()?.into());
         let args = Args::new(fields).map_err(ApiError::bad)?;
-        Ok(Payment { args, payer: self.payer(params), intent_id: params.text("payment_intent").map(str::to_owned) })
+        Ok(Payment { args, payer: self.payer(params), endpoint })
     }
 }
 
@@ -143,16 +160,8 @@ impl StripeMock {
             self.engine.warn(ERROR_NOT_STORED);
         }
 
-        let replayed = match (result, payment.intent_id) {
-            (Response::Success { replayed, .. }, _) => replayed,
-            // The intent was already paid or cancelled when this confirmation arrived.
-            (Response::Refused(Refusal::Status { .. }), Some(id)) => {
-                let error = StripeError::unexpected_state("confirm", self.account().render_current_intent(&id)?);
-                // Return the error response as `Ok`. The engine has already recorded this rejection, and the caller
-                // would record an `Err` a second time. Only a `ConnectionReset` has no response.
-                return error.response().ok_or(StripeError::ConnectionReset);
-            }
-            _ => return Err(StripeError::Service(ApiError::from_service(result))),
+        let Response::Success { replayed, .. } = result else {
+            return self.failed_payment_response(result, &payment.endpoint);
         };
 
         // Show the charge in its initial state, because a replay repeats the original response even after a refund.
@@ -161,14 +170,27 @@ impl StripeMock {
                 self.account().render_paid_intent(&charge, Settlement::initial(&charge))
             }
             Some(charge) => self.account().render_charge(&charge, Settlement::initial(&charge)),
-            // A simulated crash of the service has left the key without a charge. There is no Stripe object to show, so
-            // send `{"done": true}`.
-            None => api::response_body(&ApiResponse::Made(None, replayed)),
+            // A simulated crash of the service has left the key without a charge. There is no Stripe object to show.
+            None => api::success_body_without_charge(),
         };
         let mut response = self.expanded_response(object, params);
         if replayed {
             mark_replayed(&mut response);
         }
         Ok(response)
+    }
+
+    fn failed_payment_response(&self, failure: Response, endpoint: &Endpoint) -> Result<BufferedResponse, StripeError> {
+        match (failure, endpoint) {
+            // The intent was already paid or cancelled when this confirmation arrived.
+            (Response::Refused(Refusal::Status { .. }), Endpoint::ConfirmIntent { id }) => {
+                let rejection = StripeError::unexpected_state("confirm", self.account().render_current_intent(id)?);
+                // The engine has already recorded this rejection. `StripeMock::handle` would record `Err(rejection)` a
+                // second time, so return its finished response, which a rejection always has.
+                rejection.response().ok_or(StripeError::ConnectionReset)
+            }
+            // `StripeMock::handle` sends a `Service` error without recording it.
+            _ => Err(StripeError::Service(ApiError::from_service(failure))),
+        }
     }
 }

@@ -71,14 +71,13 @@ impl RunSummary {
 
     /// The outcome in a table: a duplicate, else a defect in a retry, else "untested", else the run's own outcome.
     pub(in crate::lab::report) fn outcome_text(&self) -> &'static str {
-        if !self.is_duplicate() {
-            if let Some(defect) = self.request_facts.retry_defect() {
-                return defect.kind().label();
-            }
-            if self.write_may_be_untested() {
-                return "untested";
-            }
+        let outcome = self.result.outcome.map_or(NOT_KNOWN, outcome_words);
+        if self.is_duplicate() {
+            return outcome;
         }
-        self.result.outcome.map_or(NOT_KNOWN, outcome_words)
+        if let Some(defect) = self.request_facts.retry_defect() {
+            return defect.kind().label();
+        }
+        if self.write_may_be_untested() { "untested" } else { outcome }
     }
 }
