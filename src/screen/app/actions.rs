@@ -13,6 +13,8 @@ use crate::screens::reply::SaveRequest;
 
 impl App {
     pub(super) fn act(&mut self, action: Action) {
+        // Esc on a lesson page opens its run, from which PgUp and PgDn lead back, in case Esc was an accident. An
+        // action that explores the run, such as picking a fault, ends that offer.
         self.forget_way_back_if_run_is_used(action);
 
         // An *observed* run comes from a real client, and has some keys of its own. For example, in `retryscope lab`,

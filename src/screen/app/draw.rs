@@ -1,7 +1,8 @@
 //! Rendering, as a pure function of the state.
 //!
-//! Everything is first drawn in normal size. A view marks the cells of its headline in the buffer, and some terminals
-//! can then show those cells in double size.
+//! Everything is first drawn in normal size. Some terminals can then show the *headline*, the line with a page's main
+//! point, in double size. A view says where its headline is by setting a *mark* on those cells of the buffer: a style
+//! bit that ratatui does not use.
 
 use std::cell::RefCell;
 
@@ -62,7 +63,7 @@ fn draw_in_normal_size(frame: &mut Frame<'_>, app: &App, view: &ViewInput<'_>) -
     }
     replace_non_ascii_if_needed(frame, appearance);
 
-    // This also removes the marks.
+    // Find the marked cells, and clear their marks so that the finished frame has only real styles.
     double::take_headline_area(frame.buffer_mut())
 }
 

@@ -33,6 +33,7 @@ pub(super) enum EscapeEffect {
 }
 
 impl App {
+    /// The order matters: prompts are checked before popups, because a prompt can appear while the menu is open.
     pub(super) fn escape_only_dismisses_notice(&self) -> bool {
         // In a seat, Esc is a button whose label names a destination. The button must go there at the first tap.
         if self.is_seat() {
@@ -46,7 +47,7 @@ impl App {
         if self.is_asking_to_quit() || self.is_awaiting_confirmation_of(Command::DiscardWorkshop) {
             return true;
         }
-        // If there is a list to close or a jump to undo, Esc does so at once. Any message disappears at the same time.
+        // If there is a popup to close or a jump to undo, Esc does so at once. Any message disappears at the same time.
         if self.has_popup() || self.talk.lesson_before_jump.is_some() {
             return false;
         }

@@ -19,6 +19,10 @@
 //!
 //! For example, while an audience votes on a question, Esc only shows a prompt. A second Esc confirms the prompt, and
 //! leaves the question.
+//!
+//! The risk decides how the second press must be timed ([`ConfirmationTiming`]). Disturbing an audience's vote needs a
+//! pause. Otherwise, if an audience votes or work could be lost, a double press also confirms. In the remaining cases,
+//! any press does.
 
 use std::time::Duration;
 

@@ -12,6 +12,9 @@
 //! A key's meaning depends on how far the page has played its run. For example, a question may withhold its options
 //! until its run has ended. `2` then skips to the end of the run, and a second `2` picks option 2.
 //!
+//! This file also says whether a talk is under way. On page 2, both `is_mid_talk` and `is_presenting` hold. On the
+//! talk's last page, only `is_presenting` does.
+//!
 //! | Modules | Job |
 //! |---|---|
 //! | `opening`, `chapters`, `quiz`, `task` | Open the lesson, a chapter or a quiz, and choose the example task |

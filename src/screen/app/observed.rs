@@ -1,7 +1,10 @@
 //! The actions on an observed run, and following a live one.
 //!
 //! An *observed* run was recorded from a real client, and not simulated. It is *live* while the lab still adds events.
-//! The grid of runs keeps it in `seen`. To *arm* a fault is to have the lab inject it into the next call.
+//! To *arm* a fault is to have the lab inject it into the next call.
+//!
+//! The grid says "seen" or "recorded" for observed. It keeps that run in `seen`, beside its simulated runs, and
+//! `shows_seen` says which kind is open.
 //!
 //! A live run has two times: the lab's present, `live.now`, and the time on the screen's clock. `live.follows_traffic`
 //! decides whether the clock keeps up with the present:
@@ -40,14 +43,15 @@ impl App {
         self.catch_up_with_lab();
     }
 
-    /// Whether Esc leaves the run for the findings of an import.
+    /// Whether Esc leaves the run for the list of findings of `retryscope import`, from which the run was opened.
+    /// If an overlay or a message is shown, Esc normally closes that instead.
     pub(crate) fn returns_to_findings(&self) -> bool {
         self.overlay.is_none()
             && !self.escape_only_dismisses_notice()
             && self.escape_effect() == Some(EscapeEffect::BackToFindings)
     }
 
-    /// Whether the open run was observed rather than simulated. The grid calls such a run "seen" or "recorded".
+    /// Whether the open run was observed rather than simulated.
     pub const fn is_observed(&self) -> bool {
         self.place.grid.shows_seen
     }

@@ -3,6 +3,8 @@
 //!
 //! A new screen usually starts on the *focused* run, the run that the user is looking at. For example, "Why" explains
 //! the run under the cursor if it is opened from the summary.
+//!
+//! A grid remembers two cells. `chosen` is its *current run*, and `cursor()` is the cell that the summary highlights.
 
 mod focus;
 mod levels;
@@ -81,8 +83,8 @@ impl App {
 
         // A run from "Compare" keeps the time on the clock. A run from the summary opens at its start, unless it was
         // left midway: a user who leaves a run at 30 s, and opens it again, continues at 30 s.
-        let last_opened_cell = self.grid().chosen;
-        let is_same_run_again = self.grid().cursor() == last_opened_cell;
+        let cell_of_current_run = self.grid().chosen;
+        let is_same_run_again = self.grid().cursor() == cell_of_current_run;
         let was_left_midway = is_same_run_again && self.clock_time() < self.end_of_run();
         let restarts = self.shows_summary() && !was_left_midway;
 

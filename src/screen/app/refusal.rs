@@ -10,6 +10,8 @@
 //! | `active_view()` | Which screen is open | `PlaceView::LessonPage` |
 //! | `drawn_view()` | What the screen looks like | `PlaceView::Run` |
 //! | `working_context()` | Which key bindings apply | `Context::Question`, or `Context::Menu` while the menu is open |
+//!
+//! A *seat*, a player's instance in a workshop, also refuses the actions that present the lesson, write files or quit.
 
 mod spoilers;
 
@@ -71,6 +73,9 @@ impl App {
     }
 
     /// Why an action is unavailable, or `None` if it may run. The first rule that applies decides.
+    ///
+    /// The order matters for the arms that return `None`. Each exempts a popup's keys from the last arm, which has the
+    /// rules of the screen below the popup.
     pub(crate) fn refusal_reason(&self, action: Action) -> Option<&'static str> {
         if let Some(reason) = self.refusal_of_seat(action) {
             return Some(reason);

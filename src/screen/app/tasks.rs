@@ -5,6 +5,9 @@
 //! | Search | Looks for faults that break a strategy. On the Map tab, plots outcomes against two settings. |
 //! | Advice | Looks for a way to retry that it can recommend. |
 //! | A level of the game | Finds the level's par, or grades what the player submits. |
+//!
+//! A finished grade is also applied here. For example, if the player's fix still charges twice after a lost response,
+//! the screen switches to that run.
 
 use retryscope_core::internal::spec::HasSpec as _;
 

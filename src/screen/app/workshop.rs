@@ -5,6 +5,8 @@
 //!
 //! - A [`Broadcast`] tells the phones what to show. If the host turns to a question, its activity becomes `Vote`.
 //! - A [`Checkpoint`] says where the host is, so that the workshop can resume there after a restart.
+//!
+//! The host's menu follows the workshop too: during the levels, it opens with their row selected.
 
 mod quizzes;
 mod resume;

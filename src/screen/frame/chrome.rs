@@ -10,6 +10,9 @@
 //! ```
 //!
 //! Most screens call [`draw_title_and_footer`], and then [`draw_headline()`].
+//!
+//! A screen with a list splits its body with `list_and_description`. At 80 columns, the description is beside the
+//! list, and at 60 columns it is below.
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};

@@ -1,6 +1,7 @@
 //! Opens the lesson, or returns to it.
 //!
-//! The lesson takes one place on the stack of open screens, whichever page it is on.
+//! The lesson takes one place on the stack of open screens, whichever page it is on. A quiz that opens over the lesson
+//! takes another place, whose view is also `LessonPage`.
 
 use crate::app::{App, Place, PlaceOrigin, PlaceView};
 
@@ -35,6 +36,7 @@ impl App {
     /// Closes any quiz, and returns to the lesson's page. Opens the lesson if it is not open yet.
     pub(in crate::app) fn return_to_lesson(&mut self) {
         let was_on_workshop_quiz = self.is_on_workshop_quiz();
+        // Close the quiz first, or the search below would find the quiz's place instead of the lesson's.
         self.close_quiz();
 
         match self.depth_of(PlaceView::LessonPage) {

@@ -113,8 +113,8 @@ impl App {
         self.offer_to_layer(Layer::Screen(PlaceView::Summary), action)
     }
 
-    /// Goes to the previous page. On a page that has played its runs, `PageBack` may only rewind them, so this first
-    /// marks the page as not played.
+    /// Goes to the previous page. If a page has played, and has a planned pause for the speaker, `PageBack` rewinds to
+    /// that pause instead of turning the page. So this first marks the page as not played.
     fn turn_page_back_without_rewinding(&mut self) {
         self.place.page_progress = Progress::OpenedAtEnd;
         self.act(Action::PageBack);

@@ -8,6 +8,13 @@
 //! A program that uses the library may also write `screen`. Suppose that it sets `app.screen = Screen::Summary` while
 //! a run is open. The summary is drawn at once, although the top place is still the run. At the next input,
 //! [`App::sync_stack_with_screen_field`] pushes a place for the summary.
+//!
+//! The rest of the app therefore asks one of two methods which screen is open:
+//!
+//! | Situation | `place.view` | `active_view()` | `drawn_view()` |
+//! |---|---|---|---|
+//! | The example above, before the next input | `Run` | `Summary` | `Summary` |
+//! | A lesson page that shows a summary | `LessonPage` | `LessonPage` | `Summary` |
 
 use retryscope_core::challenge::Kind;
 use retryscope_core::lesson;

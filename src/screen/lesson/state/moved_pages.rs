@@ -5,8 +5,11 @@
 //! question on page 15, and an earlier page is then deleted. It resumes on page 14, where that question now is.
 //!
 //! A question has two *rounds* of voting, before and after a discussion. Votes are stored under a *round number*, which
-//! is unique in the lesson, and is computed from the question's beat. If the question moves, its rounds therefore
-//! get new numbers.
+//! is `2 * beat` for the first round, and one more for the second. If a question moves from beat 5 to beat 4, its
+//! rounds 10 and 11 therefore become 8 and 9.
+//!
+//! The oldest format of save file does not list the questions' beats, so they are recovered from the round numbers of
+//! its votes. Votes for beats 2 and 5 give the list `[2, 5]`. That list is trusted only if it misses no asked question.
 
 use std::collections::BTreeSet;
 
@@ -69,7 +72,7 @@ impl LessonCheckpoint {
     }
 }
 
-// The oldest format of save file does not list the questions' beats, so they have to be recovered from the votes.
+// Recovering the beats from the oldest format of save file.
 impl QuestionBeats {
     /// Lists the questions that have votes, given the round numbers of those votes. Votes in a quiz are ignored.
     pub fn of_rounds(round_numbers: impl Iterator<Item = u32>) -> Self {

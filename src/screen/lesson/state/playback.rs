@@ -1,7 +1,8 @@
 //! How the current page plays: its start, its setup sentence, its stop and its progress bar.
 //!
 //! The *setup sentence* introduces the run while it plays. The *stop* is a point at which the run waits for the
-//! speaker. A *still* is a page on which nothing moves.
+//! speaker; `has_planned_stop` says whether the page has one, and `speaker_stop` says when. A *still* is a page on
+//! which nothing moves.
 
 use std::time::Duration;
 

@@ -80,7 +80,8 @@ impl LessonState {
         self.page().kind != PageKind::Question || self.polls.iter().all(|poll| poll.is_closed)
     }
 
-    /// How many of the answers to each question were right.
+    /// How many of the answers to each question were right. Unlike in `answer_counts`, a skipped question counts as
+    /// wrong if one person has finished the quiz alone.
     pub(crate) fn quiz_scores(&self) -> Vec<QuestionScore> {
         question_scores(self.answer_counts(), self.is_quiz_finished())
     }

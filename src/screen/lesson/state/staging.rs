@@ -2,6 +2,8 @@
 //!
 //! A beat with a question has two pages, `Question` and `Answer`, each with its own staging. Any other beat has one
 //! ordinary page, which usually shows a run. The released name of that kind of page is `PageKind::Text`.
+//!
+//! A page's *words* are its contents as a list of plain texts. For example, a chat's message becomes `Agent: Done.`
 
 use std::sync::LazyLock;
 

@@ -2,6 +2,8 @@
 //!
 //! The axis may *fold* a long gap between events, which draws it narrower than its scale. Even so, a wait of 90 s must
 //! not look shorter than an attempt of 30 s.
+//!
+//! A very long run is only approximated, from its [`IdlePeriods`]: its longest gaps between events.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::{EventKind, IdlePeriods, Snapshot, Trace};

@@ -8,6 +8,8 @@
 //! ledger   ---ch_1=============ch_2===========
 //! ```
 //!
+//! A third lane, [`belief`], says what the agent believes at each moment, or `wrong` if the ledger contradicts it.
+//!
 //! Each lane shows the run up to the time `visible_until`.
 
 mod placement;
@@ -71,7 +73,7 @@ impl Mark {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lane {
-    /// The end of the visible part of the run.
+    /// The `visible_until` with which the lane was built.
     until: Time,
     pub stretches: Vec<Stretch>,
     pub marks: Vec<Mark>,
