@@ -30,6 +30,9 @@
 //! The coordinator is only told when that write starts and ends, because it may undo an earlier call.
 //!
 //! The coordinator returns a [`ProxyAction::Send`] only after the journal has recorded it.
+//!
+//! If the journal fails, as on a full disk, updates such as the success of call 7 wait in a *backlog* for the next
+//! transaction.
 
 mod admission;
 mod binding;
@@ -257,6 +260,8 @@ impl<Message: Clone> Coordinator<Message> {
     ) -> Vec<PendingRequest<Message>> {
         let gets_reply = |pending: &mut PendingRequest<Message>| {
             let Some(binding) = pending.binding else { return false };
+            // A request that is barred from sharing its call's result, like the second `set_light(on)`, can use a
+            // response only if the request was itself sent, and the response cannot be taken for a success.
             let is_response_unusable = response.is_some() && !binding.can_use_response(state);
             // A success ends the wait of all the call's requests. An error from send 1 does not end a wait for send 2.
             binding.is_wait_ended_by(send_id, state) && !is_response_unusable

@@ -108,8 +108,9 @@ pub(super) struct DecisionInput<'a> {
 impl DecisionInput<'_> {
     /// `earlier_calls` must be sorted from the oldest to the latest.
     pub(super) fn decide(&self, earlier_calls: &[EarlierCall]) -> Decision {
-        // First look for a call of the same operation that leads to `Join`, `Replay`, `Resend` or a refusal.
-        // Start with the latest.
+        // The order of the three steps matters: a request gets a warning only if no earlier call answers or forbids it,
+        // and is a new write only if it needs no warning. First look for a call of the same operation that leads to
+        // `Join`, `Replay`, `Resend`, `Wait` or a refusal. Start with the latest.
         let mut same_operation: Vec<_> = earlier_calls
             .iter()
             .rev()

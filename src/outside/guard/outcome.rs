@@ -17,6 +17,9 @@
 //! | "sent", in a form that an SDK may reject | false | `SuccessButSdkMayThrow` | Yes, but the model may see an error |
 //!
 //! A *task* is MCP's background job: the server returns its id, and the client polls for the result.
+//!
+//! A cancellation is also read from its wording. For example, [`cancellation_reason`] takes "Request timed out" for a
+//! timeout, whereas `AbortError` proves nothing.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;

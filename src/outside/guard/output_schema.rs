@@ -9,6 +9,9 @@
 //! The server writes both the schema and the content, and the validation library has no limits of its own. So the
 //! library only gets a copy of the schema that [`rewrite()`] has bounded, and it runs on a thread with a large stack.
 //! Our wrapper, [`Validator`], adds a deadline.
+//!
+//! Content that is not accepted gets a second check, of its *shape*: its required fields and types. A malformed date
+//! still counts as a success, but a result without its required `id` does not prove one.
 
 mod dialect;
 mod formats;
@@ -100,6 +103,7 @@ impl OutputSchema {
 /// One validator for each SDK, or a single one if they read the schema alike.
 fn compile_for_sdks(source: &Value) -> Option<Vec<Validator>> {
     let draft = Draft::chosen_by_python(source)?;
+    // The whole schema, even an unused definition, must be valid and have a known meaning to both SDKs.
     if !survey::is_supported(source, draft) {
         return None;
     }

@@ -14,6 +14,9 @@
 //!    [`ProxyAction::Reply`].
 //! 4. The proxy writes the reply. It then hands the action's [`ReplyReceipt`] back to the coordinator, which records
 //!    that the client was told.
+//!
+//! This file also ends the session. If the client leaves while an email is being sent, [`Proxy::run`] gives that write
+//! a few seconds to finish before it shuts the server down.
 
 mod client;
 mod discovery;

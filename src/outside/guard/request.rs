@@ -3,6 +3,9 @@
 //! The guard recognises a retry by a digest of its arguments. For example, `{"amount": 49, "idempotencyKey": "a"}` and
 //! `{"idempotencyKey": "b", "amount": 49.0}` have the same digest. The digests are stored in the guard's journal, so
 //! changing how they are computed changes the journal's format.
+//!
+//! If the tool declares an idempotency key and the client sends only `{"amount": 49}`, the guard generates a key, and
+//! adds it to the request for the server.
 
 pub(super) mod raw_json;
 

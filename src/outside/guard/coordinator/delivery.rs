@@ -12,6 +12,10 @@
 //!
 //! Each update of the journal has a [`Durability`]. "Not seen" must survive a power loss, or a retry could pass for a
 //! new write. "Seen" can use a cheaper commit, because losing it only makes the guard more cautious.
+//!
+//! This file also handles a client that stops waiting before the reply. After a timeout or a disconnection, the call
+//! runs on, so that a retry can get its result. If a person presses Stop, the call is normally cancelled at the server
+//! too.
 
 use super::{CancellationReason, Coordinator, PendingRequest, ReplyReceipt};
 use crate::guard::record::{CallId, FINISHED_CALL_RETENTION, RecordChange, State, Timestamp};
@@ -97,13 +101,14 @@ impl<Message: Clone> Coordinator<Message> {
         let Some(binding) = cancelled.binding else { return Vec::new() };
         let call = binding.send_id.call;
         if self.is_awaited(call, now) {
-            // Another request still waits for the call. Record only that the client has given up on this request.
+            // Another request still waits for the call, so even a Stop must not end it. Record only that the client has
+            // given up on this request.
             return vec![binding.gave_up_update()];
         }
 
         // Nobody waits any more. The server gets a deadline, after which the call's outcome becomes unknown.
-        let server_deadline = self.settings.response_overdue_at(now);
-        let give_up = binding.gave_up_update_with_deadline(server_deadline);
+        let response_overdue_at = self.settings.response_overdue_at(now);
+        let give_up = binding.gave_up_update_with_deadline(response_overdue_at);
         if may_be_timeout(reason, cancelled.client_deadline, now) {
             // The call runs on, so that a retry can get its result.
             return vec![give_up];
@@ -179,8 +184,8 @@ impl<Message: Clone> Coordinator<Message> {
             // The update below says that the client has given up, so `note_passed_deadlines` has nothing to add.
             pending.is_deadline_handled = true;
             if let Some(binding) = pending.binding {
-                let server_deadline = self.settings.response_overdue_at(now);
-                updates.push(binding.gave_up_update_with_deadline(server_deadline));
+                let response_overdue_at = self.settings.response_overdue_at(now);
+                updates.push(binding.gave_up_update_with_deadline(response_overdue_at));
             }
         }
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);

@@ -6,6 +6,9 @@
 //! - If the client has timed out, the outcome is *in doubt*. Both "Hello" and "Hi" are withheld.
 //! - If it has just read "disk full", the email may still have gone out. Only "Hello" is withheld.
 //! - If it has read "sent", nothing is withheld.
+//!
+//! One warning is normally enough, and the client's next try is sent. [`WithheldUntil`] lists the longer blocks. For
+//! example, with `--strict`, a person must first check whether a call in doubt took effect.
 
 use super::{DecisionInput, EarlierCall, RelationToEarlierCall};
 use crate::guard::record::{CallId, Record, State};
@@ -39,7 +42,8 @@ impl DecisionInput<'_> {
         if !earlier.current_state.may_have_effect() {
             return None;
         }
-        // All guards share the journal, so some calls are unrelated, such as "Hi" from another working directory.
+        // A request is normally related to a call if it has the same arguments or the same working directory. So "Hi"
+        // from another directory is unrelated.
         let relation = self.relation(earlier)?;
         let withheld_until = self.withheld_until(earlier, relation)?;
         Some(WithholdReason { earlier_call: earlier.record.id, relation, withheld_until })

@@ -2,6 +2,8 @@
 //!
 //! The guard needs a tool's definition to know whether the tool writes. So it holds the call back, sends its own
 //! `tools/list`, and handles the held calls in order once the last page of the list has arrived.
+//!
+//! If the server announces that its tools have changed, the guard forgets the list, and fetches it again when needed.
 
 use std::time::{Duration, Instant};
 

@@ -4,14 +4,17 @@
 //! the guard *streams* the pieces straight to the client if it can. If it needs to read the message, it *collects* the
 //! pieces. If a message is meant only for the guard but is too long to collect, the guard *discards* it.
 //!
-//! A *send* is a write that the guard has passed to the server under an id of its own. The client's other requests are
-//! relayed unchanged, and keep their ids. So the choice depends on the message's `id`, which [`IdScanner`] looks for:
+//! A *send* is a write that the guard has checked for repeats, and passed to the server under an id of its own. The
+//! client's other requests are *relayed* unchanged, and keep their ids. They include writes that are safe to repeat,
+//! such as "delete file". So the choice depends on the message's `id`, which [`IdScanner`] looks for:
 //!
 //! | The message responds to | Up to [`MESSAGE_BYTES_MAX`] (16 MiB) | Longer |
 //! |---|---|---|
 //! | A send, or the guard's own `tools/list` | Collect | Discard |
 //! | A relayed `tools/list`, or a relayed request about a *task* (MCP's background job) | Collect | Stream |
 //! | Any other relayed request | Stream | Stream |
+//!
+//! The guard *inspects* the responses in the second row, to learn which tools write and how a task has ended.
 
 use std::io::{self, Write as _};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -75,8 +78,8 @@ impl Proxy<'_> {
 
     /// Stops tracking a request whose response was streamed or discarded. The outcome of a send becomes unknown.
     fn end_request_unread(&mut self, id: &Value) {
-        // The request may be a relayed write, such as an idempotent "delete file". After that write, the stored result
-        // of an earlier "create file" is out of date, and must not be replayed to a second "create file".
+        // Whenever a write ends, the guard stops answering retries with the stored results of other calls, which the
+        // write may have undone. After a relayed "delete file", an old "created" must not answer a new "create file".
         self.outdate_results_if_relayed_write_ended(id);
         self.relayed_requests.remove(id);
         self.background_task_requests.remove(id);
@@ -106,17 +109,17 @@ impl Proxy<'_> {
             return if fits { Handling::Collect } else { Handling::Discard };
         }
 
-        let is_task_or_list = self.background_task_requests.contains_key(id)
+        let needs_inspection = self.background_task_requests.contains_key(id)
             || matches!(self.relayed_requests.get(id), Some(RelayedRequest::ToolList));
-        if is_task_or_list && fits { Handling::Collect } else { Handling::Stream }
+        if needs_inspection && fits { Handling::Collect } else { Handling::Stream }
     }
 
     /// The TypeScript SDK writes the id last. Until it arrives, the message may answer any open request.
     fn choose_handling_without_id(&self, message_bytes: usize) -> Handling {
         let may_be_for_guard = !self.open_sends.is_empty() || self.tool_discovery.is_listing();
-        let may_be_task_or_list = !self.background_task_requests.is_empty()
+        let may_need_inspection = !self.background_task_requests.is_empty()
             || self.relayed_requests.values().any(|request| matches!(request, RelayedRequest::ToolList));
-        if (may_be_for_guard || may_be_task_or_list) && message_bytes <= MESSAGE_BYTES_MAX {
+        if (may_be_for_guard || may_need_inspection) && message_bytes <= MESSAGE_BYTES_MAX {
             return Handling::Collect;
         }
 

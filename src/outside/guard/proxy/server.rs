@@ -5,6 +5,9 @@
 //! The client's other requests, including idempotent writes, were *relayed* unchanged, and so are their responses.
 //!
 //! A *task* here is MCP's background job. The server responds with the task's id, and the result is fetched later.
+//!
+//! The server's own requests and notifications normally go to the client too. The guard learns from some of them: after
+//! `notifications/tools/list_changed`, for example, it forgets which tools write.
 
 use serde_json::Value;
 
@@ -38,6 +41,7 @@ impl Proxy<'_> {
             self.lift_warnings_if_successful(&response, sent_at);
         }
 
+        // A send also has one of the guard's ids, so sends must be checked first.
         if let Some(send) = self.open_sends.remove(response.id()) {
             self.finish_send(&send, Some(&response));
             self.reconsider_waiting_requests();

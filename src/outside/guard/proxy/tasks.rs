@@ -68,6 +68,7 @@ impl Proxy<'_> {
             _ => return,
         };
         let Some(task_id) = request.json["params"].get("taskId").map(unquoted_text) else { return };
+        // A cancellation ends the call at once, whatever the server responds, because the client may never poll again.
         if method == Method::Cancel {
             self.coordinator.note_task_cancelled(&mut self.journal, task_id.clone());
         }

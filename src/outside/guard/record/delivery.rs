@@ -14,6 +14,9 @@
 //! | A vague error: "Error executing tool" | During and after the period | During the period |
 //!
 //! A vague error does not say what happened, so it never counts as seen.
+//!
+//! A later write can end the period early. If "empty trash" succeeds after "disk full", the email may be repeated
+//! without a warning.
 
 use super::{DirectoryId, Record, SECOND, State, Timestamp};
 

@@ -13,11 +13,15 @@
 //! *resent* under its key. The *sends* of a call are numbered, and each may get a response.
 //!
 //! A server can also respond with only the ID of a *background task*, whose result the client fetches later.
+//!
+//! A person can end a call in two ways: by pressing Stop in the client (`Stopped`), or by saying whether the email went
+//! out (`Applied` or `NotApplied`).
 
 use super::{GuardProcessId, Record, Resolution, SendOutcome, State};
 
 impl Record {
-    /// Whether the response to this send can still change the state.
+    /// Whether the response to this send can still change the state. Successes are checked first, because they count
+    /// for any send, whereas other responses count only for the latest.
     pub(super) fn accepts_outcome(&self, send_number: u32, outcome: &SendOutcome) -> bool {
         // No response changes a success that is already recorded.
         if self.state.is_success() {
@@ -51,7 +55,8 @@ impl Record {
             self.set_task_lifetime(*lifetime_micros);
         }
 
-        // After "Still running", the model polls by repeating its request, and should be warned only once.
+        // A repeat is normally sent once the record shows that its client was warned. After "Still running", the model
+        // polls by repeating its request, so the warnings are kept to let each poll through.
         let is_polling = self.state == State::RepliedStillRunning;
         if !is_polling {
             // Earlier warnings did not describe this outcome, so the next repeat needs a new one.

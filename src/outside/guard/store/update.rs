@@ -22,8 +22,8 @@ pub(super) fn apply(journal: &mut (impl JournalTable + ?Sized), update: &Journal
         records = choose_task_call(journal, records, client).into_iter().collect();
     }
 
-    // A send ends when the server responds, or when the guard stops waiting for the response.
-    // A call that ends may have undone other calls. That holds even if its own record has expired.
+    // A call ends when the server responds, when no response will come (both are `SendEnded`), or when the server
+    // forgets its task. It may have undone other calls by then, even if its own record has expired.
     let ends_call = matches!(update.change, RecordChange::SendEnded { .. } | RecordChange::ServerForgotTask);
     if ends_call {
         // Such an update is about a single call, so there is at most one record.
@@ -48,6 +48,7 @@ fn apply_to_record(
     }
 
     let had_confirmed_effect = record.state.has_confirmed_effect();
+    // A record rejects a change that is out of date, such as an error after a success, or that does not concern it.
     let is_change_accepted = record.apply(&update.change);
     if !is_change_accepted {
         return Ok(());

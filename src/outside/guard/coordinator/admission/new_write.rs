@@ -60,8 +60,9 @@ impl<Message> Admission<'_, Message> {
     fn continue_call(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
         choose_key(record, continued, &self.request.incoming);
 
-        let has_other_env_vars = !continued.has_environment(&self.settings.client.environment);
-        if has_other_env_vars {
+        // Clients have no ID, so the guard recognises them by their working directory and environment variables.
+        let has_other_environment = !continued.has_environment(&self.settings.client.environment);
+        if has_other_environment {
             // The guard cannot tell who is asking, so it must be safe in two cases:
             // - This is the same client after a restart. It needs the old call's key, to prevent a duplicate.
             // - This is another account. It needs its own record, so that it never gets the old call's late response.

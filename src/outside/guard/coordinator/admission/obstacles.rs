@@ -4,6 +4,9 @@
 //! - A *refusal* says "A person must first check whether call 7 took effect."
 //! - A *warning* says "Call 7 may already have done this. Ask again if you want another email."
 //!
+//! The guard refuses a request that repeats call 7 from the same working directory, if call 7's outcome is unknown. Any
+//! other request that it turns down, such as a reworded one, gets a warning.
+//!
 //! In both replies, call 7 is the [`BlockingCall`]. The reply normally quotes its arguments and response, so that the
 //! model can see what has already happened.
 
@@ -21,7 +24,6 @@ impl<Message> Admission<'_, Message> {
     pub(super) fn refuse(&mut self, earlier: &EarlierCall) -> Result<AdmissionStep> {
         let reason = WithholdReason {
             earlier_call: earlier.record.id,
-            // Only this kind of request is ever refused. Other possible retries get a warning.
             relation: RelationToEarlierCall::RepeatInSameDirectory,
             withheld_until: WithheldUntil::ResolvedByPerson,
         };
@@ -31,6 +33,9 @@ impl<Message> Admission<'_, Message> {
     }
 
     /// Answers with a warning. Each of the `reasons` names one earlier call, and the warning lists the latest first.
+    ///
+    /// A client normally gets through once the journal records that it was warned. The journal records that only after
+    /// the reply is written, and only if the client has not timed out by then, as it may have stopped reading.
     pub(super) fn withhold_and_warn(
         &mut self,
         reasons: Vec<WithholdReason>,
@@ -39,8 +44,8 @@ impl<Message> Admission<'_, Message> {
         let has_client_timed_out = self.now >= self.request.client_deadline;
         let mut blocking_calls = Vec::new();
         for mut reason in reasons.iter().rev().copied() {
-            // A warning normally promises that the next try will be sent. But a warning after the client's timeout may
-            // never be read, and does not count. In case it is read, it must say that the next try will be warned too.
+            // A late warning will not be recorded, so its text must not promise that the next try will be sent.
+            // `ClientWarnedTwice` makes the text announce one more warning instead.
             if has_client_timed_out && reason.withheld_until == WithheldUntil::ClientWarnedOnce {
                 reason.withheld_until = WithheldUntil::ClientWarnedTwice;
             }
@@ -53,8 +58,7 @@ impl<Message> Admission<'_, Message> {
             blocking_calls.push(blocking);
         }
 
-        // The client does not count as warned yet. The journal records that later, if the reply goes out before the
-        // client's timeout.
+        // `blocking_calls` is for the text of the reply. The unchanged `reasons` are for the journal.
         Ok(AdmissionStep::Reply(ReplyContent::WithheldWithWarning(blocking_calls), ClientLearns::Warning(reasons)))
     }
 

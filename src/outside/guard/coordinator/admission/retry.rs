@@ -29,8 +29,9 @@ impl<Message> Admission<'_, Message> {
     pub(super) fn replay(&mut self, earlier: &EarlierCall) -> Result<AdmissionStep> {
         let binding = self.register_as_latest_request(earlier, ResultSharing::Allowed)?;
 
-        // A `Replay` tells the client "This call was not sent". That is false in one case: the guard has resent this
-        // request, could not use the response at once, and is now deciding on the request a second time.
+        // A `Replay` tells the client "This call was not sent", which is false if this request went through `resend`.
+        // That can happen: a resent request with `ResultSharing::Denied` is not given the server's success, and the
+        // guard then decides on it a second time.
         let was_request_sent = self.request.is_sender_of(binding.send_id);
         let answer = match self.journal.payload(earlier.record.id)?.response {
             Some(response) if was_request_sent => ReplyContent::ServerResponse(response),
@@ -53,8 +54,8 @@ impl<Message> Admission<'_, Message> {
 
             // If the call is still running, the server must respond by this deadline, or the outcome counts as unknown.
             // An earlier deadline stays, so that retries cannot keep extending it.
-            let server_deadline = self.settings.response_overdue_at(self.now);
-            record.response_overdue_at = record.response_overdue_at.min(server_deadline);
+            let response_overdue_at = self.settings.response_overdue_at(self.now);
+            record.response_overdue_at = record.response_overdue_at.min(response_overdue_at);
         }
 
         record.begin_request(self.settings.client.process, self.request.client_deadline);
@@ -86,7 +87,8 @@ impl<Message> Admission<'_, Message> {
         Ok(AdmissionStep::Send { binding, arguments: self.journal.payload(record.id)?.arguments, key: record.key })
     }
 
-    /// Whether the call ended as `Unknown`, and started so long ago that its result must not answer other requests.
+    /// Whether the call ended as `Unknown`, and its *replay period* is over. A stored result normally answers retries
+    /// only for 10 minutes from the start of its call.
     ///
     /// For example, yesterday's `backup` ended as `Unknown`. If it is resent today, the server may recognise the key
     /// and return yesterday's result. A request for today's backup must not get that result by joining the call.

@@ -261,7 +261,7 @@ impl Observer {
         self.writes[write].directory == self.directory(guard)
     }
 
-    fn has_same_env_vars(&self, write: usize, guard: usize) -> bool {
+    fn is_same_environment(&self, write: usize, guard: usize) -> bool {
         self.writes[write].environment == self.environment(guard)
     }
 
@@ -272,7 +272,7 @@ impl Observer {
     fn is_identical(&self, write: usize, request: &Request) -> bool {
         self.has_arguments(write, request.arguments_index)
             && self.is_same_directory(write, request.guard)
-            && self.has_same_env_vars(write, request.guard)
+            && self.is_same_environment(write, request.guard)
     }
 
     fn all_writes(&self) -> WriteSet {

@@ -2,12 +2,13 @@
 //! test with simulated clients, uses this file to check the old results in each reply.
 //!
 //! For example, a client requests `set_light(on)`, `set_light(off)` and `set_light(on)`. If the first success answered
-//! the third request, the light would stay off. A result that must no longer answer a new request is *outdated*.
+//! the third request, the light would stay off. So a result is *outdated*, and must not answer a new request, once
+//! another call has started or ended, or a warning has quoted that result.
 //!
 //! In the checker, a *write* is one execution of the tool, and a *call* is its entry in the guard's journal.
 //!
-//! A warning or a refusal can also contain old results. It quotes its *blocking calls*, the earlier calls because of
-//! which the request was not sent.
+//! A warning or a refusal can also contain old results, as in "Not sent, because call 7 succeeded". Call 7 is then a
+//! *blocking call*. This file also checks that no such quotation comes from a server with other environment variables.
 
 use super::{Observer, PromiseResult, ResponseKind, WriteSet};
 use crate::guard::coordinator::{BlockingCall, ReplyContent};
@@ -89,7 +90,7 @@ impl Observer {
 
     fn is_from_other_environment(&self, blocking: &BlockingCall, request_index: usize) -> bool {
         let guard = self.requests[request_index].guard;
-        self.writes_of_call(blocking.earlier.record.id).any(|write| !self.has_same_env_vars(write, guard))
+        self.writes_of_call(blocking.earlier.record.id).any(|write| !self.is_same_environment(write, guard))
     }
 }
 

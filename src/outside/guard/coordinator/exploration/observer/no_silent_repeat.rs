@@ -65,7 +65,7 @@ impl Observer {
         if known.successes.contains(write) {
             return false;
         }
-        self.has_same_env_vars(write, request.guard) || self.may_be_retry_after_restart(write, request)
+        self.is_same_environment(write, request.guard) || self.may_be_retry_after_restart(write, request)
     }
 
     /// A write with other environment variables is normally another client's. But a client may time out, restart with
@@ -107,10 +107,10 @@ impl Observer {
     /// the tool may run again after a warning.
     fn is_warning_enough_for_repeat(&self, write: usize, request: &Request) -> bool {
         // The client cannot be given the write's result, which may be for another database.
-        if !self.has_same_env_vars(write, request.guard) {
+        if !self.is_same_environment(write, request.guard) {
             return true;
         }
-        // The result is out of date, for example because a later write may have undone the effect.
+        // A result is outdated once another call has started or ended, or a warning has quoted that result.
         if self.outdated_writes.contains(write) {
             return true;
         }
