@@ -6,6 +6,10 @@
 //!
 //! Without a payload, calls are compared by their *labels*. A label is an attribute that helps to identify a task, such
 //! as `order.id`.
+//!
+//! A caller may make up a new ID for each attempt, such as a `client_order_id`. So a payload is also compared without
+//! such *made-up IDs*. The functions at the end of this file recognise other parts that can change between attempts,
+//! such as `retry_count`, or a UUID in `run_id`.
 
 mod rewording;
 

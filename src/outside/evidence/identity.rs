@@ -10,7 +10,12 @@
 //! | A job runs again | A *clock reading*: the current time, in any field | `outline.without_clock_readings` |
 //! | A job runs again under a new ID | The time, and the UUID in a field such as `run_id` | `outline.without_run_ids` |
 //!
-//! All four ignore a field such as `attempt`. The two `outline` fingerprints cover the route as well as the payload.
+//! The fingerprints form two pairs. `essential` ignores all that `stable` does, and `without_run_ids` ignores all that
+//! `without_clock_readings` does. All four ignore a field such as `attempt`, but only `essential` ignores free text.
+//! The `outline` pair covers the route as well as the payload.
+//!
+//! The route also has a looser form, its *endpoint*. `PUT /orders/1` and `PUT /orders/2` are one endpoint, whereas the
+//! GraphQL mutations `pay` and `refund` are two, although they share a path.
 
 use serde_json::Value;
 

@@ -20,6 +20,10 @@
 //! | `reqId` | Unlikely | `differs_only_in_further_id` |
 //! | `commentId` | Suspected | `differs_only_in_further_id`, `suggests_second_object` |
 //! | `authorId` | Proven | `is_distinct_from` |
+//!
+//! `same_object` compares only the primary ids, so it returns `Some(true)` for the first three rows. Without ids, it
+//! compares the `Location` headers. Without those too, `is_distinct_from` compares the text: "Created order 2" after
+//! "Created order 1" proves a second object.
 
 use std::collections::HashSet;
 

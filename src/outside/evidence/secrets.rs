@@ -8,6 +8,9 @@
 //! even if no name such as `password` precedes them. Such an occurrence is an *echo*. In
 //! `{"hint": "it is hunter22", "password": "hunter22"}`, the echo in the hint comes before the `password` field, so one
 //! pass would miss it.
+//!
+//! A masker can also remember secrets from one input to the next, so that the password of a login is masked in a later
+//! request. A *strict* masker, for short excerpts, masks more, and writes `[redacted]` instead of `[secret-1]`.
 
 mod declared;
 mod echoes;

@@ -23,6 +23,9 @@
 //! Anything else starts a new task. For example, `POST /charges {"amount": 20}` under key A and again under key B is
 //! one task by rule 3. That is only the likeliest grouping, since the calls may be two equal orders. So each call
 //! records what it shares with the task's first call: its [`TaskBond`]. A weak bond can later make the verdict unknown.
+//!
+//! This file also records how each call ended for its client, and which tasks share a key. If "a book" fails and "one
+//! book" then reuses its key, those facts later show that the second task may be a retry.
 
 mod bond;
 

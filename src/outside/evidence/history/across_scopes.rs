@@ -136,7 +136,8 @@ impl History<'_> {
         let is_soon = later_call.sent_at.saturating_sub(earlier_call.ended_at) <= QUICK_RETRY_NS;
         let has_new_key = known_to_differ(earlier_call.key, later_call.key);
 
-        // As within one trace, another payload or another client rules out a retry.
+        // As within one trace, a retry must be sent after the failure, and must not have another payload or client. The
+        // reason is `NextCallAfterFailure`, or only `PossibleRetry` if a detail such as the host differs.
         let reason = self.reason_to_link(earlier, later)?;
         let is_typical_retry = is_new_trace_expected && is_soon && !has_new_key;
         Some(if is_typical_retry { reason } else { LinkReason::PossibleRetry })

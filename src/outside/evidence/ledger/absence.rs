@@ -3,20 +3,29 @@
 //! | The request | Explanation |
 //! |---|---|
 //! | An order gets 401, and then takes effect with credentials | `SameOperationAsTaskWithEffect` |
-//! | A login succeeds, but the count lists only orders | `LikelyRead` |
+//! | A login succeeds, but the count lists only orders | `UncountedEndpoint` |
 //! | An order gets 500, and nothing follows | `Missing` |
 //! | An order reuses the key of a completed order, and gets that order's response | `MistakenForOtherTask` |
 //! | An order gets 500, and a different order then takes effect | `Unknown` |
 //!
-//! If a retry has a new access token or new wording, the lab lists it as a task of its own. The task that it retries is
-//! its *original*, for which the client received no success. Only one of the two needs an effect. So this file asks
-//! whether a task has a possible original, or a possible retry, that did take effect.
+//! The lab groups requests into a task only if they have the same caller, known by its access token, and look alike.
+//! So a retry with a new token or new wording can become a task of its own. The task that it retries is its *original*,
+//! for which the client received no success. Only one of the two needs an effect. The task without an effect may be
+//! either of them, so this file tries it in both roles.
 //!
-//! A [`LinkRule`] says what the two tasks must have in common. The main rules are:
+//! A [`LinkRule`] says what the two tasks must have in common. *Similar* requests have the same route and payload,
+//! apart from free text such as a `note`.
 //!
-//! - `SimilarRequestWithSameKey`: the idempotency key, the operation ID if there is one, the route and the payload. The
-//!   access token may differ, and so may free text such as a `note`.
-//! - `SameCallerAndKey`: the access token and the idempotency key. The payload may differ.
+//! | Rule | The requests | Must also share |
+//! |---|---|---|
+//! | `SameRouteAndPayload` | Are similar, and have the same free text | |
+//! | `SimilarRequestFromSameCaller` | Are similar | The access token |
+//! | `SimilarRequestWithSameKey` | Are similar | The idempotency key and the operation ID. One may be absent. |
+//! | `SameCallerAndKey` | May have different payloads | The token, the key, the endpoint and any operation ID |
+//! | `SameOperationId` | May differ entirely | The operation ID |
+//!
+//! If the match is uncertain, the doubt is `PossibleRetry` for a request that may have been resent after a failure, and
+//! `PossibleRepeat` for one that may have been resent after a success.
 
 mod success;
 
@@ -29,10 +38,12 @@ use crate::evidence::{Doubt, Outcome};
 pub(super) enum AbsenceReason {
     /// The task is really the original or the retry of a task that took effect.
     SameOperationAsTaskWithEffect,
-    /// Its endpoint, such as `POST /login`, writes nothing that is counted.
-    LikelyRead,
+    /// Its endpoint has succeeded, but never raised the count. The task may be a read such as `POST /login`, or a write
+    /// that the count does not cover.
+    UncountedEndpoint,
     Missing,
-    /// The task is missing, because the service replayed another task's response to it.
+    /// The task is missing, because the service replayed another task's response to it. Such a replay looks like a
+    /// success, so only the child module `success` returns this reason.
     MistakenForOtherTask,
     Unknown(Doubt),
 }
@@ -104,28 +115,22 @@ impl Judge<'_> {
         AbsenceReason::Unknown(Doubt::PossibleRetry)
     }
 
+    /// The service never reported a success. The two specific explanations come first, because the loose matches after
+    /// them can only raise a doubt, and would also fit many tasks that have a specific explanation.
     fn explain_task_without_success(&self, task: usize) -> AbsenceReason {
-        // The task may be an original whose retry is easy to recognise.
-        if self.was_resent_with_credentials_or_input(task) {
-            return AbsenceReason::SameOperationAsTaskWithEffect;
+        if let Some(reason) = self.explain_as_resent_original(task) {
+            return reason;
         }
-        if self.retry_links.has_possible_retry_with_effect(task, LinkRule::SimilarRequestWithSameKey) {
-            return self.explain_similar_request_with_same_key(task);
-        }
-
         // The count does not cover an endpoint such as `POST /login`, so no effect is expected there.
         if self.has_uncounted_endpoint(task) {
-            return AbsenceReason::LikelyRead;
+            return AbsenceReason::UncountedEndpoint;
         }
 
-        // Almost any later task may be the retry, with or without this task's key. For example, "a book" got a 500, and
-        // "one book" then took effect.
-        if self.retry_links.any_possible_retry_took_effect(task) {
-            return AbsenceReason::Unknown(Doubt::PossibleRetry);
-        }
-        // Another task for the same `order_id` took effect, but its client saw no success. This task may be its retry,
-        // or a separate operation such as a refund.
-        if self.retry_links.has_possible_original_with_effect(task, LinkRule::SameOperationId) {
+        // As the original: "a book" got a 500, and "one book" then took effect. Almost any later task may be the retry.
+        let may_be_original = self.retry_links.any_possible_retry_took_effect(task);
+        // As the retry: another task for the same `order_id` took effect, but its client saw no success. This task may
+        // retry that one, or be a separate operation such as a refund.
+        if may_be_original || self.retry_links.has_possible_original_with_effect(task, LinkRule::SameOperationId) {
             return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }
         // A job may have run again, and sent a completed order with a new key or timestamp.
@@ -135,17 +140,32 @@ impl Judge<'_> {
         AbsenceReason::Missing
     }
 
-    /// Whether the service asked for something, and the request took effect when it was sent again. A 401 asks for
-    /// credentials. An MCP tool can ask for input, such as the user's confirmation of a payment.
-    fn was_resent_with_credentials_or_input(&self, task: usize) -> bool {
-        if !self.was_asked_for_credentials_or_input(task) {
+    /// This task may be an original that failed, and whose request then took effect almost unchanged.
+    fn explain_as_resent_original(&self, original: usize) -> Option<AbsenceReason> {
+        if self.was_resent_with_credentials_or_input(original) {
+            return Some(AbsenceReason::SameOperationAsTaskWithEffect);
+        }
+        if self.retry_links.has_possible_retry_with_effect(original, LinkRule::SimilarRequestWithSameKey) {
+            return Some(self.explain_similar_request_with_same_key(original));
+        }
+        None
+    }
+
+    /// Whether the service asked for something, and the request took effect when it was sent again. A 401 or 403 asks
+    /// for credentials. An MCP tool can ask for input, such as the user's confirmation of a payment.
+    fn was_resent_with_credentials_or_input(&self, original: usize) -> bool {
+        if !self.was_asked_for_credentials_or_input(original) {
             return false;
         }
-        // A client that has received a 401 may fetch a new access token. Any other retry must keep the token.
-        let may_have_new_token = self.ledger.tasks.all[task].client_saw_rejection();
-        let rule =
-            if may_have_new_token { LinkRule::SameRouteAndPayload } else { LinkRule::SimilarRequestFromSameCaller };
-        self.retry_links.has_possible_retry_with_effect(task, rule)
+        let rule = if self.ledger.tasks.all[original].client_saw_rejection() {
+            // A 401 or 403 is a rejection, and the client that received it may have fetched a new token. Since the
+            // token cannot be compared, even the free text must be equal.
+            LinkRule::SameRouteAndPayload
+        } else {
+            // The service asked for input, or its 401 was lost. The client had no reason to change its token.
+            LinkRule::SimilarRequestFromSameCaller
+        };
+        self.retry_links.has_possible_retry_with_effect(original, rule)
     }
 
     /// The tasks that have no effect, and may have needed one.
@@ -155,7 +175,7 @@ impl Judge<'_> {
             AbsenceReason::SameOperationAsTaskWithEffect => false,
             // The count does not cover this endpoint. That is fine for a login, but raises a doubt for a request that
             // looks like a write, such as `POST /backup/orders`.
-            AbsenceReason::LikelyRead => self.doubt_about_uncounted_endpoint(*task).is_some(),
+            AbsenceReason::UncountedEndpoint => self.doubt_about_uncounted_endpoint(*task).is_some(),
             AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => true,
         })
     }

@@ -116,7 +116,8 @@ impl Ledger {
         }
 
         // Any success but its task's first is treated as a repeat, like the book's retry. A repeat is credited at once
-        // only on strong evidence, such as a response that names a second order.
+        // only under `--expect`, if no other task can have written, and the repeat looks like a second write, as when
+        // its response names a second order.
         let is_first_success = self.candidate_rank(id) == CandidateRank::FirstSuccess;
         if !is_first_success {
             return self.is_clear_duplicate(id);

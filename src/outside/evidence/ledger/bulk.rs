@@ -6,6 +6,9 @@
 //! The item may even belong to another task. Deliveries that overlap in time form a *batch*. The service's count does
 //! not show which delivery of a batch raised it, so the lab has to guess, and may credit an item to the wrong task.
 //! It does not inspect the other tasks for that. If one task is a bulk request, it assumes that the others may be too.
+//!
+//! There are two signs of a bulk request. `is_bulk_request` looks for a list in one task's payload.
+//! `any_request_had_several_effects` is true once this file has taken any effect of the run for a possible item.
 
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
 use crate::evidence::Outcome;

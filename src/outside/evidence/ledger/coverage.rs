@@ -132,6 +132,7 @@ fn succeeded_with_at_most_one_effect(ledger: &Ledger, task: usize) -> bool {
     // A response that returns the same object again is a replay, and adds no effect.
     let originals =
         ledger.deliveries_of(task).filter(|delivery| delivery.returned_object != ReturnedObject::SameAsEarlier);
+    // Any other response may be an effect, unless it is a rejection, a marked replay or a request for input.
     let possible_effects = estimate(originals.map(|delivery| &delivery.response));
     !ledger.failed_for_client(task) && possible_effects.max <= 1
 }

@@ -2,6 +2,9 @@
 //!
 //! The client and the service can see different things. If a response is lost, the delivery succeeds, but the call
 //! fails. If the network copies a request, one call has two deliveries.
+//!
+//! A response is normally recorded as it arrives, with two exceptions. A 409 becomes ambiguous if no other request can
+//! have held its key. And a response that broke off is replaced if an MCP client later fetches the result.
 
 use super::{CallId, Counting, DeliveryId, Effect, Ledger, TaskId};
 use crate::evidence::{Outcome, Response};

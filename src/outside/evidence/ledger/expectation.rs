@@ -9,6 +9,9 @@
 //! The [`Assessment`] arrives with a verdict that was inferred from the requests alone. A verdict of `None` is unknown,
 //! and each [`Doubt`] gives a reason. For example, `Doubt::Uncounted` says that the lab had to infer the total from the
 //! responses, and asks the user for a way to count the service's effects.
+//!
+//! In two cases, the comparison is too weak to decide a verdict, but can still make it unknown: the fault-free run did
+//! not pass, or the total was inferred from responses and may include a read such as `POST /search`.
 
 mod doubts;
 mod duplicate;

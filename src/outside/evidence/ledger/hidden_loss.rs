@@ -6,6 +6,9 @@
 //!   so it cannot tell the new order "a lamp" from the reworded retry "one book".
 //!
 //! Either suspicion raises a doubt, which makes the verdict unknown.
+//!
+//! The count does not show who raised it. So if tasks overlap or an effect comes late, the lab credits the effect by a
+//! *guess*, and prefers a task that succeeded and has no effect yet. That is how a second book can go to the lamp.
 
 use std::collections::{HashMap, HashSet};
 

@@ -90,7 +90,7 @@ impl<'a> Judge<'a> {
         self.ledger.task_indices().any(|task| deliveries_with_effect(task) > 1)
     }
 
-    /// Whether two tasks with equal requests both took effect. The requests may differ in their keys and times.
+    /// Whether a task and its rerun both took effect: their requests are equal apart from their keys and times.
     pub(super) fn equal_requests_took_effect(&self) -> bool {
         // Equal requests share a fingerprint, so there are then fewer fingerprints than tasks.
         self.rerun_fingerprints_with_effect.len() < self.tasks_with_effect().count()

@@ -31,6 +31,7 @@ impl Ledger {
         judge.add_doubts_about_whole_run(&mut assessment);
 
         let nothing_took_effect = judge.tasks_with_effect().next().is_none();
+        // A duplicate stands despite any doubt. A loss or a pass needs a run without doubts.
         assessment.verdict = if self.has_duplicated_task() {
             Some(Verdict::Duplicate)
         } else if !assessment.doubts.is_empty() {
@@ -96,6 +97,7 @@ impl Judge<'_> {
             assessment.remarks.insert(Remark::RepeatAfterSuccess);
         }
 
+        // A task is tested if a fault touched it, or if it retries a task that a fault touched.
         if self.is_untested(task_index) {
             assessment.untested.push(task.first_call);
             return;
@@ -118,7 +120,7 @@ impl Judge<'_> {
         match reason {
             AbsenceReason::SameOperationAsTaskWithEffect => {}
             // The task's route, such as `POST /login`, never changed the count. The report lists such requests.
-            AbsenceReason::LikelyRead => {
+            AbsenceReason::UncountedEndpoint => {
                 assessment.uncounted_first_calls.push(first_call);
                 assessment.remarks.insert(Remark::ReadOnlyRoute);
                 assessment.doubts.extend(self.doubt_about_uncounted_endpoint(task));
@@ -136,9 +138,9 @@ impl Judge<'_> {
 
         let is_listed_as_untested = match reason {
             AbsenceReason::SameOperationAsTaskWithEffect => false,
-            // An apparent read is listed as untested only if no fault hit it, and it may be a write whose effect went
+            // Such a task is listed as untested only if no fault hit it, and it may be a write whose effect went
             // to another task.
-            AbsenceReason::LikelyRead => self.unfaulted_possible_writers.contains(&task),
+            AbsenceReason::UncountedEndpoint => self.unfaulted_possible_writers.contains(&task),
             AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => {
                 self.is_untested(task)
             }

@@ -12,6 +12,11 @@
 //! | `weak_signs` | Sent later, by a client that runs several operations at once | In doubt          |
 //!
 //! A fourth module, `duplicate`, checks whether the book can have been ordered twice at all.
+//!
+//! Two rarer cases are decided here. The lamp was rejected, but the lab credited it with the second book. Or two
+//! customers each ordered a book, and one received both. Both cases look for a similar request. *Similar* requests have
+//! the same route and payload, apart from free text such as a `note`. A [`LinkRule`] can also require the same caller
+//! (access token) or the same key.
 
 mod duplicate;
 mod matches;

@@ -9,6 +9,9 @@
 //! If the responses leave the number open, [`Doubt::Uncounted`] asks the user for a count.
 //!
 //! With a count, only one rule here applies: a replay can reveal an effect of an earlier run.
+//!
+//! In this file, a call without an idempotency key has its operation ID as its *key*, if the user has named a task
+//! field.
 
 use super::effects::EffectCause;
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject};

@@ -9,6 +9,9 @@
 //! - `PossibleRetry`: a task like "a book" took effect, but *failed*: as far as the lab can tell, its client never
 //!   received a success. The client had a reason to retry, and another task may be that retry.
 //! - `PossibleRepeat`: two tasks look like the same order from a job that was started twice. Neither need have failed.
+//!
+//! The lab can be wrong about a failure, as when "201 Created" returns a ticket whose text mentions a timeout. After
+//! such a *misread success*, only a close match is suspected of being a retry.
 
 mod failover;
 
@@ -55,7 +58,8 @@ impl Judge<'_> {
         can_be_separate_retry && task.began_while_other_task_awaited_retry
     }
 
-    /// Whether a later task took effect that has nearly the same request, or the same key.
+    /// Whether a later task took effect that has the same request apart from free text such as a `note`, or that has
+    /// the same access token and key with any payload.
     fn has_closely_matching_retry(&self, task: usize) -> bool {
         self.retry_links.has_possible_retry_with_effect(task, LinkRule::SimilarRequest)
             || self.retry_links.has_possible_retry_with_effect(task, LinkRule::SameCallerAndKey)

@@ -49,6 +49,8 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
     reason
 }
 
+/// The checks of an SDK come first. After those, an ambiguous failure normally wins over an ordinary one, so
+/// `classify_ordinary_error` must come last.
 fn classify_cause(text: &str, context: Context<'_>) -> Reason {
     // An SDK has refused the arguments before the tool ran: "Invalid arguments for tool pay". This is believed only
     // in an imported log, which holds the SDK's own messages. If the text comes straight from a tool, that tool did

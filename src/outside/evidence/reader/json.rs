@@ -47,6 +47,7 @@ fn classify_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -
     }
     match value {
         Value::Object(object) => {
+            // `descend` has its own limit on nesting, which also counts lists. A part beyond that is `TooLargeToRead`.
             let classification = context.descend(|inner| classify_object(object, object_depth, inner));
             // `{"error": "invalid address"}` sounds like a refusal, so `import` normally assumes that nothing was
             // written. With `"id": 7` beside it, the call may have created object 7, so it is a partial failure.

@@ -3,6 +3,8 @@
 //! An SDK checks the input before the tool runs, and the output afterwards. Both official SDKs report the two failures
 //! alike: as -32602, or as a result with `isError`. Only the SDK's wording tells them apart. The wording for invalid
 //! input proves a rejection, so it must match from the start of the message.
+//!
+//! A response may also say that the tool has not finished: it holds the id of a background task, or asks for input.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;

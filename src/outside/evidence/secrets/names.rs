@@ -1,6 +1,9 @@
 //! The names of fields, variables and options that hold a secret.
 //!
 //! [`secrecy`] splits a name into lower-case words, and looks them up in the lists below.
+//!
+//! Some names hold a secret only in one place. `code` does in the query of a URL, and `-p` does after `mysql`.
+//! [`is_secret_parameter`] and [`CommandOptions`] cover those.
 
 use super::shapes;
 use crate::evidence::{fields, words};
@@ -122,6 +125,7 @@ pub(super) fn secrecy(name: &str) -> Secrecy {
         || is_key_with_prefix
         || words::list_contains("keys tokens assertion", last)
         || is_upload_session(&words);
+    // `is_key` recognises the names of idempotency keys. `clientToken` is one, although it sounds like a credential.
     if !may_hold_secret || fields::is_key(singular(name)) {
         return Secrecy::None;
     }

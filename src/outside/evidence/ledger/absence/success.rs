@@ -7,6 +7,10 @@
 //! 2. The service took it for another task of this run, as when a lamp is ordered under the book's key.
 //! 3. The service replayed some other earlier response, such as one from before this run.
 //! 4. The service did write, and the lab's count missed it.
+//!
+//! A [`LinkRule`] says what a retry must share with its *original*, a task for which the client received no success.
+//! `AnyTask` requires nothing. The doubt `PossibleRetry` is for a request that may have been resent after a failure,
+//! and `PossibleRepeat` for one that may have been resent after a success.
 
 use super::AbsenceReason;
 use crate::evidence::ledger::judge::Judge;
@@ -24,7 +28,7 @@ impl Judge<'_> {
 
         // 1. The request writes nothing that is counted.
         if self.looks_like_read(task) {
-            return AbsenceReason::LikelyRead;
+            return AbsenceReason::UncountedEndpoint;
         }
 
         // 2. The service took it for another task. This can end in calling the task lost, so the lab must first have

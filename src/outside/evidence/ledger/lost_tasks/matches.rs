@@ -6,6 +6,9 @@
 //!
 //! A [`LinkRule`] says which parts must match. *Similar* requests have the same route and payload, apart from free text
 //! such as a `note`.
+//!
+//! A task is also not called lost if it may have written while another task ran, and the lab may have credited its
+//! effect to that task.
 
 use crate::evidence::Outcome;
 use crate::evidence::ledger::ReturnedObject;

@@ -14,7 +14,14 @@
 //! - It receives another task's response.
 //! - It succeeds under the key of an earlier task. Here, that earlier task need not have failed.
 //!
-//! A [`LinkRule`] says what a task must have in common with its other attempt.
+//! The first wording is excused too, if "a lamp" fails without an effect and "one lamp" then takes effect.
+//!
+//! The second half of this file looks for the opposite evidence: that the book took effect twice. The total then leaves
+//! no effect for the lamp, so fewer tasks are excused, or none.
+//!
+//! A [`LinkRule`] says what a task must share with its other attempt. All three rules here require the same *caller*,
+//! known by its access token. `SameCallerAndKey` allows any payload, `SimilarRequestFromSameCaller` allows other free
+//! text such as a `note`, and `SameExceptUuids` allows new UUIDs and times.
 
 use std::collections::HashSet;
 
