@@ -5,6 +5,8 @@
 //! The contract starts as the default one, and each observed difference changes a field. For example, a duplicate in
 //! `concurrent` sets `in_progress` to `BothRun`. Anything that was not measured, or that no field can express, is
 //! listed as an assumption.
+//!
+//! The default contract is `keyed`: a known key gets a replay if the payload is the same, and a refusal otherwise.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

@@ -2,6 +2,9 @@
 //!
 //! The probe keeps excerpts with masked secrets to show in reports, and fingerprints to compare with other responses.
 //! A response's *object id* is its id field or its `Location`, such as `{"id": 7}` or `/orders/7`.
+//!
+//! The comparisons of object ids are not opposites. If either response has none, as in `{"ok": true}`, both
+//! `has_same_object_id` and `has_different_object_id` are false.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 

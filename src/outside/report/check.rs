@@ -6,6 +6,9 @@
 //! ```text
 //! FAIL mine.json: duplicate, charges=2, agent reported: completed (WRONG: …). Why: expected exactly-once
 //! ```
+//!
+//! `advice` then explains one of the failed files. For the duplicate above, it shows the run's events, and the changes
+//! that would make the policy safe.
 
 use retryscope_core::internal::recipe::fix::{Changes, STORED_ERROR, fails_because_of_stored_error};
 use retryscope_core::internal::spec::HasSpec as _;

@@ -7,6 +7,11 @@
 //! 4. Request 3 succeeds. Request 1 is now *resolved*, and no later request is compared with it.
 //!
 //! A suspicion that arises between steps 3 and 4 is cleared in the same way at step 4.
+//!
+//! The lab also checks requests whose bodies it cannot compare. After `POST /orders` has failed:
+//!
+//! - Another `POST /orders`, whose body breaks off early, raises a suspicion too.
+//! - A `POST /v2/orders` outside the routes under test (`--match`) may be a retry on the wrong path.
 
 mod entry;
 mod handle;
@@ -78,6 +83,8 @@ impl RecentAttempts {
             call: None,
         });
 
+        // An unresolved write awaits a retry if it failed in a retryable way, as with a 503, or had a body and got a
+        // 401.
         let latest = self.entries.len() - 1;
         let failed: Vec<usize> = (0..latest).filter(|index| self.entries[*index].awaits_retry()).collect();
         self.compare_with_failed(failed, latest, hints);

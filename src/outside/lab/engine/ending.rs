@@ -106,6 +106,8 @@ impl Engine {
         // The scenario's `horizon` limits the wait. A request that is due any later is never delivered.
         let deadline =
             self.update_if_current_run(run_number, |state| state.simulator.now() + state.setup.scenario.horizon)?;
+        // The `lab` command sets `real_time`, so it skips ahead only with a mock. A library's caller may leave it
+        // unset.
         let is_real_time = self.options().real_time && self.lock().upstream.is_some();
         self.deliver_and_await_responses(run_number, deadline, is_real_time)?;
         self.count_upstream();

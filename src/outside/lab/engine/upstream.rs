@@ -2,6 +2,10 @@
 //!
 //! For example, a delivery of `POST /orders` gets a 201, and the count rises from 4 to 5. The ledger credits one effect
 //! to that delivery. The simulator then *commits* the effect, which adds it to the trace.
+//!
+//! An effect can also appear late. Suppose that the service responds with 202, and the count rises 4 s later. Those 4 s
+//! are the effect's *lag*. So a count is final only after it has stayed unchanged for a *quiet period*, which
+//! `Engine::quiet_period` chooses from the responses and the longest lag.
 
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
@@ -19,8 +23,7 @@ use crate::evidence::{Counting, DeliveryId, Doubt, Effect, Ledger, Outcome, Resp
 /// How long an HTTP upstream may take to respond once the run is ending.
 pub(crate) const IN_FLIGHT_TIMEOUT: Duration = Duration::from_secs(30);
 
-// An effect can appear late, so a count is final only after it has stayed unchanged for a *quiet period*. The user can
-// set that period with `--settle`. Otherwise these defaults apply.
+// The user can set the quiet period with `--settle`. Otherwise these defaults apply.
 
 /// The quiet period after a response that an effect may still follow, such as "202 Accepted".
 const DEFAULT_QUIET_PERIOD: Duration = Duration::from_secs(2);
@@ -139,6 +142,7 @@ impl Engine {
         });
     }
 
+    /// Records a count that was taken apart from any response, and measures the lag of the effects that it reveals.
     pub(crate) fn record_count(&self, run: u32, count: u64) {
         self.update_if_current_run(run, |state| {
             let effects = state.ledger().map(|ledger| ledger.record_count(count)).unwrap_or_default();

@@ -21,8 +21,8 @@ use crate::lab::engine::call::Call;
 /// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
 
-/// A field that may change on a retry, provided that the idempotency key stays the same. [`Identity`] recognises it by
-/// this name, because a single-use card token behaves in that way.
+/// Requests that differ only in a field with this name are one task if they have the same idempotency key. That rule is
+/// meant for single-use card tokens. This file stores the payer's ID under the name, to get the same treatment.
 const FIELD_IGNORED_UNDER_SAME_KEY: &str = "card_token";
 
 /// Who pays for a charge.

@@ -39,11 +39,11 @@ pub(crate) struct EffectMeter {
 }
 
 impl EffectMeter {
-    /// Switches the engine to an upstream, which gets `shutdown_timeout` to respond when a run ends.
-    pub(crate) fn new(engine: Engine, counter: Option<Counter>, shutdown_timeout: Duration) -> Arc<Self> {
+    /// Switches the engine to an upstream, which gets `in_flight_timeout` to respond when a run ends.
+    pub(crate) fn new(engine: Engine, counter: Option<Counter>, in_flight_timeout: Duration) -> Arc<Self> {
         let counting = if counter.is_some() { Counting::Total } else { Counting::Responses };
         Arc::new(Self {
-            final_count_receiver: Mutex::new(engine.attach_upstream(shutdown_timeout, counting)),
+            final_count_receiver: Mutex::new(engine.attach_upstream(in_flight_timeout, counting)),
             engine,
             counter,
             delivery_slots: Semaphore::new(CONCURRENCY_MAX as usize),

@@ -256,6 +256,8 @@ impl Problem {
         }
     }
 
+    /// The first cause that fits is returned. A reused key must be tested before `has_success_for_every_task`, because
+    /// a task that gets another task's replay also sees a success. Giving up fits almost any run, so it comes last.
     fn of_missing_effect(result: &LabResult, judgement: &Judgement, simulator: &Live) -> Self {
         let got_response_of_other_task = judgement.assessment.remarks.contains(&Remark::ForeignReplay);
         if got_response_of_other_task {

@@ -43,6 +43,7 @@ impl Runner<'_> {
         };
 
         self.observations.response_time_estimate = first.duration();
+        // Learn how much one order raises the count. If it adds 3 rows, then 3 rows are one effect from now on.
         self.calibrate_count().await;
         // A redirect may lead to the new order or to a login page. Only an effect shows that it led to the order.
         let has_counted_effect = self.current_trial_effects().is_some_and(|effects| effects > 0);

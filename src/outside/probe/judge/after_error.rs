@@ -114,6 +114,8 @@ fn seems_to_be_handler_error(first: &Exchange, retry: &Exchange) -> bool {
     {
         return true;
     }
+    // The key counts as locked if only the retry was told to come back later. If both requests were told so, the retry
+    // must also have got a different error, with words such as "in progress".
     if retry.found_key_locked_after(first) || matches!(retry.result, ExchangeResult::TimedOut) {
         return false;
     }

@@ -12,6 +12,9 @@
 //! After a duplicate, the probe repeats one completed request many times. The module `experiments` sums up which
 //! repeats ran again, as a [`RepeatPattern`]. For example, `OncePerWorker` means that each worker process of the
 //! service ran the request once, so each must have its own key store.
+//!
+//! [`causes`] is for the final report. The probe asks [`has_general_cause`], [`ignores_keys`] and
+//! [`needs_staggered_trial`] earlier, to decide which further trials are worth making.
 
 mod experiments;
 mod plausibility;

@@ -48,8 +48,8 @@ impl Judge<'_> {
     /// new order for every retry, the order number is such a value. "Created order 7" and "Created order 8" are then
     /// `Unclear`, but they are still a duplicate.
     fn unclear_results_show_two_effects(&self) -> bool {
-        // The results must prove two effects. A result with `Idempotent-Replayed: true` does not prove a second effect,
-        // even if it has a new number.
+        // The results must prove two effects. `estimate` counts one for the first success, and one for each further id
+        // or number. It adds none for a later result with `Idempotent-Replayed: true`, even if that has a new number.
         let responses = self.observations.final_successes(self.trial).map(|reply| &reply.evidence);
         let fewest_effects = evidence::estimate(responses).min;
         if fewest_effects < 2 {

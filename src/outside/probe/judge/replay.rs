@@ -12,6 +12,9 @@
 //! `self.trial` has these requests with their responses, and `self.observations` has the trials of all checks.
 //! `self.counted_effects` is this trial's number of effects, or `None` without a reliable `--count`. A rule such as
 //! `ensure_no_duplicate` returns its finding as `Err`, so `?` skips the later rules.
+//!
+//! After a duplicate, `explain_replay` guesses the service's mistake from the sequence of responses. If the retries got
+//! order 7 and then order 8, for example, the first replay must have deleted the key.
 
 use super::{Cause, Defect, Finding, Judge, RuleResult, pass, unknown, warn};
 use crate::probe::Check;
@@ -38,6 +41,7 @@ impl Judge<'_> {
         if let Some(refusal) = self.trial.last().reply().filter(|reply| reply.is_refusal()) {
             return Ok(self.judge_refused_retry(refusal, original));
         }
+        // Seeing no duplicate is not enough. A pass needs a count of 1, replay marks, or responses that name one order.
         self.ensure_one_effect_is_proven()?;
         self.ensure_retry_has_id()?;
         for reply in self.observations.final_successes(self.trial).skip(1) {

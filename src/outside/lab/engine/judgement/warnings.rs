@@ -73,6 +73,8 @@ impl EngineState {
             warnings.push(format!("Counting delayed a response by {delay}, and the client stopped waiting for it."));
         }
 
+        // Without a count, the lab infers effects only from the responses to requests that fit `--match`. So it would
+        // miss the effect of a retry on another route, such as `POST /backup/orders`.
         let uncounted_retry = self.ledger_state.as_ref().and_then(|state| state.ledger.uncounted_retry());
         if let Some(retry) = uncounted_retry {
             warnings.push(format!("{} is outside --match, and may have been a retry.", retry.route));
@@ -130,9 +132,9 @@ impl EngineState {
     fn unused_key_option_warning(&self, options: &Options) -> Option<String> {
         let name = options.key.as_ref()?;
         // The option has two uses, as in `--key order_id` and `--key X-Dedupe-Key`.
-        let has_found_task_id = self.ledger_state.as_ref()?.ledger.has_named_task();
+        let has_found_operation_id = self.ledger_state.as_ref()?.ledger.has_named_task();
         let has_found_idempotency_key = self.current_run.key_places.has_place_named(name);
-        if has_found_task_id || has_found_idempotency_key || self.simulator.calls() == 0 {
+        if has_found_operation_id || has_found_idempotency_key || self.simulator.calls() == 0 {
             return None;
         }
         Some(format!("No request had a header or field named {name:?}, so --key had no effect."))

@@ -12,6 +12,9 @@
 //!
 //! An operation ID is the value of the field that the user names with `--key`, such as an order's ID. Despite the
 //! option's name, that value need not be an idempotency key.
+//!
+//! A request that *resumes* an upload is not a retry. For example, an upload of 500 bytes fails, and the client sends
+//! the last 400 with `Content-Range: bytes 100-499/500` or `?offset=100`.
 
 use std::borrow::Cow;
 use std::cell::OnceCell;
@@ -218,7 +221,8 @@ impl SentRequest {
         let [first, retry] = [self, later].map(|request| request.features(hints).identity);
         // If the client has only one task, any request with the same endpoint and field names is its retry.
         let is_only_task = hints.task_count == TaskCount::One && first.request_kind() == retry.request_kind();
-        // Similar payloads count only if a key is missing, because two different keys suggest two tasks.
+        // Two payloads *resemble* each other if they differ only in free text, such as a `note`, or only in a time.
+        // That counts only if a key is missing, because two different keys suggest two tasks.
         let is_key_missing = first.has_same_key(&retry).is_none();
         is_only_task || (is_key_missing && first.resembles(&retry))
     }

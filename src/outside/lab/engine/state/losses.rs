@@ -8,6 +8,9 @@
 //! 1. Tell the lab's HTTP server to stop in the middle of the next body that it sends to this client.
 //! 2. Store the whole response in the waiter.
 //! 3. Break the simulated connection. The engine then hands the stored response to the server.
+//!
+//! A real service can also break off its own response, without any fault. The client then gets the bytes that arrived:
+//! see `record_broken_upstream_response`.
 
 use hyper::StatusCode;
 use retryscope_core::internal::live::{fail_at_gateway, lost_response};

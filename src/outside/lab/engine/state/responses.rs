@@ -9,6 +9,9 @@
 //! 3. Once no further copy of the request can arrive, the simulator emits `Over`.
 //!
 //! Without a real service, the simulator itself plays a mock payment API, so there is no `Work`.
+//!
+//! That mock also answers lookups, such as `GET /charges`. A lookup has no waiter, only a channel in
+//! `lookup_responders`, and ends with `Found` or `LookupLost`.
 
 use retryscope_core::model::Time;
 use retryscope_core::sim::live::Outgoing;

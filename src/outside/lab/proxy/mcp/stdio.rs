@@ -6,6 +6,9 @@
 //!
 //! The client is disconnected if it closes its output, if the server exits, or if a fault breaks the connection. That
 //! ends the run. The proxy keeps the server's input open until the final count of effects, and then closes it.
+//!
+//! The proxy also makes calls of its own. With `--count-tool list_orders`, it calls that tool to count the effects, and
+//! keeps the response from the client.
 
 use std::ffi::OsString;
 use std::sync::atomic::AtomicBool;

@@ -72,8 +72,9 @@ impl AdviceContext<'_> {
         }
     }
 
-    /// For an SDK that may have failed to parse an injected error. The mock payment API needs no such hint, because its
-    /// errors already have that API's format.
+    /// For a client that stopped at an injected error, and so gave up or wrongly reported a failure. Its SDK may have
+    /// failed to parse that error. The mock payment API needs no such hint, because its errors already have that API's
+    /// format.
     pub(super) fn error_body_hint(&self, problem: Problem) -> Option<&'static str> {
         if self.service == ServiceKind::PaymentMock || !self.may_not_understand_error(problem) {
             return None;

@@ -14,6 +14,9 @@
 //! | No sign of being a retry or a copy | `UnexplainedEffects` |
 //!
 //! An operation ID is the value of a field that the user has chosen to identify tasks, such as `order_id`.
+//!
+//! Sometimes the lab knows only the total, such as 3 effects instead of 2. It then compares the keys of all requests
+//! that took effect. If none had a key, for example, the problem is `NoKey`.
 
 use std::collections::BTreeMap;
 
@@ -52,6 +55,9 @@ impl Problem {
     }
 
     /// Explains a duplicate by the keys of the two requests that took effect.
+    ///
+    /// The `key` of a request without an idempotency key holds its operation ID, if it has one. So the rule for
+    /// operation IDs must precede the rules that blame a key. `CallerChanged` applies to both, and comes first.
     fn of_known_request_pair(
         pair: &RepeatedEffect,
         judgement: &Judgement,

@@ -5,6 +5,9 @@
 //!
 //! After a duplicate, the probe also sends a new order, and then many plain *repeats* of it. The [`RepeatPattern`] says
 //! which repeats *ran*, that is, made another order. If they all ran, then the restart is not to blame.
+//!
+//! A cause must also fit the responses of the failed trial. For example, a refusal cannot have freed the key if every
+//! response was a success.
 
 use super::Diagnosis;
 use super::experiments::RepeatPattern;
