@@ -50,8 +50,9 @@ impl SpecAdvice {
         let keys_expire_too_soon =
             self.changes().is_some_and(|changes| changes.service_changes().contains(&ServiceChange::KeepKeysForever));
 
-        // Leave out the delays that make a resend arrive after its key has expired. For example, if keys are kept for
-        // 24 h, the recommended client resends for 23 h. The margin of 1 h is then the longest safe delay.
+        // Leave out the delays that make a resend arrive after its key has expired. The recipe stops resending a
+        // *margin* before the expiry: one timeout or a 24th of the retention, whichever is longer. If keys are kept for
+        // 24 h, the margin of 1 h is the longest safe delay.
         let resend_can_outlive_key = keys_expire_too_soon && !sends_once;
         let delays = match key_expiry_margin(run.settings()) {
             Some(longest_safe_delay) if resend_can_outlive_key => Delays::Listed(vec![longest_safe_delay]),

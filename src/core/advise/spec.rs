@@ -5,7 +5,13 @@
 //! The changed client is the recommended policy.
 //!
 //! The user's scenario file may have a fault of its own, the *stated fault*. The search replaces that fault with
-//! others, so the stated fault is simulated separately.
+//! others, so the stated fault is simulated separately. That gives three versions of the user's run:
+//!
+//! | Version | Its fault | A service with no lock and no processing time |
+//! |---|---|---|
+//! | `spec` | The stated fault | Stays as it is |
+//! | `searched_spec` | None | Takes 2 s, so that two requests can overlap |
+//! | `searched_spec_with_stated_fault` | The stated fault | Takes 2 s |
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

@@ -10,6 +10,9 @@
 //! 1. The client's changes are applied: it sends once, and drops its cache.
 //! 2. That corrects the run, so the service's change (to honour keys) is postponed. Otherwise it would be applied too.
 //! 3. The applied changes are divided. Sending once is needed for this run. Dropping the cache is only a precaution.
+//!
+//! A run can also report honestly and still deserve advice. The two `fails_because_of_` functions recognise such runs:
+//! the service rejects a request over its key, or replays a stored 500 to every retry.
 
 mod changes;
 pub(crate) mod client;

@@ -6,6 +6,7 @@
 //!
 //! [`smallest_fix`] sweeps many *candidates*: variants of the policy with another key, lookup, number of attempts or
 //! final report. For example, a candidate that only adds a key beats one that also adds a lookup, if both pass.
+//! If none passes, [`least_wrong`] picks the candidate that does the least harm.
 //!
 //! A `stop` flag cancels a search, whose result must then be discarded. Runs beyond the bounds, such as an agent crash,
 //! are in [`safety`](super::safety).

@@ -242,18 +242,22 @@ impl Map {
         let first = self.cells.len();
         let end = (first + cells).min(columns * self.y.values.len());
         let mut simulator = Simulator::default();
+
+        // For speed, the cells of a row share one copy of the spec, and each cell overwrites the previous x value.
         let mut varied = spec.clone();
-        // A large backoff in one cell also raises the backoff's cap, so each cell starts again from the row's backoff.
         let mut row_backoff = spec.base_scenario().strategy.backoff;
         for index in first..end {
             let row = index / columns;
             let column = index % columns;
-            // For speed, copy the spec once for each row, and edit that copy for each cell.
-            if index == first || column == 0 {
+            // The previous call may have stopped in the middle of a row.
+            let enters_row = index == first || column == 0;
+            if enters_row {
                 varied = spec.edited(|parts| self.y.parameter.set(&mut parts.base_scenario, self.y.values[row]));
                 row_backoff = varied.base_scenario().strategy.backoff;
             }
             varied.change_scenario(|scenario| {
+                // Setting the parameter `backoff` to 60 s raises a cap of 30 s to 60 s, and a smaller value does not
+                // lower it again. Restore the row's backoff, so that no cell keeps the previous cell's cap.
                 scenario.strategy.backoff = row_backoff;
                 self.x.parameter.set(scenario, self.x.values[column]);
             });

@@ -134,7 +134,7 @@ impl Failure {
         Some(culprit.describe(&self.spec))
     }
 
-    /// Whether only a change to the service can prevent this failure.
+    /// Whether only a change to the service can prevent this failure, because even a pinned key would not help.
     pub(super) fn needs_service_change(&self) -> bool {
         priority::needs_service_change(self.spec.settings(), &self.counterexample.plan)
     }

@@ -162,7 +162,8 @@ impl Changes {
         std::iter::once(AdviceLine::Heading(heading)).chain(steps).collect()
     }
 
-    /// `None` if the client can resend to today's service.
+    /// `None` if the client can resend to today's service. That needs a service which keeps keys for longer than the
+    /// fixed client's timeout.
     pub(crate) fn reason_to_send_once(&self) -> Option<SendOnceReason> {
         if !self.run.settings().contract.stores_keys() {
             return Some(SendOnceReason::NoKeys);

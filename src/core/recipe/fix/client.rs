@@ -11,6 +11,9 @@
 //! | for 5 min | 5 min - 30 s | resends the key, and reports unknown after the lifetime |
 //! | for 20 s, or not at all | 0 s | sends once, because a resend could take effect again |
 //!
+//! Two waits may have to grow as well: a timeout that is shorter than a request without faults, and the time that a
+//! person waits for late requests before looking in the ledger.
+//!
 //! To *escalate* is to report unknown and ask a person.
 
 mod apply;

@@ -145,6 +145,8 @@ fn can_outlast_lock(run: &RunSpec) -> bool {
     let contract = &run.settings().contract;
     let Some(lock_duration) = contract.lock.limit() else { return false };
 
+    // Slow work takes 1.5 timeouts, or the stated processing time if that is longer. But if the contract states a time
+    // below the lock's, it is trusted, and even slow work ends before the lock does.
     let slow_work = slow_processing_time(run.settings());
     let longest_work = if contract.in_progress == InProgress::BothRun {
         // This service does not lock keys yet. The lock that `LockKey` adds must also cover the assumed minimum.

@@ -7,11 +7,15 @@
 //! settings. If the strategy has no `crash` field, nothing survives.
 //!
 //! A run can have several agents. An agent without a strategy of its own *inherits* the first agent's strategy,
-//! including the `crash` field.
+//! including the `crash` field. Such agents can also share a [`second`] crash, from the circumstance `agent-restarts`.
+//!
+//! If a run goes wrong, [`describe`] puts its crash into words for the report.
 
 mod hint;
+mod second;
 
 pub(in crate::search) use self::hint::hint;
+use self::second::{agents_sharing_second_crash, with_shared_strategy};
 use super::with_fault_plan;
 use crate::model::by_name::Preset;
 use crate::model::fault::{Call, CallFault, MessageDelivery};
@@ -30,14 +34,16 @@ pub(in crate::search) const DEFAULT_CRASH: Crash =
 enum CrashScope {
     /// One agent. It gets its own copy of the strategy, so that the other agents do not inherit the new crash.
     OneAgent,
-    /// The first agent, and all that inherit its strategy.
+    /// The first agent, and all that inherit its strategy. The simulator passes a second crash only to agents that
+    /// inherit, so `OneAgent` would never test those agents with both crashes.
     SharedStrategy,
 }
 
 /// The runs in which each agent crashes in turn. An agent that causes no effect has no worst moment, and is skipped.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Vec<(AgentId, Result<Trace, TooManyEvents>)> {
-    // A circumstance such as `second-worker` may add an agent, which has to crash too. Only `base_scenario()` can be
-    // edited, so write the circumstances into it. It then has the same agents and strategies as `settings()`.
+    // Only `base_scenario()`, the scenario before its circumstances, can be edited. But `second-worker` adds an agent,
+    // which has to crash too. So write the circumstances into the base scenario, which then has the same agents and
+    // strategies as `settings()`. Whatever no field can hold, such as a second crash, remains a circumstance.
     let spec = &spec.with_circumstances_inlined();
 
     let mut runs = Vec::new();
@@ -74,30 +80,11 @@ fn crash_at_worst_moment(spec: &RunSpec, agent: AgentId, scope: CrashScope) -> R
 
 /// The crashes to try. In each case, the given agent's first effect sets the time of the crash.
 ///
-/// Normally, each agent crashes alone. More cases are needed if several agents have a *second crash*, which the
-/// circumstance `agent-restarts` adds to a strategy that already has a `crash` field.
-///
-/// Suppose that agent B inherits agent A's strategy, which has a second crash at 60 s. B's worst moment is at 1 s:
-///
-/// | Scope | B uses | B crashes at |
-/// |---|---|---|
-/// | `OneAgent` | A strategy of its own, which gets no second crash | 1 s |
-/// | `SharedStrategy` | A's strategy | 1 s and 60 s |
+/// Every agent crashes alone. An agent that shares a second crash is also tried together with the others.
 fn crash_cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
-    let mut cases: Vec<_> = spec.agent_ids().map(|agent| (agent, CrashScope::OneAgent)).collect();
-
-    let crashing_twice: Vec<AgentId> = spec.agent_ids().filter(|agent| has_second_crash(spec, *agent)).collect();
-    let agents_share_second_crash = crashing_twice.len() > 1;
-    if agents_share_second_crash {
-        cases.extend(crashing_twice.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
-    }
-    cases
-}
-
-/// Whether a circumstance crashes the agent, in addition to the crash in its strategy.
-fn has_second_crash(spec: &RunSpec, agent: AgentId) -> bool {
-    let mut circumstances = spec.circumstances().iter();
-    circumstances.any(|circumstance| circumstance.additional_restart_of(agent.index(), spec.settings()).is_some())
+    let alone = spec.agent_ids().map(|agent| (agent, CrashScope::OneAgent));
+    let together = agents_sharing_second_crash(spec).into_iter().map(|agent| (agent, CrashScope::SharedStrategy));
+    alone.chain(together).collect()
 }
 
 /// The time and the call of the agent's first effect.
@@ -141,20 +128,6 @@ fn with_strategy_of_one_agent(spec: &RunSpec, agent: AgentId, new_strategy: Stra
             }
         }
         *parts.ensure_own_strategy(agent.index()) = new_strategy;
-    })
-}
-
-fn with_shared_strategy(spec: &RunSpec, new_strategy: Strategy) -> RunSpec {
-    spec.edited(|parts| {
-        // An agent cannot crash before it starts. An agent that starts after the new crash therefore keeps a copy of
-        // the original strategy.
-        for (agent_index, other) in (1..).zip(&spec.base_scenario().others) {
-            let starts_after_crash = new_strategy.crash.as_ref().is_some_and(|crash| other.starts_at > crash.at);
-            if starts_after_crash {
-                parts.ensure_own_strategy(agent_index);
-            }
-        }
-        parts.base_scenario.strategy = new_strategy;
     })
 }
 

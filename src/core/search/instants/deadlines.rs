@@ -145,7 +145,7 @@ fn stored_key_deadlines(contract: &Contract, stored_at: Time) -> impl Iterator<I
 /// The harness's three deadlines for a pinned key, counted from `start`. Other keys have none.
 ///
 /// Suppose that two workers share a record, and their timeout is 30 s. Worker A first sends the key at 0 s. Worker B
-/// sees in the record that A's request is in flight, so B waits briefly for A's result before it resends.
+/// sees in the record that A's request is in flight, so B waits a third of the timeout for A's result.
 ///
 /// | Deadline | Example | Meaning |
 /// |---|---|---|

@@ -8,6 +8,9 @@
 //! | A hashed key never changes. | A reworded retry charges twice. | *Blamed* | "It wrongly assumes that …" |
 //! | Every retry arrives within 24 h. | Far-fetched, so not run | *Relied on* | "Safe, if …" |
 //!
+//! One assumption can be blamed without any harm: that the service accepts the client's requests. For example, a client
+//! that omits a required key never charges twice, but never works either.
+//!
 //! [`ExtraRuns`] holds the list of assumptions and their simulated witnesses. Each `index` here refers to that list.
 //! `forbid` lists the outcomes that fail the check, such as a duplicate. A [`Failure`] is a run that fails the check.
 

@@ -11,6 +11,8 @@
 //!
 //! Both parts go into one [`SweepResult`]. It holds one failure to show to the user, and totals, such as how many plans
 //! were tried and how many of them failed.
+//!
+//! The result keeps no runs. If a report needs the failing run as its example, [`rebuild_failure`] simulates it again.
 
 use std::cell::LazyCell;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -33,7 +35,7 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
         stop.load(Ordering::Relaxed)
     };
     // Of several failures, the user is shown the one with the lowest rank. The ranking prefers a failure that the
-    // client can prevent, and then the more harmful failure.
+    // client can prevent. After that, it prefers a duplicate or a false "completed" to a false "failed".
     let rank_failure = |plan: &FaultPlan, outcome| FailureRank::of(spec.settings(), plan, outcome);
 
     let mut result = fix::run_ranked_plans(

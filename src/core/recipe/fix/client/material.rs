@@ -8,7 +8,8 @@
 //! | $99 | The client should not change the amount. | [`keep_arguments`] |
 //!
 //! The user's choice of material arguments may be the mistake, so the fixes judge for themselves whether an argument is
-//! only *wording*, like the description, or *identifies the operation*, like the amount.
+//! only *wording*, like the description, or *identifies the operation*, like the amount. The identifying arguments are
+//! the customer, the currency, any value that is not text, and any argument that a lookup compares.
 //!
 //! Each fix edits a copy of the user's spec, given as [`SpecParts`]. A fix that changes nothing is not proposed.
 
@@ -21,7 +22,7 @@ use crate::model::spec::{PinOptions, SpecParts};
 
 /// Stops each pinned key from treating wording as material.
 pub(super) fn treat_rewording_as_retry(parts: &mut SpecParts) {
-    // In the recipe's own options, the amount is material, and the description is not.
+    // In the recipe's own options, every argument is material, except for free text and text that a retry only rewords.
     let recommended = PinOptions::recommended_for(parts);
 
     // A scenario's rewording can set any argument, even the amount. Such an argument has to stay material.

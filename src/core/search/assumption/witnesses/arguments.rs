@@ -5,7 +5,9 @@
 //!
 //! Arguments can change in two ways: the model rewords its call, or the strategy has a drift, such as a new timestamp.
 //!
-//! This file builds witnesses for both. A duplicate or a false report in a witness makes the verdict of `explore`
+//! A changed retry can also do harm without a duplicate: a request for $49 is lost, and the retry charges $99.
+//!
+//! This file builds such runs as witnesses. A duplicate or a false report in one makes the verdict of `explore`
 //! "Not safe". A far-fetched witness is exempt, and is only shown as an *illustration*. Calls count from 1.
 
 use super::{FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, with_restart};

@@ -84,7 +84,8 @@ fn expiry_during_last_resend(profile: &AgentProfile, retention: SimDuration) -> 
 pub(super) fn expired_locks(profile: &AgentProfile) -> Vec<Witness> {
     let KeyLocking::For(lock_duration) = profile.service.locking else { return Vec::new() };
     let run = slow_service(profile, lock_duration + ONE_SECOND).with_fault_on_call(1, CopyAfter(lock_duration));
-    // The run is far-fetched if, for example, the contract says that the work takes 5 s.
+    // If the contract states a processing time below the lock's, such as 5 s, the run is far-fetched. Otherwise, work
+    // may plausibly take 1.5 timeouts, or the stated time if that is longer.
     let is_plausible = longest_plausible_processing(profile) > lock_duration;
     vec![run.affects_verdict_if(is_plausible)]
 }
