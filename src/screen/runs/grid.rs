@@ -17,6 +17,9 @@
 //! be a run that was recorded from a real client.
 //!
 //! Building a grid computes the outcome of every cell. A cell's full trace is simulated only when it is shown.
+//!
+//! The user can also select another contract for all cells, such as a service that ignores keys. That changes `base`,
+//! while `own` keeps the user's scenario, so that its contract can be selected again.
 
 mod build;
 mod circumstances;
@@ -211,7 +214,8 @@ impl Grid {
         exact.or_else(|| self.strategies.iter().position(|other| Policy::is_same_strategy(other, strategy)))
     }
 
-    /// The column that a lesson means by this name.
+    /// The first column that has this name, or holds the preset of this name. So a lesson that asks for `pinned-key`
+    /// also finds `pinned-intent-key`.
     pub(crate) fn column_named(&self, name: &str) -> Option<usize> {
         self.strategies.iter().position(|strategy| Policy::name_selects_column(name, strategy))
     }

@@ -4,6 +4,9 @@
 //! A screen owns a [`Task`]. Starting the task hands a [`Job`] to the [`Spawner`], which runs it on another thread, the
 //! *worker*. The worker gives snapshots of its result to a [`Publisher`], and the app polls the task for the latest
 //! snapshot. To cancel, the task sets the publisher's `stop` flag, which the worker checks.
+//!
+//! There are two ways to cancel. If the user leaves the screen, the task becomes *due*, and starts again when they
+//! return. If they press Esc, it is *stopped* until they restart it. The worker sees the same flag in both cases.
 
 use std::fmt;
 use std::sync::Arc;

@@ -166,6 +166,9 @@ impl<'a> RunHistory<'a> {
     ///
     /// The causes start with the obstacle, if any, that kept the previous request from getting a successful
     /// response. They end with the decision to send again.
+    ///
+    /// Several reasons can apply, and the first of these wins: a person's decision, a restart, a lookup, the obstacle.
+    /// For example, if a request is delayed and a lookup then misses it, the reason is the lookup.
     fn explain_interval(self, first: &FirstRequest<'a>, interval: &Interval<'a>) -> Repeat {
         let Interval { previous, retry, initiator, .. } = *interval;
         let agent_id = first.request.agent;

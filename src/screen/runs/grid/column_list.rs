@@ -37,8 +37,8 @@ pub(super) fn list_columns(
 ) -> Vec<StrategyColumn> {
     let mut columns = preset_columns(presets, shared_timeout);
 
-    // A column is left out if the model rewords its retry, and the strategy does not say whether that retry carries the
-    // old key or a new one. The column's outcomes would be guesses.
+    // If a `PerIntent` key is neither hashed nor pinned, a reworded retry could carry the old key or a new one. Such a
+    // column's outcomes would be guesses, so it is left out if the model rewords.
     let is_left_out = |column: &StrategyColumn| model_rewords && column.is_ambiguous_under_rewording();
     columns.retain(|column| !is_left_out(column));
 

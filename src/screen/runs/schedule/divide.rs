@@ -62,6 +62,7 @@ pub(super) fn divide_range(runs: &[&Trace], pace: &Pace, range: PlaybackRange) -
     }
     segments.push(Segment::hold(SegmentKind::LeadInOrOut, range.end, pace.lead_out));
 
+    // If playback would take too long, this shortens the holds and then speeds up the movements. It slows a short run.
     fit_to_pace(&mut segments, pace);
     segments
 }

@@ -340,7 +340,7 @@ impl Challenges {
                 let find_par = || Some(par);
                 spec.judge_run_against(trace, find_par)
             }
-            // The background search has given no par, so `judge_run` searches for it if necessary.
+            // The background search has given no par. If the run wins, `judge_run` may search for the par itself.
             None => spec.judge_run(trace),
         };
         self.record_grade(grade)

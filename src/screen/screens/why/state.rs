@@ -5,6 +5,9 @@
 //!
 //! A charge's `nth` counts the charges of its operation from 1, so `nth > 1` is a duplicate. A charge's `id.index()` is
 //! its position in the ledger.
+//!
+//! The *fix* is a change that avoids the harm, such as pinning the key. If a run has several duplicates, the screen
+//! explains one at a time, and starts with the last.
 
 use retryscope_core::advise::prevent::Prevention;
 use retryscope_core::internal::judgement::Judgement;

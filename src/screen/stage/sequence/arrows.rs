@@ -17,6 +17,9 @@
 //!
 //! Playback has two clocks. Rows appear in steps, up to `revealed_until`. Arrows move smoothly between those steps, up
 //! to `animated_until`.
+//!
+//! A *remark* says how long a delayed message has been in flight. In a game, it says whether the player holds the
+//! message back, as in `held for 30 s`.
 
 mod horizontal;
 

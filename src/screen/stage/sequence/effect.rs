@@ -9,6 +9,9 @@
 //!
 //! Each entry starts with a *summary*: the effect's ID, and the [`values`] of as many arguments as fit. The two that
 //! matter most are the *main value*, here `acme`, and the *amount*, here `$49.00`.
+//!
+//! A duplicate adds the *flag* `DUPLICATE`. To make room for the flag, first the time and then the amount move to the
+//! second line. An effect from before the run has a note instead: `ch_1 acme $49 (old)`.
 
 mod values;
 
@@ -70,6 +73,7 @@ impl Stage<'_> {
         format!("{id} {}", values.text(value_columns)).trim_end().to_owned()
     }
 
+    /// The arguments with which this effect was made. After a rewording, they differ from `first_call_values`.
     fn committed_values(&self, charge: &Charge) -> EffectValues {
         let trace = self.scene.trace;
         EffectValues::new(self.scene.appearance, trace.task_of(charge.agent).effect(), trace.args_of(charge))
@@ -245,6 +249,7 @@ impl Stage<'_> {
         })
     }
 
+    /// A simulation always knows the service's contract, but a recording of a real client may not.
     fn is_known_to_ignore_keys(&self) -> bool {
         self.scene.trace.knows_contract() && !self.scene.trace.scenario().contract.stores_keys()
     }

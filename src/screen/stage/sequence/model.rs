@@ -16,6 +16,9 @@
 //! Each row is a [`Label`], which is built from required and optional parts. A part has several *forms*, of which the
 //! longest that fits is drawn. For example, `retries in other words` shrinks to `rewords`. If room is short, optional
 //! parts are dropped, starting with the lowest [`FieldRank`].
+//!
+//! A stage that also draws a pinned key's record puts a call in one row instead of two: `model writes "March invoice"`.
+//! If the harness resends its record in place of a reworded call, that row reads `model "Bill for March" ignored`.
 
 mod arguments;
 mod call_text;

@@ -12,6 +12,9 @@
 //! │   acme  $49  "March invoice"   │
 //! ```
 //!
+//! The box is drawn if the key is pinned, and either the model rewords its retry or a lesson page supplies the retry's
+//! text.
+//!
 //! A call's *wording* is the argument that the model rewords, here "March invoice". [`drawing`] adds the box.
 //!
 //! Each row is a [`Label`]. Its parts have alternative texts, or *forms*, listed longest first. The longest that fits

@@ -54,9 +54,10 @@ impl PendingAttempt {
 impl Stage<'_> {
     /// Draws each waiting agent's bar, in the rows that the clock has reached and whose Agent column is empty.
     pub(super) fn draw_wait_bars(&self, frame: &mut Frame<'_>) {
-        let latest_row = self.last_reached_row();
+        // This is `present_row`, or a later row if the scene also shows the future.
+        let last_reached_row = self.last_reached_row();
         let reached_rows_without_entry =
-            self.rows_in_view().filter(|(row_index, row)| *row_index <= latest_row && row.agent_cell.is_none());
+            self.rows_in_view().filter(|(row_index, row)| *row_index <= last_reached_row && row.agent_cell.is_none());
         for (row_index, row) in reached_rows_without_entry {
             for agent in self.scene.trace.agents().filter(|agent| row.activities_before.awaits_response(*agent)) {
                 self.draw_bar_cell(frame, row_index, agent, Stroke::Heavy);

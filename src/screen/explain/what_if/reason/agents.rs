@@ -3,8 +3,15 @@
 //! `original` is the run as it was, and `changed` has the question's change. Each function returns the first
 //! sentence that is true of the runs, or `None`. After `None`, `reason::of_run` gives a general explanation.
 //!
-//! A sentence names a cause only if the result depends on that cause. Checks such as `key_prevents_duplicate` and
-//! `same_key_would_help` test this by simulating a variant of the run. They are slow, so they come last in a condition.
+//! A sentence names a cause only if the result depends on that cause. These checks test that by simulating a variant of
+//! the run. They are slow, so they come last in a condition.
+//!
+//! | Check | In the variant | The check holds if the variant has |
+//! |---|---|---|
+//! | `key_prevents_duplicate` | The service ignores keys. | More effects |
+//! | `key_suppresses_effect_of` | The service ignores keys. | That agent's missing effect |
+//! | `same_key_would_help` | All requests have one key. | Fewer effects |
+//! | `pinning_prevents_request` | The key is hashed instead of pinned. | More requests |
 
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::what_if::has_restart;

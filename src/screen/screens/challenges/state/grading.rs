@@ -72,7 +72,9 @@ impl Grading {
     }
 
     /// Whether the search for the par is still running. Unlike [`Self::awaits_par`], this is false as soon as the
-    /// search ends, even if its result has not been collected. A seat's time limit stops no search while this is true.
+    /// search ends, even if its result has not been collected.
+    ///
+    /// A seat checks this before it stops a player's slow searches, because those may only be waiting behind this one.
     pub(crate) fn is_searching_for_par(&mut self) -> bool {
         let Some(search) = &mut self.par_search else { return false };
         search.task.poll();

@@ -5,6 +5,8 @@
 //! A run is *right* if it has one effect and reports that, and *wrong* if it has a duplicate or a false report. A run
 //! that truthfully reports "failed" or "unknown" is neither: it is *honest*. Some runs cannot be judged at all, such as
 //! a recording that shows too little.
+//!
+//! Compare can also show one strategy under several faults: `This strategy goes wrong under lost-ack and redelivery.`
 
 use retryscope_core::internal::judgement::{self, Judgement};
 use retryscope_core::model::Fault;

@@ -15,6 +15,8 @@
 //!
 //! A step must not lose an object that the user has edited. [`CustomValues`] saves such objects, and offers each one as
 //! a `Composite` of its own, so that the user can step back to it.
+//!
+//! The user can also type a value. [`parse_typed`] reads `3` as a number if the field accepts numbers.
 
 use std::collections::BTreeMap;
 
@@ -176,15 +178,15 @@ impl CustomValues {
     /// `[Constant("naive-retry"), Composite(A), Composite(B)]` if the strategies A and B are saved.
     pub(super) fn kinds_with_saved_values(&self, row: &Row) -> Vec<ValueKind> {
         let Some(saved) = self.by_json_pointer.get(&row.pointer) else { return row.accepts.clone() };
-        let mut accepted = Vec::new();
+        let mut kinds = Vec::new();
         for kind in &row.accepts {
-            let remembered: Vec<Value> = saved.iter().filter(|value| is_of_kind(kind, value)).cloned().collect();
-            if remembered.is_empty() {
-                accepted.push(kind.clone());
+            let saved_of_kind: Vec<Value> = saved.iter().filter(|value| is_of_kind(kind, value)).cloned().collect();
+            if saved_of_kind.is_empty() {
+                kinds.push(kind.clone());
             } else {
-                accepted.extend(remembered.into_iter().map(ValueKind::Composite));
+                kinds.extend(saved_of_kind.into_iter().map(ValueKind::Composite));
             }
         }
-        accepted
+        kinds
     }
 }

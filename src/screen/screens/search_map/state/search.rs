@@ -1,5 +1,8 @@
 //! The Search tab. It runs the current strategy under every combination of faults within the `bounds`, and looks for a
 //! *forbidden* outcome, such as a duplicate.
+//!
+//! The search runs in the background, and publishes its counts, the [`Findings`], as they grow. Only a complete search
+//! has a *conclusion*, which names any failing run. A search is refused if it would have too many combinations.
 
 use std::ops::RangeInclusive;
 use std::sync::{Arc, OnceLock};

@@ -7,6 +7,9 @@
 //!  ▸1 the agent restarts       × 2 charges     │00:00 │ ●─╮ no key  ││ ●─╮ no key  │
 //!   2 we never retry           ◆ asks a person │00:02 │   ╰──▶ ch_1 ││   ╰──▶ ch_1 │
 //! ```
+//!
+//! The first line is the selected question's answer, or *headline*, and the second is its *reason*. If the list does
+//! not fit, it scrolls. On a seat, it has pages instead, with a link such as "6 more below".
 
 use std::ops::Range;
 

@@ -23,6 +23,9 @@
 //!
 //! A *step* is an action of the harness, such as receiving a call or blocking it. A trace keeps its steps in a list of
 //! their own, apart from its events.
+//!
+//! A step can also be a person's decision after a report of "unknown". That gets two rows: the person looks in the
+//! ledger, and then decides.
 
 mod sent;
 

@@ -40,7 +40,8 @@ pub(super) struct RowsBuilder<'a> {
     trace: &'a Trace,
     /// Whether the run is one of several side by side. Every request that arrives then takes a lane.
     is_side_by_side: bool,
-    /// The longest time that a quick message takes. Any longer pause between events is drawn as a wait.
+    /// The longest time that a quick message takes: the network's latency, but at least 1 s (250 ms in a recording).
+    /// Any longer pause between events is drawn as a wait.
     quick_travel_max: SimDuration,
     diagram: Diagram,
     /// The latest time in any row.
