@@ -207,8 +207,8 @@ impl AgentProfile {
     }
 
     /// The arguments whose change in a retry alters the effect, whatever the user has declared: the customer, the
-    /// currency, any value that is not text, and any argument that a lookup compares. A description is normally none of
-    /// these.
+    /// currency, any value that is not text, and any argument that the task lists for lookups. A description is
+    /// normally none of these.
     pub(super) fn arguments_changed_beyond_wording(&self) -> BTreeSet<&String> {
         let changes = self.retry_changes().filter(|(_, retry_args)| is_beyond_rewording(self.task(), retry_args));
         changes.map(|(name, _)| name).collect()

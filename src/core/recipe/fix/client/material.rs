@@ -9,7 +9,7 @@
 //!
 //! The user's choice of material arguments may be the mistake, so the fixes judge for themselves whether an argument is
 //! only *wording*, like the description, or *identifies the operation*, like the amount. The identifying arguments are
-//! the customer, the currency, any value that is not text, and any argument that a lookup compares.
+//! the customer, the currency, any value that is not text, and any argument that the task lists for lookups.
 //!
 //! Each fix edits a copy of the user's spec, given as [`SpecParts`]. A fix that changes nothing is not proposed.
 
