@@ -270,7 +270,8 @@ impl ExploreArgs {
 
     fn exploration<'a>(&self, spec: &'a RunSpec, bounds: Bounds) -> Exploration<'a> {
         let forbid = if self.forbid.is_empty() { Forbid::USUAL.to_vec() } else { self.forbid.clone() };
-        // Copies are a default kind of fault, so without them the usual constructor would skip the extra runs.
+        // `RunSpec::exploration` tries the extra runs only if the bounds have every default kind of fault. A copied
+        // request is such a kind, so `--no-copies` needs its own constructor to keep those runs.
         if self.no_copies { spec.exploration_without_copies(bounds, forbid) } else { spec.exploration(bounds, forbid) }
     }
 }

@@ -137,7 +137,8 @@ impl SetOptions {
         // For compatibility, `all` means every preset except the newer `pinned-key` and `hashed-key`.
         let names_selected_by_all = Strategy::names();
         let policies: Vec<Policy> = distinct_presets(&self.strategies, &names_selected_by_all);
-        // This drops the kind of each key. When a run is built, `Policy::restored_from` recovers it from the preset.
+        // A `Strategy` cannot say that its key is pinned or hashed. When a run is built, `Policy::restored_from` finds
+        // the preset with an equal strategy, and takes the kind of key from that preset.
         policies.into_iter().map(|policy| policy.strategy).collect()
     }
 

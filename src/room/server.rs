@@ -66,8 +66,9 @@ pub(super) fn start(listener: TcpListener, site: Arc<impl Site>, signer: Signer)
     let cookie_name = format!("device-{}", address.port());
     let server = Arc::new(Server { site, cookie_name, signer, request_limiter: Mutex::default() });
     thread::Builder::new().name("room".to_owned()).spawn(move || {
-        // At the connection limit, `accept` drops the oldest connection, unless its flag `has_request` is set. The flag
-        // is never set here, so that stalled downloads cannot block a vote.
+        // `accept` gives each connection a flag, `has_request`, which a server sets to protect that connection. At the
+        // connection limit, `accept` closes the oldest unprotected connection, or refuses the new one if all are
+        // protected. This server protects none, so that stalled downloads cannot lock out a voter.
         let serve =
             move |stream: TcpStream, peer: SocketAddr, _has_request| Arc::clone(&server).serve(stream, peer.ip());
         runtime.block_on(accept(listener, serve))

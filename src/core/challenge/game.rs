@@ -49,6 +49,7 @@ pub struct Game {
     /// The moves so far. Switching a circumstance off removes the move that switched it on.
     played_moves: Vec<PlayedMove>,
     now: Time,
+    /// The time of the stop that the player saw before this one.
     previous_stop_at: Time,
     stop_reason: StopReason,
     /// The whole run, if the player keeps holding and makes no further trick.

@@ -1,4 +1,7 @@
 //! Tricks: the moves of a player that a healthy system would not make. A challenge limits their number.
+//!
+//! A trick either injects a fault, as `Lose` does, or adds a circumstance, as `Crash` adds a restart. This file also
+//! decides which tricks a challenge offers. A level lists them, as in `"tricks": ["lose", "crash"]`.
 
 use serde::Deserialize;
 

@@ -7,6 +7,9 @@
 //! The result is a [`Talk`]. It wraps the released type [`Lesson`], which cannot gain fields, and adds the staging of
 //! each beat. A beat appears as one *page*, followed by an answer page if it has a question. A page of text, code or a
 //! diagram is a *slide*.
+//!
+//! The same pass collects two kinds of finding that do not stop a lesson from opening: [`warnings`], such as a long
+//! text, and [`ineffective_marks`], which are highlights that match no cell of the summary.
 
 mod code;
 mod marks;

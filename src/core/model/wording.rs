@@ -10,6 +10,10 @@
 //!
 //! Generated wordings differ in their first word, because only a few words fit on the stage. Wordings from a user's
 //! file may differ anywhere, so the stage shows an [`excerpt`].
+//!
+//! This file also recognises the rewordings in a user's file. [`Wordings::in_drift`] picks one from a strategy's drift,
+//! and accepts nearly any changed text. [`is_rewording`] decides whether the meaning can be the same, so it also
+//! rejects a `date` that changes from "3 March" to "4 March".
 
 use serde_json::{Map, Value};
 

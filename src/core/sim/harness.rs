@@ -13,6 +13,9 @@
 //! The event loop calls `on_timer` when a timer fires, and `on_response` or `on_lookup_result` when a message arrives.
 //! The ordinary steps come first in this file, and the rarer ones last.
 //!
+//! An SDK below the harness, the *transport*, may *resend* a request within one attempt. For example, it resends after
+//! its own timeout of 10 s, while the attempt's 30 s keep running. The strategy reacts only when the attempt ends.
+//!
 //! A restart can make the agent forget its attempts. The strategy goes by `remembered_attempts()`, while `attempt`
 //! counts them all.
 //!
@@ -188,7 +191,7 @@ impl<R: Recorder> Run<'_, R> {
             return self.schedule_resend(call, retry_after(refusal));
         }
 
-        // With a pinned key, another agent may have completed the operation meanwhile.
+        // Agents that pin their keys share the operation's record, and another may have completed it meanwhile.
         if self.rules.is_some() && self.store_response_in_record(response) == Some(RecordState::Completed) {
             return self.succeed();
         }
@@ -287,6 +290,7 @@ impl<R: Recorder> Run<'_, R> {
         self.log_event(self.agent_id, EventKind::Arrived(message));
         match result {
             LookupResult::Saw(Some(_)) => {
+                // If the key is pinned, this marks its record as completed.
                 self.confirm_record();
                 self.succeed();
             }
@@ -334,6 +338,8 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn report(&mut self, mut report: Report) {
         let mut starts_again_at = Agent::NEVER;
         if self.rules.is_some() {
+            // A pinned key's record overrules "failed". The report becomes "completed" if the operation has taken
+            // effect, and "unknown" if it may have.
             report = self.checked_against_record(report);
             starts_again_at = self.time_of_repeated_turn().unwrap_or(Agent::NEVER);
         }

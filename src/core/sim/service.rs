@@ -52,15 +52,15 @@ impl<R: Recorder> Run<'_, R> {
     #[inline]
     pub(super) fn serve(&mut self, agent: AgentId, request: MessageId, call: u32, has_finished_processing: bool) {
         let sent = self.sent_call(call);
-        let outcome = self.planned_outcome(sent);
+        let planned = self.planned_outcome(sent);
         if !has_finished_processing {
-            match self.admit(agent, request, sent, outcome) {
+            match self.admit(agent, request, sent, planned) {
                 Admission::CommitNow => {}
                 Admission::EndedWithoutCharge | Admission::Waiting => return,
             }
         }
 
-        match self.outcome_at_commit(outcome) {
+        match self.outcome_at_commit(planned) {
             ServiceOutcome::Works => {
                 let charge = self.commit(agent, request, sent);
                 self.store_result(request, sent, KeyState::Charged(charge));
@@ -72,11 +72,13 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     /// Checks the service's availability and the request's key, and handles every case but an immediate commit.
+    ///
+    /// The key is checked last, so a service that is down or rejects every request does not even replay a response.
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
-    fn admit(&mut self, agent: AgentId, request: MessageId, sent: SentCall, outcome: ServiceOutcome) -> Admission {
+    fn admit(&mut self, agent: AgentId, request: MessageId, sent: SentCall, planned: ServiceOutcome) -> Admission {
         let call = sent.call;
-        if self.reject_if_unavailable(agent, request, sent, outcome) {
+        if self.reject_if_unavailable(agent, request, sent, planned) {
             return Admission::EndedWithoutCharge;
         }
         let is_rejected_by_circumstance = self.rules.is_some_and(|rules| rules.rejects_requests);
@@ -259,7 +261,7 @@ impl<R: Recorder> Run<'_, R> {
         agent: AgentId,
         request: MessageId,
         sent: SentCall,
-        outcome: ServiceOutcome,
+        planned: ServiceOutcome,
     ) -> bool {
         if !self.faults.outages.is_empty()
             && let Some(outage_response) = self.faults.outage(self.now)
@@ -270,7 +272,7 @@ impl<R: Recorder> Run<'_, R> {
             }
             return true;
         }
-        match outcome {
+        match planned {
             ServiceOutcome::Unavailable => self.refuse(agent, request, sent.call, Refusal::Unavailable),
             ServiceOutcome::RateLimited { retry_after } => {
                 let secs = retry_after.as_ms().div_ceil(1_000);
@@ -294,7 +296,8 @@ impl<R: Recorder> Run<'_, R> {
                 let stored = if stores_errors { KeyState::Failed } else { KeyState::Charged(charge) };
                 self.store_result(request, sent, stored);
             }
-            // Only `ErrorBefore` is left, which commits nothing. Unless the error is stored, the key is free again.
+            // `admit` has already answered a 503 or a 429. That leaves `ErrorBefore`, which commits nothing. Unless the
+            // error is stored, the key is free again.
             _ => {
                 if stores_errors {
                     self.store_result(request, sent, KeyState::Failed);

@@ -3,6 +3,9 @@
 //! A task has a verdict, which follows from its number of charges. An agent has an outcome (an [`OutcomeKind`], or
 //! *kind*), which compares its report with that verdict. A run observed on real systems may lack its ledger or
 //! its report. The *tally* holds a run's counts of charges, and its reports.
+//!
+//! For a simulated run, the tally counts each task's charges. For an observed run, it keeps only those of the worst
+//! task, so `tally().verdict()` judges the whole run. If three tasks have 1, 2 and 1 charges, that is `Duplicate`.
 
 #[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::{OfAgent, OfTask};

@@ -7,6 +7,8 @@
 //! - [`of_message_content`] gives its content: `conflict`.
 //!
 //! Each name has several lengths, and a screen picks the longest that fits.
+//!
+//! Strategies and runs have a single *title* instead, such as `naive retry under lost-ack`.
 
 use crate::model::{Effect, Strategy};
 use crate::trace::{Message, MessageId, Notice, Payload, Refusal, Report, Response, Trace};

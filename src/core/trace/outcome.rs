@@ -54,8 +54,8 @@ pub struct Tally {
     reported_at: Time,
     /// The number of charges of each task, indexed by [`TaskId`].
     ///
-    /// An observed run uses only entry 0, which holds the highest count of any task. `Trace::tally` lowers a count of 1
-    /// to 0 if another task has no charge.
+    /// An observed run uses only entry 0, which stands for its worst task. That is normally the task with the most
+    /// charges. But no charge is worse than one, so `Trace::tally` lowers a count of 1 to 0 if another task has none.
     pub by_task: [u16; Scenario::AGENTS_MAX],
 }
 

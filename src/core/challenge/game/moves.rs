@@ -10,6 +10,9 @@
 //! |---|---|
 //! | `Trick(Hold)` at 00:01 | `fates` maps `PlanSlot::Request(1)` to `Held`. Hand 0 now holds it. |
 //! | `Release(0)` at 00:36 | The hand is free again. The request needs 1 s more, so its fate is a delay of 37 s. |
+//!
+//! Other tricks add a circumstance instead of a fate. For example, `Trick(Crash)` at 00:01 adds a restart at that time.
+//! A challenge that lists no tricks lets the player *toggle* its circumstances before the run instead.
 
 use super::slot::{MessageFate, PlanSlot};
 use super::{Game, HANDS, LATENCY_MIN, Move, PlayedMove, StopReason};
@@ -172,7 +175,8 @@ impl Game {
         past.any(|event| event.agent == agent && matches!(event.what, EventKind::Reported(_)))
     }
 
-    /// Whether the player has nothing more to decide about a message.
+    /// Whether the player has nothing more to decide about a message. Only a notification has no slot, and it needs
+    /// no decision.
     pub(super) fn has_player_decided_on(&self, message: &Message) -> bool {
         PlanSlot::of_message(message, &self.trace).is_none_or(|slot| self.fates.contains_key(&slot))
     }
@@ -183,6 +187,8 @@ impl Game {
     }
 
     fn free_hand(&self) -> Option<usize> {
+        // Holding a second message needs a Release button beside Hold. If the level's tricks already fill the row of
+        // buttons, only one hand is usable.
         let usable_hands = held_messages_max(&self.challenge.rules().tricks);
         self.hands[..usable_hands].iter().position(Option::is_none)
     }

@@ -13,6 +13,8 @@
 //!
 //! A held message waits halfway, so it arrives `time_from_halfway()` after its release. If request 1 is released at
 //! 00:30, it arrives at 00:31.
+//!
+//! If a duplicate wins the challenge, the game ends at the first duplicate, and skips all later stops.
 
 use super::slot::PlanSlot;
 use super::{Game, StopReason};

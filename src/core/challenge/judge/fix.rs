@@ -70,6 +70,7 @@ impl ChallengeSpec {
         }
 
         // The extra runs go beyond the moves. They try an agent crash, and *exhaustion*, in which every attempt fails.
+        // Only one failure is returned. Those that the client can prevent come first, and among equals, the crashes.
         let extra_runs = self.crash_and_exhaustion_runs(spec);
         let exhaustion_failure = match find_failure(&extra_runs) {
             Some(failure) if is_crash(&failure) => {
@@ -177,7 +178,7 @@ impl ChallengeSpec {
         ExtraRuns::for_challenge(spec, &self.search_bounds())
     }
 
-    /// The first wrong run among the ordinary events that the rules do not exclude.
+    /// A wrong run among the ordinary events that the rules do not exclude.
     fn ordinary_failure(&self, spec: &RunSpec) -> Option<Failure> {
         find_failure(&self.ordinary_runs(spec))
     }

@@ -29,7 +29,8 @@ pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart
 
         let should_restart = all_agents && other.starts_at <= restart.at;
         if let Some(strategy_from_circumstance) = &mut other.strategy {
-            // A circumstance, such as a second worker, has added this agent with a strategy of its own.
+            // A circumstance has added this agent, such as a second worker. If such an agent starts after the file's
+            // crash, it gets its own copy of the strategy without that crash, and so cannot inherit the restart.
             if should_restart {
                 add_restart(strategy_from_circumstance, restart);
             }

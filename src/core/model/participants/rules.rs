@@ -2,6 +2,9 @@
 //!
 //! For example, `key-expires` needs no rule, because it only shortens the retention in the service's contract. But no
 //! field can say `no-responses`, so the simulator checks [`RunRules::loses_responses`] as it runs.
+//!
+//! Other rules differ between agents, and are in [`AgentRules`]. For example, one agent may pin its key while another
+//! hashes its arguments.
 
 use super::attempt_args::AttemptArgs;
 use super::{AgentId, AgentSpec, ArgsId, IdTable, TaskId};
@@ -20,7 +23,8 @@ pub(crate) struct RunRules<'a> {
     /// Whether any agent sends an *intent key* without pinning it, as the older strategy `pinned-intent-key` does. Such
     /// a key is made of the operation ID, the tool and a hash of the arguments: `task-42:create_charge:d92921d3b53e`.
     ///
-    /// If this is set, agents that do pin their keys must choose other values, so that no keys are equal by accident.
+    /// The simulator normally gives a pinned key that same value. If this is set, it pins an unused value instead, so
+    /// that the keys of two agents are not equal by accident.
     pub(crate) has_unpinned_intent_key: bool,
     pub(crate) loses_responses: bool,
     /// The first request that takes effect gets HTTP 500.

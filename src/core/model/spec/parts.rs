@@ -159,7 +159,8 @@ impl SpecParts {
         self.circumstances.is_empty() && self.hashed_or_pinned_keys.is_empty()
     }
 
-    /// Applies the circumstances to a copy of the base scenario. They are always applied in the order of their kinds.
+    /// Applies the circumstances to a copy of the base scenario. They are applied in the order in which
+    /// `CircumstanceKind` lists them. For example, a second worker is added before a restart selects who crashes.
     pub(super) fn apply_circumstances(&self) -> AppliedCircumstances<'_> {
         let mut in_order: Vec<&Circumstance> = self.circumstances.iter().collect();
         in_order.sort_by_key(|circumstance| circumstance.kind());

@@ -6,6 +6,9 @@
 //!
 //! A *schedule* can move an entry: `Every(3)` applies it to calls 3, 6 and so on. A fault can also be *armed*: chosen
 //! during the run, for the next call only.
+//!
+//! Finally, the lab can *suspend* the plan and *restart* it later. If the plan is suspended during a login, which is
+//! call 1, then `lost-ack` loses the response to call 2.
 
 use super::Live;
 use crate::model::draw::{self, Stream};

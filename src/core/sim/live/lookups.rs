@@ -18,8 +18,8 @@ impl Live {
         // The simulator knows keys and customers by number. The interner translates the client's names.
         let interned_query = self.interner.lookup_for(query);
         let attempt = self.attempts[agent.index()];
-        // `run_step` lends the simulator to the closure. Only writes have call numbers, hence `NO_CALL`.
-        let lookup = self.run_step(NO_CALL, |simulator| simulator.send_lookup(agent, attempt, interned_query));
+        // `step` gives access to the simulated network and service. Only writes have call numbers, hence `NO_CALL`.
+        let lookup = self.run_step(NO_CALL, |step| step.send_lookup(agent, attempt, interned_query));
         self.open_lookups.insert(lookup, OpenLookup { agent, query: query.clone(), found: Found::default() });
         // The lookup may be lost on its way to the service.
         self.announce_if_lookup_lost(lookup);
@@ -31,16 +31,15 @@ impl Live {
     /// lags".
     pub(super) fn on_lookup(&mut self, lookup_number: u32, arrival: ScheduledEvent) {
         // A lookup that lags by 5 s sees only the charges that are at least 5 s old.
-        let visible_count = self.run_step(NO_CALL, |simulator| {
-            simulator.state.store.visible_count(simulator.now, simulator.lookup_lag(lookup_number))
-        });
+        let visible_count =
+            self.run_step(NO_CALL, |step| step.state.store.visible_count(step.now, step.lookup_lag(lookup_number)));
         let summary = self.save_matches(arrival.message, visible_count);
 
         // The simulator finds only the oldest match, whereas the client gets a list. The trace must show what the
         // client gets. So first give the summary to the journal, which writes the trace. During `dispatch`, the journal
         // then records that summary in place of the simulator's result.
         self.journal.client_lookup_result = summary;
-        self.run_step(NO_CALL, |simulator| simulator.dispatch(arrival));
+        self.run_step(NO_CALL, |step| step.dispatch(arrival));
         // The lookup has arrived, but its result may be lost.
         self.announce_if_lookup_lost(arrival.message);
     }
@@ -94,7 +93,7 @@ impl Live {
         self.outgoing.push_back(Outgoing::Found { at: self.now, lookup, found });
     }
 
-    /// Call this right after the lookup's step, because the next step clears `step_losses`.
+    /// The journal's `step_losses` covers only the latest `run_step`. So call this right after the lookup's step.
     fn announce_if_lookup_lost(&mut self, lookup: MessageId) {
         if self.journal.step_losses.has_lost_message && self.open_lookups.contains_key(&lookup) {
             self.outgoing.push_back(Outgoing::LookupLost { lookup });

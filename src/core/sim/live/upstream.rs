@@ -80,11 +80,11 @@ impl Live {
         let sent = self.sent_call(call);
         let is_forwarded = self.run_step(call, |step| {
             step.log_event(agent, EventKind::Arrived(request));
-            let outcome = step.planned_outcome(sent);
-            if step.reject_if_unavailable(agent, request, sent, outcome) {
+            let planned = step.planned_outcome(sent);
+            if step.reject_if_unavailable(agent, request, sent, planned) {
                 return false;
             }
-            if outcome == ServiceOutcome::ErrorBefore {
+            if planned == ServiceOutcome::ErrorBefore {
                 step.log_and_respond(agent, request, sent, SERVER_ERROR);
                 return false;
             }
@@ -105,8 +105,8 @@ impl Live {
     /// If the effect `already_existed`, the request has only revealed it. For example, the service
     /// replays its response to a key from before the run.
     pub fn commit_upstream(&mut self, request: MessageId, call: u32, already_existed: bool) {
-        // If an earlier attempt had an effect, this effect belongs to the same task. Otherwise it starts a new task,
-        // unless the run has reached its limit of tasks.
+        // By default, calls are one task if they share their key or their arguments. If this call's task has no effect
+        // yet, the effect starts a new task. At the run's limit of tasks, it joins the latest effect's task instead.
         let task = self.task_to_charge(call);
         self.commit_to_task(request, call, task, already_existed);
     }

@@ -5,6 +5,10 @@
 //! effect has been counted for any of its calls.
 //!
 //! The three public methods are released, so they keep their old names.
+//!
+//! - `said_before` remembers each response, and the object that it names.
+//! - `tells_of_more` compares those objects with the count, and finds, for example, two order ids for one effect.
+//! - `mind_new_words` finds a retry that was taken for a new task, because its payload had changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -101,6 +101,9 @@ impl Live {
     }
 
     /// Why a request may still have a late effect. `None` if no such effect is expected.
+    ///
+    /// The first case that applies wins. So a success with a matching charge is a possible replay even if the count
+    /// has failed, and a success is "without effect" only if the count has worked.
     fn reason_for_late_effect(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<Reason> {
         let count_has_risen = matches!(effects, Effects::Known(1..));
         let has_matching_charge = || self.own_or_replayed_charge(call, outcome).is_some();
