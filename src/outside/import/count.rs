@@ -108,22 +108,22 @@ const fn has_certain_or_uncertain_effects(delivery: &Delivery) -> bool {
 /// Keeps a reworded retry from proving a duplicate, because it may really be another task. If `pay("March invoice")`
 /// and `pay("Invoice for March")` each had an effect, the first effect is counted, and the second becomes uncertain.
 ///
-/// A call and its exact retries share a `certain_group` number, and a reworded retry starts a new group. Only the group
+/// A call and its exact retries share a `certain_part` number, and a reworded retry starts a new part. Only the part
 /// with the most effects is counted.
 fn doubt_effects_of_reworded_retries(task: &mut Task) {
-    if task.calls.iter().all(|call| call.certain_group == task.calls[0].certain_group) {
+    if task.calls.iter().all(|call| call.certain_part == task.calls[0].certain_part) {
         return;
     }
 
-    let mut effects_by_group: BTreeMap<usize, usize> = BTreeMap::new();
+    let mut effects_by_part: BTreeMap<usize, usize> = BTreeMap::new();
     for call in &task.calls {
-        *effects_by_group.entry(call.certain_group).or_default() += call.effect_count();
+        *effects_by_part.entry(call.certain_part).or_default() += call.effect_count();
     }
-    // In a tie, the earliest group is counted.
-    let counted_group =
-        effects_by_group.into_iter().max_by_key(|&(group, effects)| (effects, Reverse(group))).map(|(group, _)| group);
+    // In a tie, the earliest part is counted.
+    let counted_part =
+        effects_by_part.into_iter().max_by_key(|&(part, effects)| (effects, Reverse(part))).map(|(part, _)| part);
 
-    let other_calls = task.calls.iter_mut().filter(|call| Some(call.certain_group) != counted_group);
+    let other_calls = task.calls.iter_mut().filter(|call| Some(call.certain_part) != counted_part);
     for delivery in other_calls.flat_map(|call| &mut call.deliveries) {
         let doubted_effects = std::mem::take(&mut delivery.effect_times).len();
         delivery.uncertain_effects += doubted_effects;

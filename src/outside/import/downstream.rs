@@ -23,6 +23,7 @@ pub(super) enum Contribution {
 /// One contribution for each call of a downstream task, such as the charge. The task's effects must have been counted.
 /// The deliveries in this task are the arrivals at the payment service.
 pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
+    // A task is safe to repeat if it is idempotent, like a `PUT`, or if its calls share an idempotency key.
     let is_safe_to_repeat = task.is_safe_to_repeat();
     let mut has_effect = task.effect_count() > 0;
     let mut contributions = Vec::with_capacity(task.calls.len());
@@ -35,7 +36,8 @@ pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
         } else if !may_have_unlogged_effect(call) {
             Contribution::Nothing
         } else if is_safe_to_repeat && has_effect {
-            // The log shows no replay, but a shared key or an idempotent method should prevent a second effect.
+            // The log shows no replay, but one is presumed. This comes before the next case, so that two successes
+            // with one key count as one effect.
             Contribution::Replay
         } else if call.deliveries.is_empty() && call.client_view().outcome == Outcome::Success {
             // The log lacks the downstream service's side, so the successful response counts as the effect.
@@ -98,7 +100,8 @@ impl Contribution {
 /// Gives the order one uncertain effect, or none if there is better evidence.
 fn update_uncertain_effect(outer_delivery: &mut Delivery) {
     let is_proven_by_other_call = !outer_delivery.effect_times.is_empty();
-    // If the shop reported a success, `count::service` will judge the order by that status.
+    // A later pass judges a delivery by its status, but only if it has neither a certain nor an uncertain effect.
+    // So a successful order is left without one.
     let has_succeeded = matches!(outer_delivery.status, Some(..400));
     let has_better_evidence = is_proven_by_other_call || has_succeeded;
     outer_delivery.uncertain_effects = usize::from(!has_better_evidence);

@@ -1,5 +1,8 @@
 //! A task that needs attention, with the evidence for it.
 //!
+//! A task with two effects is a *duplicate*. If a call without a key timed out and its retry succeeded, the log may
+//! allow one effect or two, which is a *possible duplicate*. A success that had no effect is a *missing effect*.
+//!
 //! The evidence has two halves: how many effects there were, and why the calls are one task. Each call after the first
 //! has a [`LinkReason`], which says why it belongs to the task, such as a shared idempotency key.
 

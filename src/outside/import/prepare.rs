@@ -20,9 +20,13 @@ pub(super) fn for_display(task: &mut Task) {
     if task.format == LogFormat::SavedRun {
         return;
     }
+
+    // Resends are separated last of these three. A redirect's extra delivery would otherwise pass for a resend, and a
+    // resend's sending time is estimated from the service's times.
     merge_redirects(task);
     align_clocks(task);
     separate_resends(task);
+
     note_effects(task);
     note_gaps(task);
 }

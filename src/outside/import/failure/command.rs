@@ -52,6 +52,9 @@ impl PlaceInCommand {
     }
 
     /// How this write ended, judging by the output of the whole command line.
+    ///
+    /// The first case that applies decides. Cases in which the write did not start or finish come first, because the
+    /// output is then not the write's final result.
     pub(in crate::import) fn outcome(&self, output: ShellOutput<'_>) -> CallOutcome {
         // After `curl ...; echo exit=$?`, the exit code that matters is in the printed text.
         let output = output.with_echoed_exit_code();

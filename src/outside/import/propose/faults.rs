@@ -177,7 +177,8 @@ impl CallEvidence<'_> {
 
     fn response_fate(&self) -> MessageDelivery {
         // If both sides logged the exchange, the response can only have been delayed, and not lost.
-        // `received_response` also returns connection errors, which are excluded here because they have no status.
+        // `received_response` is whatever reached the client, even after its timeout. That includes connection errors,
+        // which are excluded here because they have no status.
         if let Some(received) = received_response(self.call)
             && received.outcome.status().is_some()
             && let Some(delivery) = self.logged_arrival

@@ -3,6 +3,9 @@
 //! Each agent's events are read back into calls and their deliveries. The calls are then grouped into tasks in a way
 //! that keeps the record's verdict. For example, two equal calls that both took effect are one task if the verdict is
 //! "duplicate", and two tasks otherwise.
+//!
+//! Events refer to a call in three ways. A timeout names its *attempt*, which may have several calls. A request has the
+//! call's *number*, which the network's copies share. An effect names the *message* of one such copy.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;

@@ -202,6 +202,7 @@ impl<'a> TraceBuilder<'a> {
     /// Adds a call's requests and notes their commits. Returns their responses.
     fn add_call(&mut self, index: usize) -> Vec<PendingResponse> {
         let call = &self.task.calls[index];
+        // The client received one response at most. It is attributed to a delivery whose status fits, if there is one.
         let received = received_response(call);
         // Every further delivery is shown as a copy of the first request.
         let mut first_request = None;

@@ -1,5 +1,8 @@
 //! Decides whether one command writes to another system. [`write_of`] is the entry point.
 //!
+//! A program has the first kind that fits, so `./bin/gh` is a service client, and not a script. The last row is a
+//! fallback, for a command in which its own row finds no write.
+//!
 //! | Kind of program | Judged by | Writes | Does not write |
 //! |---|---|---|---|
 //! | HTTP client | Its request | `curl -d a=1 URL` | `curl URL` |

@@ -5,6 +5,9 @@
 //!
 //! Conditions are not evaluated, so the commands of every branch are returned. An invalid line is split at white space
 //! and separators instead, so that it cannot hide a write.
+//!
+//! The parser also notes where each command's output goes, because a log has only what was printed. In
+//! `{ curl URL; date; } > out`, the braces form a *group*, and the output of both commands ends up in `out`.
 
 use std::collections::{BTreeSet, HashMap};
 use std::mem;

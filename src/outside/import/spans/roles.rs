@@ -60,6 +60,8 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole>
     let mut roles = candidate_calls(tree, options);
     let nearest_call_or_handler =
         tree.nearest_by_span(|index| roles[index] == SpanRole::Call || is_handler(&tree.spans[index]));
+    // A handler *only forwards* if it writes nothing, and passes on the request that it received. If the log lacks the
+    // service behind it, it must also have made just one call, because its retries would otherwise be hidden.
     let only_forwards = proxies::find_proxies(tree, &roles, &nearest_call_or_handler);
 
     let mut position_of_children = vec![CallPathPosition::OutsideCall; tree.spans.len()];

@@ -164,6 +164,7 @@ impl Span {
     }
 
     /// Equal for the spans that handle the same request or message in the same way, as after a redelivery.
+    /// The *input* is identified by the message's ID, or else by the parent span, which sent it.
     pub(super) fn handler_and_input_id(&self) -> Fingerprint {
         let request = self.request();
         let input = request.and_then(|request| request.message_id).or(self.parent);

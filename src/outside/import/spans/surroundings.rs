@@ -12,7 +12,8 @@
 //! | The *conversation*, which is an agent's chat | For example, `gen_ai.conversation.id` |
 //! | Whether the trace shows every effect | `retryscope.outcome` |
 //!
-//! The `retryscope.*` attributes come from an *export*: a trace that retryscope wrote from one of its own runs.
+//! The `retryscope.*` attributes come from an *export*: a trace that retryscope wrote from one of its own runs. An
+//! export may have a task that reported "completed" without making any call. This file also words the warning for that.
 
 use std::collections::{BTreeMap, HashMap};
 

@@ -1,6 +1,9 @@
 //! One call of a task: how it ended for the client, and each of its deliveries at the service.
 //!
 //! A log may show the client's side, the service's side or both. Times are nanoseconds.
+//!
+//! A [`CallOutcome`] says how the call ended, such as "timed out". [`Call::client_view`] reduces that to an
+//! [`evidence::Outcome`], which says only what the client can conclude about the effect, such as "ambiguous".
 
 use std::sync::Arc;
 
@@ -43,7 +46,7 @@ pub(in crate::import) struct Call {
     pub link_reason: Option<LinkReason>,
     /// Calls with the same number certainly belong together, like a call and its exact retry. A reworded retry gets a
     /// new number, because it may really be another task.
-    pub certain_group: usize,
+    pub certain_part: usize,
     /// Whether the search for its retry stopped at a limit.
     pub may_have_unfound_retry: bool,
 }
@@ -99,7 +102,8 @@ impl CallOutcome {
         self.status().is_some_and(is_success)
     }
 
-    /// Whether the call failed, but may have had an effect.
+    /// Whether the call failed, but may have had an effect. A status such as 500 allows an effect, and a rejection such
+    /// as 400 rules one out.
     pub(in crate::import) fn is_ambiguous(self) -> bool {
         match self {
             Self::Status(status) => !is_success_or_redirect(status) && !failure::is_rejection(status),
@@ -218,7 +222,7 @@ impl Call {
     /// Stores how the call relates to the other calls of its task.
     pub(super) const fn set_membership(&mut self, membership: &TaskMembership) {
         self.link_reason = membership.link;
-        self.certain_group = membership.certain_part;
+        self.certain_part = membership.certain_part;
         self.may_have_unfound_retry = membership.may_have_unfound_retry;
     }
 

@@ -3,6 +3,9 @@
 //! A file may log tool calls in two ways. A *conversation* has them in chat messages. Platforms such as Langfuse export
 //! each action of an agent as a *traced step*. If an export has both, the import checks the steps, and treats the
 //! conversation as a copy of the steps.
+//!
+//! There are three kinds of gap: a call that could not be read, a result whose call is missing, and a command such as
+//! `make` that ran again after a timeout, but has no recognised write.
 
 use super::{OrphanCallCounts, Transcripts};
 use crate::import::options::TrackedOptions;

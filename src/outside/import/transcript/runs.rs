@@ -5,7 +5,8 @@
 //! step gives a message. A *patch* is a second record with the same id, which completes a step.
 //!
 //! Most exports *mark* a tool's step with the type `tool`. Others log it as a general `SPAN`, like the framework's own
-//! steps. So all steps are kept until the end of the file, and then [`tools`] decides which are tool calls.
+//! steps. So all steps are kept until the end of the file, and then [`tools`] decides which are tool calls. A
+//! general span can count as one if a model asked for that tool, if it is named like a write, or if it failed.
 
 mod tools;
 
@@ -161,6 +162,7 @@ impl TracedSteps {
     }
 
     pub(super) fn into_conversations(mut self, options: &TrackedOptions) -> Vec<Conversation> {
+        // `tool_names` has every tool, and `marked_tool_names` only those with a marked step.
         // A tool may be logged both as a marked step and as a general span. To count its calls only once, keep
         // its general spans only if it has no marked steps.
         let marked_tools = self.marked_tool_names();

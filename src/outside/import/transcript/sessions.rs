@@ -58,9 +58,9 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
     earlier.lookups.append(&mut later.lookups);
 
     // The same payload after a failure counts as a certain retry, so all the calls are certainly one operation.
-    let certain_group = earlier.calls[0].certain_group;
+    let certain_part = earlier.calls[0].certain_part;
     for call in &mut earlier.calls {
-        call.certain_group = certain_group;
+        call.certain_part = certain_part;
         // Deliveries were only inferred from the responses, and the new count infers them again.
         call.deliveries.clear();
     }

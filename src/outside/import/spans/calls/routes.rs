@@ -117,7 +117,7 @@ impl CallsBuilder<'_> {
             }
 
             // An SDK's span is recognised by having the same logged route as its requests, here `POST /charges`.
-            // If no wrapper has that route, the request is left as it is.
+            // `first_requests` is keyed by the routes of wrappers, so the request's own route finds only such a span.
             let sdk_route = LoggedRouteInTrace::of(span);
             if let Some(&first_request_of_sdk) = first_requests.get(&sdk_route) {
                 node.grouping_route = first_request_of_sdk;

@@ -12,6 +12,9 @@
 //!     └ charges.create     an SDK's span
 //!       └ POST /charges    the call
 //! ```
+//!
+//! A call's idempotency key has three states. It is `Known` if it was logged, and `Absent` if the log shows no sign of
+//! one. It is `Unknown` if it may be hidden: it was redacted, or a tool did not log the arguments that would hold it.
 
 mod ending;
 
@@ -37,27 +40,32 @@ impl CallsBuilder<'_> {
     pub(super) fn inherit_from_wrappers(&mut self) {
         for node_index in 0..self.calls.nodes.len() {
             let wrappers: Vec<_> = self.wrappers(self.calls.nodes[node_index].span).take(SPAN_DEPTH_MAX).collect();
+            let node = &mut self.calls.nodes[node_index];
             for wrapper in wrappers {
-                inherit(&mut self.calls.nodes[node_index], self.tree, wrapper, self.nodes_by_wrapper[&wrapper].len());
+                let calls_in_wrapper = self.nodes_by_wrapper[&wrapper].len();
+                inherit(node, self.tree, wrapper, calls_in_wrapper);
             }
         }
     }
 }
 
 /// Applies the next wrapper to the call in `node`.
+///
+/// `node.span` is always the call's own span. `node.outermost_span` starts there too, and moves out to each wrapper in
+/// turn. So when `pay` is applied, it moves from `charges.create` to `pay`.
 fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls_in_wrapper: usize) {
     // A `Request` holds what one span logged, such as its name, arguments and key. A tool's span has one too.
     let Some(call_request) = tree.spans[node.span].request() else { return };
     let Some(wrapper) = tree.spans[wrapper_index].request() else { return };
 
-    // `outermost_span` starts as the call's own span, and moves outwards with each wrapper. So it is still the span
-    // directly inside this wrapper.
     let inner_index = node.outermost_span;
     let inner = match tree.spans[inner_index].tool_request() {
         Some(tool) => InnerSpan::Tool { name: &tool.operation },
         None if inner_index == node.span => InnerSpan::Call,
         None => InnerSpan::Sdk,
     };
+
+    // Even a sub-agent encloses the call, so this comes before the return below.
     node.outermost_span = wrapper_index;
     node.is_tool_or_inside_tool |= wrapper.protocol == Protocol::Tool;
 
@@ -84,6 +92,14 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     }
 }
 
+/// The first row that applies decides the call's key:
+///
+/// | Case | The call's key |
+/// |---|---|
+/// | The call's key is `Known` | Stays |
+/// | The wrapper's is `Known` | Becomes the wrapper's |
+/// | The wrapper's is `Unknown` | Becomes `Unknown`, unless the call has a payload and the wrapper no arguments |
+/// | The wrapper's is `Absent` | Stays, unless a tool's second span supplies the arguments |
 fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, inner: InnerSpan<'_>) {
     // The call takes the wrapper's arguments, unless it logged its own payload, such as the body of the `POST`.
     let call_has_payload = is_logged_payload(call.arguments.as_deref());
@@ -92,14 +108,12 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, inner: InnerSpa
         call.arguments.clone_from(&wrapper.arguments);
     }
 
-    // A key that the call already shows is never replaced.
     if matches!(call.key, LoggedKey::Known(_)) {
         return;
     }
     match wrapper.key {
         LoggedKey::Known(_) => call.key.clone_from(&wrapper.key),
-        // `Unknown` means that the wrapper may hide a key: the key was redacted, or the tool logged no arguments.
-        // The call may have sent that key, so its own key becomes unknown too.
+        // The wrapper may hide a key, and the call may have sent that key.
         LoggedKey::Unknown => {
             // But a call that logged its payload is better evidence than a wrapper that logged no arguments.
             let call_is_better_evidence = call_has_payload && wrapper.arguments.is_none();
@@ -107,7 +121,6 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, inner: InnerSpa
                 call.key = LoggedKey::Unknown;
             }
         }
-        // `Absent` means that the wrapper has no key. That settles the call's key only if a tool is logged twice.
         // Suppose that `pay` logged no arguments, which left the call's key unknown. If `shop_pay` now supplies those
         // arguments, and they contain no key, then the call had none.
         LoggedKey::Absent => {

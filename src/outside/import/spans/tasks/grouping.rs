@@ -10,7 +10,11 @@
 //! The two orders are one task, because the second follows a failure. The two charges are another task, because the
 //! shop handled the same order twice.
 //!
-//! [`history::group_into_tasks`] has the rules. This file collects the facts for those rules from the tree of spans.
+//! [`history::group_into_tasks`] first links the calls that share an operation ID, rerun work or a key. It then links
+//! the others by their payloads and order. This file collects the facts for that from the tree, including two scopes:
+//!
+//! - A *failed* call's retry is first sought in its *retry scope*, which `LoggedCall` names `scope`.
+//! - A *successful* call is linked to an equal one only within its *repeat scope*, which `LoggedCall` names `turn`.
 
 use super::{Level, TaskBuilder, TopTaskId};
 use crate::evidence::Fingerprint;

@@ -1,5 +1,11 @@
 //! Recognises the calls in an imported trace that are repeats because a service did the same work twice.
 //!
+//! Calls with the same route and `rerun_fingerprint` later become one task, unless an operation ID decides their task.
+//! This file sets that fingerprint in two cases. `nodes` and `calls` are parallel lists of the calls at one depth, and
+//! a node says where its call is in the trace.
+//!
+//! # The service's caller retries
+//!
 //! An agent's `POST /orders` times out, so it sends the order again. Each time, the shop charges for two equal items:
 //!
 //! ```text
@@ -9,10 +15,20 @@
 //! ```
 //!
 //! All four charges look alike, and none failed. Only their places in the trace show that C repeats A, and D repeats B.
-//! This file gives each pair an equal `rerun_fingerprint`, which later puts the pair in one task.
 //!
-//! `nodes` and `calls` are parallel lists of the calls at one depth, here A to D. A node says where its call is in the
-//! trace. `incoming` lists the level above, here the two orders, and a node's `enclosing_delivery` points into it.
+//! A charge's *handler* is the nearest server or consumer span above it. Here, that is the shop's span for the order.
+//! If the shop passes the order on through a queue, each consumer's span is a further handler for that incoming call.
+//!
+//! # A queue delivers a message twice
+//!
+//! ```text
+//! (span 5, not in the log)    the sender
+//! ├ process orders  (E)       the consumer's span, which names span 5 as its parent
+//! └ process orders  (F)       the same consumer again
+//! ```
+//!
+//! A consumer's span is normally a delivery of the sender's call. If the log lacks that call, the span counts as a call
+//! itself. F repeats E if both have the same message ID or, without such an ID, name the same parent.
 
 use std::collections::BTreeMap;
 
@@ -27,8 +43,8 @@ use crate::import::spans::tree::SpanIndex;
 /// Two outgoing calls repeat each other if all of this is equal.
 #[derive(Hash)]
 struct RerunId {
-    /// See [`incoming_call_group`].
-    incoming_call_group: Option<usize>,
+    /// Equal for all four charges, because the two orders are certainly repeats. See [`incoming_certain_part`].
+    incoming_certain_part: Option<usize>,
     /// If two consumers each process a message once, their calls are not repeats. `None` if no message is involved.
     consumer_and_message: Option<Fingerprint>,
     route_and_payload: Fingerprint,
@@ -39,16 +55,17 @@ struct RerunId {
 }
 
 impl TaskBuilder<'_> {
-    /// Marks the outgoing calls of services. `incoming` says how their incoming calls were grouped into tasks.
+    /// Gives A and C one fingerprint, and B and D another. `incoming` says how the two orders were grouped into tasks.
     pub(super) fn mark_nested_reruns(
         &self,
         nodes: &[CallNode],
         calls: &mut [LoggedCall<'_>],
         incoming: &[TaskMembership],
     ) {
-        // Collect the equal calls below each server or consumer span (`handler`): [A, B] and [C, D].
+        // Collect the equal calls below each handler: [A, B] and [C, D].
         let mut groups: BTreeMap<(Option<SpanIndex>, Fingerprint), Vec<NodeIndex>> = BTreeMap::new();
         for (index, (node, call)) in nodes.iter().zip(&*calls).enumerate() {
+            // `outermost_span` is the tool or SDK span around the call, or else the call's own `span`.
             let handler = self.enclosing_handlers.above(node.outermost_span);
             // The `essential` hash ignores timestamps and free text.
             let payload = call.arguments.and_then(|arguments| arguments.fingerprints).map(|hashes| hashes.essential);
@@ -57,10 +74,12 @@ impl TaskBuilder<'_> {
         }
 
         for ((handler, route_and_payload), equal_calls) in groups {
-            let consumer_and_message = handler.and_then(|handler| consumer_and_message(&self.tree.spans[handler]));
+            let consumer = handler.map(|handler| &self.tree.spans[handler]).filter(|span| handles_message(span));
+            // This hashes the consumer with its input: the message's ID, or else the ID of the parent span.
+            let consumer_and_message = consumer.map(Span::handler_and_input_id);
             for (position, &index) in equal_calls.iter().enumerate() {
                 calls[index].rerun_fingerprint = Some(Fingerprint::of(RerunId {
-                    incoming_call_group: incoming_call_group(&nodes[index], incoming),
+                    incoming_certain_part: incoming_certain_part(&nodes[index], incoming),
                     consumer_and_message,
                     route_and_payload,
                     position,
@@ -70,31 +89,34 @@ impl TaskBuilder<'_> {
         }
     }
 
-    /// Work also runs twice if a queue delivers a message twice. If the sender is not in the log, each of the
-    /// consumer's two spans counts as a call. This marks those calls as a pair.
+    /// Gives E and F the same fingerprint.
     pub(super) fn mark_redelivered_messages(&self, nodes: &[CallNode], calls: &mut [LoggedCall<'_>]) {
         for (node, call) in nodes.iter().zip(calls) {
+            // If the sender logged the call, both deliveries already belong to that one call.
+            if node.call.is_logged_by_client {
+                continue;
+            }
+
             let span = &self.tree.spans[node.span];
-            // Only the message's id, or else the parent span that sent it, can show that two spans got one message.
             let has_message_id = span.request().is_some_and(|request| request.message_id.is_some());
-            let is_identifiable = has_message_id || span.parent.is_some();
-            if is_identifiable && !node.call.is_logged_by_client {
-                call.rerun_fingerprint = consumer_and_message(span);
+            let names_parent = span.parent.is_some();
+            if handles_message(span) && (has_message_id || names_parent) {
+                call.rerun_fingerprint = Some(span.handler_and_input_id());
             }
         }
     }
 }
 
-/// Identifies the incoming call during which `outgoing` was sent, or is `None` if there was no such call. The number is
-/// equal for incoming calls that are certainly repeats, such as the two orders.
-fn incoming_call_group(outgoing: &CallNode, incoming: &[TaskMembership]) -> Option<usize> {
+/// The *certain part* of the incoming call during which `outgoing` was sent, or `None` if there was no such call.
+///
+/// Calls have the same certain part if they certainly repeat each other, as the two orders do. Their task may also
+/// include a reworded order. That has another part, because it could be a second purchase with its own charges.
+fn incoming_certain_part(outgoing: &CallNode, incoming: &[TaskMembership]) -> Option<usize> {
+    // A charge's `enclosing_delivery` is the arrival of its order at the shop.
     let incoming_index = outgoing.enclosing_delivery?.node;
-    // A task may also include a reworded order, which could be a second purchase with its own charges. So this is
-    // not the whole task, but only the part of it whose calls are certainly repeats.
     Some(incoming[incoming_index].certain_part)
 }
 
-/// Equal for the spans in which one consumer processes one message. `None` if the span handles no message.
-fn consumer_and_message(span: &Span) -> Option<Fingerprint> {
-    if span.request()?.protocol == Protocol::Message { Some(span.handler_and_input_id()) } else { None }
+fn handles_message(handler: &Span) -> bool {
+    handler.request().is_some_and(|request| request.protocol == Protocol::Message)
 }

@@ -47,8 +47,8 @@ impl Conversation {
         }
 
         let waiting = self.classify_and_store(&name, parse_named_arguments(input), origin, format, options);
-        // If a script such as `exec "tools.pay(...)"` calls a tool, the harness logs that call as an event. Without a
-        // link, the payment would be reported twice: once for the script, and once for the event.
+        // The import guesses a payment from the source of a script such as `exec "tools.pay(...)"`. The harness also
+        // logs the script's real call of `pay`, as an event. Without a link, the payment would be reported twice.
         if logged_as == LoggedAs::HarnessEvent
             && let WaitingCall::Writes(writes) = &waiting
         {

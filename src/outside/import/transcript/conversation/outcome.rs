@@ -1,7 +1,8 @@
 //! Reads how a write ended, from its result and its arguments.
 //!
 //! A *definite* rejection is certain, like a status of 400. An *apparent* rejection is inferred from an error message,
-//! such as "Template not found". Both count as no effect, but a later pass may overrule an apparent rejection.
+//! such as "Template not found". Both count as no effect. But if the same call later succeeds, the template was not at
+//! fault, so a later pass turns the apparent rejection into a possible effect.
 
 use serde_json::Value;
 

@@ -12,6 +12,9 @@
 //!
 //! This payment gives two tasks: the guesses 4 and 6, and the real writes 5 and 7. Real writes are more reliable. So
 //! once the log shows any real write of a script, that script's guesses are *superseded*: they are only a fallback.
+//!
+//! Tasks also overlap if a script makes several writes. Running `curl -d a=1 URL; curl -d b=2 URL` twice gives a task
+//! for `a` and a task for `b`, with the same tool calls. The user should see one finding for that repeated command.
 
 use std::collections::HashSet;
 
@@ -71,9 +74,8 @@ pub(super) fn emit_distinct(tasks: impl Iterator<Item = (Task, TaskOrigin)>, emi
     for (task, origin) in tasks {
         let has_finding = FindingKind::of(&task).is_some();
 
-        // Running `curl -d a=1 URL; curl -d b=2 URL` twice gives a task for `a` and a task for `b`, with the same tool
-        // calls. Keep only the first, because the user should see one finding for the repeated command. But if just one
-        // of them has a finding, keep both, so that it is not lost.
+        // Of the tasks with the same tool calls, such as `a` and `b`, keep only the first. But if just one of them has
+        // a finding, keep both, so that it is not lost.
         let is_first = seen.insert((origin.tool_calls.clone(), has_finding));
         if !is_first {
             continue;

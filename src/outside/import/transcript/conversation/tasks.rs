@@ -89,6 +89,8 @@ impl Conversation {
     }
 }
 
+/// Writes are linked by a shared task field or key, or else by their arguments and order. For example, a failed write
+/// is linked to the next equal one.
 fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
     let empty_arguments = Arguments::from_payload(Map::new());
     let mut calls = Vec::with_capacity(writes.len());
@@ -97,6 +99,7 @@ fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
         let mut call = LoggedCall {
             // With `--task-field order_id`, the user declares that the value of that argument names the task.
             operation_id: write.task_field_hash,
+            // This field holds the repeat scope, which can be shorter than the user's turn in `write.turn`.
             turn: repeat_scope(write),
             ..facts
         };
