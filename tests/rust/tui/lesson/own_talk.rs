@@ -15,7 +15,7 @@ use serde_json::json;
 
 use super::navigation::QUIZ;
 use super::{each_page, is_question, start, turn_until};
-use crate::tui::paint::{SIZE, built_in_lesson, open_file, paint, press, sampled, screen, text};
+use crate::tui::paint::{SIZE, built_in_lesson, open_file, paint, press, sampled, screen, text, words};
 use crate::tui::stage::Stage;
 
 const EMAIL: &str = include_str!("../../../../assets/scenario-email.json");
@@ -273,4 +273,19 @@ fn the_menu_opens_the_chosen_chapter_of_a_talk_that_lacks_others() {
     let mut app = open_file(&TICKET.replace("Printer is", "The printer of case-9 is"));
     press(&mut app, "m → End ↑ Enter");
     assert!(screen(&app).contains("Q&A: Doesn't MCP handle this?"), "{}", screen(&app));
+}
+
+#[test]
+fn a_resent_call_has_one_verb_on_a_page_that_compares_keys() {
+    for strategy in ["new-key-per-attempt", "hashed-key"] {
+        let beats = json!([{
+            "run": { "strategy": strategy, "fault": "lost-ack" },
+            "at": { "event": "reported" },
+            "compare": "keys",
+            "model": ["Pay", "Pay again"],
+            "say": ["Compare the keys."],
+        }]);
+        let shown = text(&paint(&super::present(&beats, Appearance::default()), (120, 40)));
+        assert!(words(&shown).contains("harness resends key"), "{shown}");
+    }
 }

@@ -52,11 +52,12 @@ impl Stage<'_> {
                 let label = self.with_record_text(label, key, is_new);
                 return self.with_operation_id(self.with_any_key(label, key, row), agent);
             }
-            // `harness resends`, or `harness resends makes a new key`
-            AttemptText::ResendsCall => label
-                .with_required(StyleRole::Title, ["harness"])
-                .with_optional(FieldRank::Medium, StyleRole::Text, ["resends"])
-                .with_optional(FieldRank::High, StyleRole::Text, how_key_is_made().iter().copied()),
+            // `harness resends`. The next row completes the sentence with the call.
+            AttemptText::ResendsCall => label.with_required(StyleRole::Title, ["harness"]).with_optional(
+                FieldRank::Medium,
+                StyleRole::Text,
+                ["resends"],
+            ),
             AttemptText::SendsCall if how_key_is_made().is_empty() => label
                 .with_required(StyleRole::Title, ["harness"])
                 .with_optional(FieldRank::Medium, StyleRole::Text, ["sends it"]),
