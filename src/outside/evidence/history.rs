@@ -53,7 +53,7 @@ pub(crate) struct LoggedCall<'a> {
     pub scope: Fingerprint,
     /// One prompt of the conversation, or else the whole trace. After a success, an equal call counts as a repeat only
     /// within the same turn. `None` for a tool that agents repeat on purpose.
-    pub turn: Option<Fingerprint>,
+    pub repeat_scope: Option<Fingerprint>,
     /// How long after a success an equal call in the same turn still counts as the same task.
     pub repeat_window: u64,
     pub expected_retry_location: RetryLocation,
@@ -367,7 +367,7 @@ fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Op
 
     // The first order succeeded, and the same book is ordered much later, or for another prompt.
     let is_much_later = later.sent_at.saturating_sub(earlier.ended_at) > later.repeat_window;
-    let is_same_turn = earlier.turn.is_some() && earlier.turn == later.turn;
+    let is_same_turn = earlier.repeat_scope.is_some() && earlier.repeat_scope == later.repeat_scope;
     if earlier.succeeded && (is_much_later || !is_same_turn) {
         return None;
     }

@@ -308,8 +308,8 @@ impl Call {
             _ => (self.ended_at(), self.client_view().outcome.looks_successful()),
         };
 
-        // The client, the conversation (`scope`) and the user's prompt (`turn`) are unknown. So all calls of a route
-        // get the same placeholder for them.
+        // The client, the conversation (`scope`) and the user's prompt (`repeat_scope`) are unknown. So all calls of a
+        // route get the same placeholder for them.
         let placeholder = route;
         LoggedCall {
             route,
@@ -322,7 +322,7 @@ impl Call {
             key: self.key.text().map(Fingerprint::of),
             arguments: self.arguments.as_deref(),
             scope: placeholder,
-            turn: Some(placeholder),
+            repeat_scope: Some(placeholder),
             // By default, a repeat may come at any later time, and a retry is expected in the same scope.
             repeat_window: u64::MAX,
             expected_retry_location: RetryLocation::SameScope,

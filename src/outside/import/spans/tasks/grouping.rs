@@ -14,7 +14,8 @@
 //! the others by their payloads and order. This file collects the facts for that from the tree, including two scopes:
 //!
 //! - A *failed* call's retry is first sought in its *retry scope*, which `LoggedCall` names `scope`.
-//! - A *successful* call is linked to an equal one only within its *repeat scope*, which `LoggedCall` names `turn`.
+//! - A *successful* call is linked to an equal one only within its *repeat scope*, which `LoggedCall` names
+//!   `repeat_scope`.
 
 use super::{Level, TaskBuilder, TopTaskId};
 use crate::evidence::Fingerprint;
@@ -72,7 +73,7 @@ impl TaskBuilder<'_> {
             // `group` sets this afterwards, to link the calls of work that ran twice, such as the two charges.
             rerun_fingerprint: None,
             scope: retry_scope,
-            turn: self.repeat_scope(node, trace),
+            repeat_scope: self.repeat_scope(node, trace),
             repeat_window: if span.format == LogFormat::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
             expected_retry_location: self.retry_location(node, conversation),
             // Once its tool has failed, the agent may retry, even if the request goes on and succeeds.

@@ -100,7 +100,7 @@ fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
             // With `--task-field order_id`, the user declares that the value of that argument names the task.
             operation_id: write.task_field_hash,
             // This field holds the repeat scope, which can be shorter than the user's turn in `write.turn`.
-            turn: repeat_scope(write),
+            repeat_scope: repeat_scope(write),
             ..facts
         };
 
