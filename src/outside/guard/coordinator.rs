@@ -198,21 +198,24 @@ impl<Message: Clone> Coordinator<Message> {
             }
         };
 
-        let action = match step {
-            AdmissionStep::Reply(answer, client_learns) => return Some(pending.into_reply(answer, client_learns)),
-            AdmissionStep::Wait => None,
+        match step {
+            AdmissionStep::Reply(answer, client_learns) => Some(pending.into_reply(answer, client_learns)),
+            AdmissionStep::Wait => {
+                self.pending.push(pending);
+                None
+            }
             AdmissionStep::Join(binding) => {
                 pending.binding = Some(binding);
+                self.pending.push(pending);
                 None
             }
             AdmissionStep::Send { binding, arguments, key } => {
                 pending.binding = Some(binding);
                 let message = pending.client_message.clone();
+                self.pending.push(pending);
                 Some(ProxyAction::Send { message, send_id: binding.send_id, arguments, key })
             }
-        };
-        self.pending.push(pending);
-        action
+        }
     }
 
     /// Records the end of a [`ProxyAction::Send`], and returns the replies to the requests that waited for it, even if

@@ -12,12 +12,12 @@ use sha2::{Digest as _, Sha256};
 pub(super) struct Environment {
     /// The hash of the variables. It has no salt, so it is never written to the journal.
     digest: [u8; 32],
-    fingerprint: Fingerprint,
+    salted_hash: EnvironmentHash,
 }
 
 /// The salted hash of an environment, which the journal stores with each call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Fingerprint {
+pub(super) struct EnvironmentHash {
     pub(super) salt: i64,
     pub(super) hash: i64,
 }
@@ -33,24 +33,24 @@ impl Environment {
             hasher.update([0]);
         }
         let digest = hasher.finalize().into();
-        Self { digest, fingerprint: Fingerprint::new(&digest, salt) }
+        Self { digest, salted_hash: EnvironmentHash::new(&digest, salt) }
     }
 
-    pub(super) const fn fingerprint(&self) -> Fingerprint {
-        self.fingerprint
+    pub(super) const fn salted_hash(&self) -> EnvironmentHash {
+        self.salted_hash
     }
 
     /// Whether a guard with the same variables made `other`, with any salt.
-    pub(super) fn matches(&self, other: Fingerprint) -> bool {
-        if other.salt == self.fingerprint.salt {
+    pub(super) fn matches(&self, other: EnvironmentHash) -> bool {
+        if other.salt == self.salted_hash.salt {
             // The hash for this salt is already known.
-            return other == self.fingerprint;
+            return other == self.salted_hash;
         }
-        other == Fingerprint::new(&self.digest, other.salt)
+        other == EnvironmentHash::new(&self.digest, other.salt)
     }
 }
 
-impl Fingerprint {
+impl EnvironmentHash {
     fn new(digest: &[u8; 32], salt: i64) -> Self {
         let hash = Sha256::new().chain_update(salt.to_be_bytes()).chain_update(digest).finalize();
         let first_bytes: [u8; 8] = std::array::from_fn(|index| hash[index]);
@@ -76,9 +76,9 @@ mod tests {
             (&[("A", "1"), ("B", "2"), ("C", "")], false),
         ] {
             for salt in [1, 2] {
-                assert_eq!(first.matches(environment(variables, salt).fingerprint()), is_same, "{variables:?}");
+                assert_eq!(first.matches(environment(variables, salt).salted_hash()), is_same, "{variables:?}");
             }
         }
-        assert_ne!(first.fingerprint().hash, environment(&[("A", "1"), ("B", "2")], 2).fingerprint().hash);
+        assert_ne!(first.salted_hash().hash, environment(&[("A", "1"), ("B", "2")], 2).salted_hash().hash);
     }
 }

@@ -13,6 +13,17 @@
 //! | It retries through process B | B is the `latest_request_process` | Wait for this call's result |
 //! | The server responds | The state is `Succeeded` | Get the stored result |
 //! | B replies to the client | `client_saw_result_at` is set | Be sent, as a new email |
+//!
+//! To *replay* is to answer a repeat with the stored result. The `decision` module does that for a finished call only
+//! if all of these hold:
+//!
+//! 1. The repeat has the call's directory and environment, and no conflicting answer to a question such as "Confirm?".
+//! 2. The client has not seen the result, either as a reply or quoted in a warning.
+//! 3. The call started within the [`REPLAY_PERIOD`].
+//! 4. The result is not *outdated*. It becomes outdated whenever another write starts or ends, because that write may
+//!    undo this one, as "light off" undoes "light on".
+//!
+//! With `--identity`, an operation may run only once, so rules 2 to 4 do not apply.
 
 mod change;
 mod delivery;
@@ -27,7 +38,7 @@ pub(super) use self::change::{MessageNumber, RecordChange};
 pub(super) use self::retention::FINISHED_CALL_RETENTION;
 pub(super) use self::state::{SendOutcome, State};
 pub(super) use self::warnings::Warning;
-use super::environment::{Environment, Fingerprint};
+use super::environment::{Environment, EnvironmentHash};
 
 /// Microseconds since the Unix epoch. Processes compare these, so a monotonic clock would not do.
 pub(super) type Timestamp = i64;
@@ -40,8 +51,6 @@ pub(super) type DirectoryId = i64;
 pub(super) const SECOND: i64 = 1_000_000;
 pub(super) const END_OF_TIME: Timestamp = Timestamp::MAX;
 const LONG_AGO: Timestamp = 0;
-/// The value of [`Record::client_deadline`] once the latest request has been answered or cancelled.
-const NO_OPEN_REQUEST: Timestamp = LONG_AGO;
 /// How long a stored result may answer a retry, counted from the call's first send.
 pub(super) const REPLAY_PERIOD: i64 = 600 * SECOND;
 
@@ -69,16 +78,68 @@ pub(super) struct Client {
     pub(super) environment: Environment,
 }
 
+/// The working directory of a call's client.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) enum RecordedDirectory {
+    Known(DirectoryId),
+    /// An old journal did not store the directory, so a retry may come from anywhere.
+    #[default]
+    MatchesEveryClient,
+}
+
+impl RecordedDirectory {
+    pub(super) const fn id(self) -> Option<DirectoryId> {
+        match self {
+            Self::Known(id) => Some(id),
+            Self::MatchesEveryClient => None,
+        }
+    }
+}
+
+/// The environment that a client must have to get a call's result.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) enum RecordedEnvironment {
+    Known(EnvironmentHash),
+    /// An old journal did not store the environment, or [`Record::forbid_replay`] has removed it.
+    #[default]
+    MatchesNoClient,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) enum RequestStatus {
+    /// The client is presumed to give up at the deadline, but the request stays open even then.
+    Open { client_deadline: Timestamp },
+    /// The request was answered or cancelled, or its client has disconnected.
+    #[default]
+    Closed,
+}
+
+impl RequestStatus {
+    /// The journal stores a closed request as a deadline of [`LONG_AGO`]. A disconnected client has that deadline too.
+    pub(super) const fn from_deadline(client_deadline: Timestamp) -> Self {
+        if client_deadline == LONG_AGO { Self::Closed } else { Self::Open { client_deadline } }
+    }
+
+    pub(super) const fn deadline(self) -> Timestamp {
+        match self {
+            Self::Open { client_deadline } => client_deadline,
+            Self::Closed => LONG_AGO,
+        }
+    }
+}
+
 /// One call. Its arguments and response can be large, and are loaded separately.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an independent column of the journal")]
 pub(super) struct Record {
     pub(super) id: CallId,
+
+    // The operation. Two calls to a tool are the same operation if their arguments or their identities are equal.
     pub(super) tool: String,
-    /// The digest of the arguments, without the idempotency key. Calls with equal digests count as the same operation.
+    /// The digest of the arguments, without the idempotency key.
     pub(super) arguments_digest: String,
     /// With `--identity`, the user names the arguments that identify an operation, which may then run only once. This
-    /// is the digest of those arguments. Two calls are the same operation if either of their digests matches.
+    /// is the digest of those arguments.
     pub(super) identity_digest: Option<String>,
     /// The digests of the answers to the server's requests for input, such as "yes" to "Confirm?". They are joined by a
     /// space. A repeat with another answer must not get this call's result.
@@ -88,10 +149,12 @@ pub(super) struct Record {
     /// Whether a person has already found once that a send under `key` had no effect. After a second such finding, the
     /// guard uses another key, because the service may be replaying a stored error.
     pub(super) has_key_failed_before: bool,
-    /// The client's working directory. Old journals did not store it.
-    pub(super) directory: Option<DirectoryId>,
-    /// The environment that a client must have to get this call's result. If it is `None`, no client gets the result.
-    pub(super) environment: Option<Fingerprint>,
+
+    // Which client made the call.
+    pub(super) directory: RecordedDirectory,
+    pub(super) environment: RecordedEnvironment,
+
+    // The call's progress at the server.
     pub(super) state: State,
     /// Whether the call was made with `--strict`, which makes a person check every outcome that is in doubt.
     pub(super) is_strict: bool,
@@ -101,7 +164,7 @@ pub(super) struct Record {
     /// When the server may forget the task.
     pub(super) background_task_expires_at: Option<Timestamp>,
 
-    /// The process that made the latest send.
+    // The latest send to the server.
     pub(super) sending_process: GuardProcessId,
     pub(super) latest_send_number: u32,
     /// Whether the call was sent again although an earlier send may have taken effect.
@@ -109,25 +172,25 @@ pub(super) struct Record {
     /// When the guard stops expecting the server's response. This is [`END_OF_TIME`] until the client stops waiting.
     pub(super) response_overdue_at: Timestamp,
 
-    /// The process that got the client's latest request.
+    // The client's latest request, and what the client knows.
     pub(super) latest_request_process: GuardProcessId,
     /// Only a reply to the latest request can mark the result as seen.
     pub(super) latest_request_number: u32,
-    /// When the client is presumed to give up on that request. [`NO_OPEN_REQUEST`] once it is answered or cancelled.
-    pub(super) client_deadline: Timestamp,
+    pub(super) latest_request_status: RequestStatus,
     /// Whether a client may have stopped waiting for this call, as after a timeout. Until that client sees the result,
     /// its next request to the tool may be a retry.
     pub(super) client_may_have_given_up: bool,
     /// When the result reached the client.
     pub(super) client_saw_result_at: Option<Timestamp>,
 
-    /// The warnings that clients have got about this call.
+    // Warnings to clients about this call.
     pub(super) warnings_given: Vec<Warning>,
     /// The end of the *warning period*, in which a repeat first gets a warning. It starts when the client gets a reply
     /// that invites a retry, such as an error. See [`delivery`].
     pub(super) warning_period_ends_at: Option<Timestamp>,
-    /// Until when the result may answer a retry. This is cleared whenever another write starts or ends, because that
-    /// write may undo this one, as "light off" undoes "light on".
+
+    // Limits on replaying the result.
+    /// The end of the [`REPLAY_PERIOD`]. It is cleared by [`Self::mark_result_outdated`].
     pub(super) replay_until: Option<Timestamp>,
     /// Whether a warning has quoted the result. A client that calls again after reading it wants a new write.
     pub(super) was_result_quoted_in_warning: bool,
@@ -164,16 +227,20 @@ impl Record {
     /// Whether the latest request is neither answered nor cancelled. Unlike [`Self::is_awaited_by_client`], this stays
     /// true after the client's presumed timeout.
     const fn has_open_request(&self) -> bool {
-        self.client_deadline != NO_OPEN_REQUEST
+        matches!(self.latest_request_status, RequestStatus::Open { .. })
     }
 
     const fn close_request(&mut self) {
-        self.client_deadline = NO_OPEN_REQUEST;
+        self.latest_request_status = RequestStatus::Closed;
     }
 
     /// Whether the client is still waiting for the result, and has not reached its timeout.
     pub(super) fn is_awaited_by_client(&self, now: Timestamp, is_alive: impl Fn(GuardProcessId) -> bool) -> bool {
-        now < self.client_deadline && is_alive(self.latest_request_process)
+        now < self.latest_request_status.deadline() && is_alive(self.latest_request_process)
+    }
+
+    pub(super) const fn has_client_seen_result(&self) -> bool {
+        self.client_saw_result_at.is_some()
     }
 
     /// Whether another write may have undone this call, so that its result must not answer a retry.
@@ -185,23 +252,27 @@ impl Record {
         self.replay_until = None;
     }
 
-    /// A call whose directory was not stored may be from any directory.
-    pub(super) fn is_from_directory(&self, directory: DirectoryId) -> bool {
-        self.directory.is_none_or(|recorded| recorded == directory)
+    pub(super) const fn is_from_directory(&self, directory: DirectoryId) -> bool {
+        match self.directory {
+            RecordedDirectory::Known(recorded) => recorded == directory,
+            RecordedDirectory::MatchesEveryClient => true,
+        }
     }
 
     pub(super) fn has_environment(&self, environment: &Environment) -> bool {
-        self.environment.is_some_and(|fingerprint| environment.matches(fingerprint))
+        match self.environment {
+            RecordedEnvironment::Known(hash) => environment.matches(hash),
+            RecordedEnvironment::MatchesNoClient => false,
+        }
     }
 
     pub(super) fn matches_directory_and_environment(&self, client: &Client) -> bool {
         self.is_from_directory(client.directory) && self.has_environment(&client.environment)
     }
 
-    /// Keeps this call's result from answering any retry, by making its environment match no client. Marking the result
-    /// as outdated would not be enough, because `--identity` replays even outdated results.
+    /// Keeps this call's result from answering any retry, even with `--identity`.
     pub(super) const fn forbid_replay(&mut self) {
-        self.environment = None;
+        self.environment = RecordedEnvironment::MatchesNoClient;
     }
 
     /// Whether the call started a background task that was cancelled, is unknown to the server or has expired.
@@ -218,7 +289,7 @@ impl Record {
     pub(super) const fn begin_request(&mut self, process: GuardProcessId, deadline: Timestamp) {
         self.latest_request_process = process;
         self.latest_request_number += 1;
-        self.client_deadline = deadline;
+        self.latest_request_status = RequestStatus::from_deadline(deadline);
         self.mark_result_unseen_by_client();
     }
 

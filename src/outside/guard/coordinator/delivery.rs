@@ -76,15 +76,12 @@ impl<Message: Clone> Coordinator<Message> {
             let updates = self.cancellation_updates(&pending, reason, now);
             self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
         } else {
-            match self.take_ended_request(request_id) {
-                None => return false,
-                // Only a request's first cancellation counts.
-                Some(EndedRequest::Cancelled { .. }) => {}
-                Some(EndedRequest::Answered { receipt, replied_at }) => {
-                    if must_mark_result_unseen(reason, &receipt, replied_at, now) {
-                        self.note_reply_lost(store, &receipt);
-                    }
-                }
+            let Some(ended) = self.take_ended_request(request_id) else { return false };
+            // Only a request's first cancellation counts, so an already cancelled request needs no update.
+            if let EndedRequest::Answered { receipt, replied_at } = ended
+                && must_mark_result_unseen(reason, &receipt, replied_at, now)
+            {
+                self.note_reply_lost(store, &receipt);
             }
         }
         self.remember_ended_request(EndedRequest::Cancelled { id: request_id.to_owned() });

@@ -7,7 +7,7 @@
 //!   its warnings, so that a model that polls is warned only once.
 
 use super::{Decision, DecisionInput, EarlierCall};
-use crate::guard::record::{CallId, State};
+use crate::guard::record::{CallId, RecordedEnvironment, State};
 
 /// The identical earlier calls from which a new write inherits something. Usually there are none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,7 +42,9 @@ impl DecisionInput<'_> {
             // Some clients change an environment variable at each start, so the key is kept in any environment.
             State::NotApplied => has_same_environment || has_key,
             // Older releases stored no environment. Such a call may be this client's own, so its key is kept too.
-            State::NeedsInput => has_same_environment || (has_key && record.environment.is_none()),
+            State::NeedsInput => {
+                has_same_environment || (has_key && record.environment == RecordedEnvironment::MatchesNoClient)
+            }
             _ => false,
         }
     }

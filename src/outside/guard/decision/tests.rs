@@ -23,7 +23,7 @@ use super::Decision::{Join, RefuseUntilResolved, Replay, Resend, Wait};
 use super::ResultSharing::{Allowed, Denied};
 use super::*;
 use crate::guard::environment::Environment;
-use crate::guard::record::{END_OF_TIME, GuardProcessId};
+use crate::guard::record::{END_OF_TIME, GuardProcessId, RecordedDirectory, RecordedEnvironment};
 
 const SEND_AS_NEW_WRITE: Decision =
     Decision::SendAsNewWrite(Predecessors { continued_call: None, previous_poll: None });
@@ -57,8 +57,8 @@ fn call_whose_client_lacks_outcome(current_state: State) -> EarlierCall {
         id: 7,
         arguments_digest: "same".into(),
         key: Some("1".to_owned()),
-        directory: Some(client().directory),
-        environment: Some(client().environment.fingerprint()),
+        directory: RecordedDirectory::Known(client().directory),
+        environment: RecordedEnvironment::Known(client().environment.salted_hash()),
         state: current_state,
         latest_request_process: client().process,
         response_overdue_at: END_OF_TIME,

@@ -3,8 +3,8 @@
 use rusqlite::Row;
 use rusqlite::types::{FromSqlError, Value};
 
-use crate::guard::environment::Fingerprint;
-use crate::guard::record::{Record, Timestamp};
+use crate::guard::environment::EnvironmentHash;
+use crate::guard::record::{Record, RecordedDirectory, RecordedEnvironment, RequestStatus, Timestamp};
 
 /// The columns that [`record_to_values`] fills and [`read_record`] reads, in order. A query selects the id after them.
 pub(super) const RECORD_COLUMNS: &str = "tool, operation, identity, key, directory, state, is_strict, started_at, \
@@ -15,12 +15,16 @@ pub(super) const RECORD_COLUMN_COUNT: usize = 29;
 
 /// The row of a record that is saved at `now`. A comment gives the column's name if it differs from the field's.
 pub(super) fn record_to_values(record: &Record, now: Timestamp) -> [Value; RECORD_COLUMN_COUNT] {
+    let (environment_salt, environment_hash) = match record.environment {
+        RecordedEnvironment::Known(EnvironmentHash { salt, hash }) => (Some(salt), Some(hash)),
+        RecordedEnvironment::MatchesNoClient => (None, None),
+    };
     [
         record.tool.clone().into(),
         record.arguments_digest.clone().into(), // operation
         record.identity_digest.clone().into(),  // identity
         record.key.clone().into(),
-        record.directory.into(),
+        record.directory.id().into(),
         <&str>::from(record.state).to_owned().into(),
         record.is_strict.into(),
         record.started_at.into(),
@@ -28,17 +32,17 @@ pub(super) fn record_to_values(record: &Record, now: Timestamp) -> [Value; RECOR
         record.sending_process.into(),            // sender
         record.latest_send_number.into(),         // send
         record.is_resent.into(),
-        record.response_overdue_at.into(),      // overdue_at
-        record.latest_request_process.into(),   // waiter
-        record.latest_request_number.into(),    // attempt
-        record.client_deadline.into(),          // deadline
-        record.client_may_have_given_up.into(), // was_abandoned
-        record.client_saw_result_at.into(),     // seen_at
-        record.warning_period_ends_at.into(),   // held_until
+        record.response_overdue_at.into(),              // overdue_at
+        record.latest_request_process.into(),           // waiter
+        record.latest_request_number.into(),            // attempt
+        record.latest_request_status.deadline().into(), // deadline
+        record.client_may_have_given_up.into(),         // was_abandoned
+        record.client_saw_result_at.into(),             // seen_at
+        record.warning_period_ends_at.into(),           // held_until
         record.replay_until.into(),
         serde_json::json!(record.warnings_given).to_string().into(), // warnings
-        record.environment.map(|it| it.salt).into(),
-        record.environment.map(|it| it.hash).into(),
+        environment_salt.into(),
+        environment_hash.into(),
         record.answer_digests.clone().into(),       // inputs
         record.has_key_failed_before.into(),        // has_failed_key
         record.background_task_expires_at.into(),   // task_expires_at
@@ -56,7 +60,7 @@ pub(super) fn read_record(row: &Row<'_>) -> rusqlite::Result<Record> {
         arguments_digest: row.get(1)?,
         identity_digest: row.get(2)?,
         key: row.get(3)?,
-        directory: row.get(4)?,
+        directory: row.get::<_, Option<_>>(4)?.map_or(RecordedDirectory::MatchesEveryClient, RecordedDirectory::Known),
         state: row.get::<_, String>(5)?.parse().map_err(|_| FromSqlError::InvalidType)?,
         is_strict: row.get(6)?,
         started_at: row.get(7)?,
@@ -67,13 +71,16 @@ pub(super) fn read_record(row: &Row<'_>) -> rusqlite::Result<Record> {
         response_overdue_at: row.get(12)?,
         latest_request_process: row.get(13)?,
         latest_request_number: row.get(14)?,
-        client_deadline: row.get(15)?,
+        latest_request_status: RequestStatus::from_deadline(row.get(15)?),
         client_may_have_given_up: row.get(16)?,
         client_saw_result_at: row.get(17)?,
         warning_period_ends_at: row.get(18)?,
         replay_until: row.get(19)?,
         warnings_given: serde_json::from_str(&row.get::<_, String>(20)?).map_err(|_| FromSqlError::InvalidType)?,
-        environment: environment_salt.zip(environment_hash).map(|(salt, hash)| Fingerprint { salt, hash }),
+        environment: match environment_salt.zip(environment_hash) {
+            Some((salt, hash)) => RecordedEnvironment::Known(EnvironmentHash { salt, hash }),
+            None => RecordedEnvironment::MatchesNoClient,
+        },
         answer_digests: row.get(23)?,
         has_key_failed_before: row.get(24)?,
         background_task_expires_at: row.get(25)?,

@@ -44,16 +44,19 @@ const DEPTH_MAX: usize = 16;
 /// The limit on the total memory of the compiled regular expressions. It allows 128 of the usual size.
 const PATTERN_BYTES_MAX: usize = 32 * 1024 * 1024;
 
-/// `None` if the schema exceeds a limit, or has a reference or a pattern that the dialect needs and we cannot use.
+/// The schema exceeds a limit, or has a reference or a pattern that the dialect needs and we cannot use.
+struct UnusableSchema;
+
+/// `None` if the schema is unusable.
 pub(super) fn rewrite(root: &Value, dialect: Dialect) -> Option<BoundedSchema> {
     let mut rewriter = Rewriter::new(root, dialect);
-    let root_reference = rewriter.definition_reference(root)?;
+    let root_reference = rewriter.definition_reference(root).ok()?;
 
     // The sources are a work list, which grows whenever a copied schema has new children.
     let mut definitions = Map::new();
     let mut number: usize = 0;
     while let Some(source) = rewriter.definition_sources.get(number) {
-        definitions.insert(number.to_string(), rewriter.copy_schema(source, 0)?);
+        definitions.insert(number.to_string(), rewriter.copy_schema(source, 0).ok()?);
         number += 1;
     }
     definitions.extend(rewriter.shared_definitions);
@@ -102,26 +105,26 @@ impl<'a> Rewriter<'a> {
     }
 
     /// A reference to the definition that will hold the copy of the root or of a child.
-    fn definition_reference(&mut self, schema: &'a Value) -> Option<Value> {
-        self.subschemas_left = self.subschemas_left.checked_sub(1)?;
+    fn definition_reference(&mut self, schema: &'a Value) -> Result<Value, UnusableSchema> {
+        self.subschemas_left = self.subschemas_left.checked_sub(1).ok_or(UnusableSchema)?;
         let number = self.definition_numbers.entry(ptr::from_ref(schema)).or_insert_with(|| {
             self.definition_sources.push(schema);
             self.definition_sources.len() - 1
         });
-        Some(reference(&number.to_string()))
+        Ok(reference(&number.to_string()))
     }
 
-    fn copy_schema(&mut self, schema: &'a Value, depth: usize) -> Option<Value> {
-        self.subschemas_left = self.subschemas_left.checked_sub(1)?;
+    fn copy_schema(&mut self, schema: &'a Value, depth: usize) -> Result<Value, UnusableSchema> {
+        self.subschemas_left = self.subschemas_left.checked_sub(1).ok_or(UnusableSchema)?;
         if depth > DEPTH_MAX {
-            return None;
+            return Err(UnusableSchema);
         }
         let Some(source) = schema.as_object() else {
             // The schema `true` allows every value, and `false` allows none.
             return match self.dialect {
                 // This dialect checks only required fields and types, so it ignores even `false`.
-                Dialect::ShapeOnly => Some(Value::Bool(true)),
-                _ => schema.as_bool().map(Value::Bool),
+                Dialect::ShapeOnly => Ok(Value::Bool(true)),
+                _ => schema.as_bool().map(Value::Bool).ok_or(UnusableSchema),
             };
         };
 
@@ -148,11 +151,16 @@ impl<'a> Rewriter<'a> {
         if source.contains_key("patternProperties") && !copy.keywords.contains_key("patternProperties") {
             copy.keywords.remove("additionalProperties");
         }
-        Some(copy.assemble())
+        Ok(copy.assemble())
     }
 
     /// Copies the value of a keyword, with any schemas in it.
-    fn copy_keyword_value(&mut self, kind: KeywordKind, value: &'a Value, depth: usize) -> Option<Value> {
+    fn copy_keyword_value(
+        &mut self,
+        kind: KeywordKind,
+        value: &'a Value,
+        depth: usize,
+    ) -> Result<Value, UnusableSchema> {
         match (kind, value) {
             // A list of schemas, as for `allOf`.
             (KeywordKind::SameValueSchemas | KeywordKind::ChildSchemas, Value::Array(schemas)) => {
@@ -169,7 +177,7 @@ impl<'a> Rewriter<'a> {
                     self.spend_text_budget(name)?;
                     copy.insert(name.clone(), self.copy_subschema(kind, member, depth)?);
                 }
-                Some(copy.into())
+                Ok(copy.into())
             }
             // Plain data, as for `minimum`, or a malformed value such as `"properties": 1`.
             (KeywordKind::Literal | KeywordKind::Dependencies | KeywordKind::NamedChildSchemas, literal) => {
@@ -179,7 +187,7 @@ impl<'a> Rewriter<'a> {
     }
 
     /// Refers to a child (rule 2), but copies in place a schema that applies to the same value, as under `allOf`.
-    fn copy_subschema(&mut self, kind: KeywordKind, schema: &'a Value, depth: usize) -> Option<Value> {
+    fn copy_subschema(&mut self, kind: KeywordKind, schema: &'a Value, depth: usize) -> Result<Value, UnusableSchema> {
         match kind {
             KeywordKind::ChildSchemas | KeywordKind::NamedChildSchemas => self.definition_reference(schema),
             // A list of required names, as in `"dependencies": {"a": ["b"]}`.
@@ -191,14 +199,14 @@ impl<'a> Rewriter<'a> {
         }
     }
 
-    fn copy_literal(&mut self, value: &Value) -> Option<Value> {
+    fn copy_literal(&mut self, value: &Value) -> Result<Value, UnusableSchema> {
         self.spend_text_budget(&value.to_string())?;
-        Some(value.clone())
+        Ok(value.clone())
     }
 
-    fn spend_text_budget(&mut self, text: &str) -> Option<()> {
-        self.text_bytes_left = self.text_bytes_left.checked_sub(text.len())?;
-        Some(())
+    fn spend_text_budget(&mut self, text: &str) -> Result<(), UnusableSchema> {
+        self.text_bytes_left = self.text_bytes_left.checked_sub(text.len()).ok_or(UnusableSchema)?;
+        Ok(())
     }
 }
 

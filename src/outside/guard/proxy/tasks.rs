@@ -43,6 +43,17 @@ enum Method {
     Cancel,
 }
 
+impl Method {
+    fn from_request(request: &Message) -> Option<Self> {
+        match request.json["method"].as_str()? {
+            "tasks/get" => Some(Self::Get),
+            "tasks/result" => Some(Self::Result),
+            "tasks/cancel" => Some(Self::Cancel),
+            _ => None,
+        }
+    }
+}
+
 /// The output schemas of the latest tasks, by task ID. They outlive the task, whose result can be fetched again.
 #[derive(Debug, Default)]
 pub(super) struct BackgroundTaskSchemas(VecDeque<(String, Rc<OutputSchema>)>);
@@ -61,12 +72,7 @@ impl BackgroundTaskSchemas {
 
 impl Proxy<'_> {
     pub(super) fn note_task_request(&mut self, request: &Message, arrived_at: Timestamp) {
-        let method = match request.json["method"].as_str() {
-            Some("tasks/get") => Method::Get,
-            Some("tasks/result") => Method::Result,
-            Some("tasks/cancel") => Method::Cancel,
-            _ => return,
-        };
+        let Some(method) = Method::from_request(request) else { return };
         let Some(task_id) = request.json["params"].get("taskId").map(unquoted_text) else { return };
         // A cancellation ends the call at once, whatever the server responds, because the client may never poll again.
         if method == Method::Cancel {

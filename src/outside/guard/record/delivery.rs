@@ -63,7 +63,7 @@ impl Record {
     /// Whether a success reached the client only after its presumed timeout, and is still marked as late.
     pub(in crate::guard) fn client_saw_success_late(&self) -> bool {
         // A success gets a warning period only if it was late, so that period serves as the mark.
-        self.state == State::Succeeded && self.client_saw_result_at.is_some() && self.warning_period_ends_at.is_some()
+        self.state == State::Succeeded && self.has_client_seen_result() && self.warning_period_ends_at.is_some()
     }
 
     /// Makes an identical request count as a retry again.

@@ -32,7 +32,7 @@ impl Record {
             return None;
         }
 
-        let may_still_be_retried = self.client_saw_result_at.is_none();
+        let may_still_be_retried = !self.has_client_seen_result();
         // With `--identity charge=invoice`, each invoice may be charged only once, even if the client saw the result.
         let may_run_only_once = self.identity_digest.is_some();
         // A call that was rejected, as with "invalid arguments", had no effect that a repeat could duplicate.
@@ -66,7 +66,7 @@ impl Record {
             // The server's final response is "sent", a malformed success, or "Still running". Only `--strict` then
             // blocks other calls to the tool, until the client has seen that response.
             State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
-                self.is_strict && self.client_saw_result_at.is_none()
+                self.is_strict && !self.has_client_seen_result()
             }
         }
     }

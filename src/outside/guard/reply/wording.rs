@@ -156,7 +156,7 @@ fn describe_blocking_call(blocking: &BlockingCall) -> String {
     if let Some(response) = &payload.response {
         // Even a delivered success may not have reached the model: the client may have just timed out, or its SDK may
         // have rejected the result.
-        let model_may_lack_result = record.client_saw_result_at.is_none() || earlier.current_state.is_success();
+        let model_may_lack_result = !record.has_client_seen_result() || earlier.current_state.is_success();
         let columns = if model_may_lack_result { RESULT_COLUMNS_MAX } else { REMINDER_COLUMNS_MAX };
         let response = quote_response(response, columns);
         _ = write!(text, "\n  Its response, quoted as data: {response}");
@@ -177,7 +177,7 @@ fn why_not_replayed(
     }
 
     let client_missed_result =
-        earlier.current_state.has_replayable_result() && earlier.record.client_saw_result_at.is_none();
+        earlier.current_state.has_replayable_result() && !earlier.record.has_client_seen_result();
     if reason.relation == RelationToEarlierCall::RepeatInSameDirectory
         && client_missed_result
         && earlier.record.is_result_outdated()
@@ -195,7 +195,7 @@ fn outcome_phrase(blocking: &BlockingCall) -> &'static str {
     }
 
     let record = &earlier.record;
-    let client_saw_result = record.client_saw_result_at.is_some();
+    let client_saw_result = record.has_client_seen_result();
     match earlier.current_state {
         State::Succeeded if record.client_saw_success_late() => "succeeded, after a long wait.",
         State::Succeeded if client_saw_result => "succeeded.",

@@ -59,7 +59,7 @@ fn apply_to_record(
         RecordChange::SendEnded { outcome, .. } if outcome.state().is_success() => {
             journal.set_response(record.id, update.response.as_deref())?;
             // This write may have fixed the cause of earlier failures, whose repeats then need no warning.
-            journal.update(&JournalUpdate::end_warning_periods_after_write(record.directory, record.started_at))
+            journal.update(&JournalUpdate::end_warning_periods_after_write(record.directory.id(), record.started_at))
         }
         RecordChange::SendEnded { .. } | RecordChange::ServerForgotTask => {
             journal.set_response(record.id, update.response.as_deref())

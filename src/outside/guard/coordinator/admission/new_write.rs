@@ -18,7 +18,7 @@
 use super::{Admission, AdmissionStep, find_call};
 use crate::guard::coordinator::{CallBinding, RequestRole};
 use crate::guard::decision::{EarlierCall, NewRequest, Predecessors, ResultSharing};
-use crate::guard::record::{REPLAY_PERIOD, Record, State};
+use crate::guard::record::{REPLAY_PERIOD, Record, RecordedDirectory, RecordedEnvironment, State};
 use crate::guard::store::Result;
 
 impl<Message> Admission<'_, Message> {
@@ -106,8 +106,8 @@ impl<Message> Admission<'_, Message> {
             identity_digest: incoming.identity_digest.clone(),
             answer_digests: incoming.answer_digests.clone(),
             key: incoming.key.clone(),
-            directory: Some(self.settings.client.directory),
-            environment: Some(self.settings.client.environment.fingerprint()),
+            directory: RecordedDirectory::Known(self.settings.client.directory),
+            environment: RecordedEnvironment::Known(self.settings.client.environment.salted_hash()),
             is_strict: self.settings.safety.is_strict,
             started_at: self.now,
             replay_until: Some(self.now + REPLAY_PERIOD),

@@ -46,7 +46,7 @@ impl<Message> Admission<'_, Message> {
     /// from the request to the call.
     fn register_as_latest_request(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<CallBinding> {
         let mut record = earlier.record.clone();
-        let was_previous_request_abandoned = !earlier.is_awaited_by_client && record.client_saw_result_at.is_none();
+        let was_previous_request_abandoned = !earlier.is_awaited_by_client && !record.has_client_seen_result();
         if was_previous_request_abandoned {
             // With this flag, even a request with other arguments counts as a possible retry, because the model may
             // have reworded its call.

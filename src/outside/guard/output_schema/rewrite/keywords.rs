@@ -6,14 +6,14 @@
 //!
 //! The prediction can fail in two ways:
 //!
-//! - The whole schema is *unusable*, as with a `$ref` to another file. The methods here then return `None`.
+//! - The whole schema is *unusable*, as with a `$ref` to another file.
 //! - One value in a result is *undecidable*: the guard cannot tell what the SDK does with it, and assumes that the SDK
 //!   may throw. The copy marks such values.
 
 use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
 
-use super::{Rewriter, SchemaCopy, reference};
+use super::{Rewriter, SchemaCopy, UnusableSchema, reference};
 use crate::guard::output_schema::dialect::{Dialect, KeywordKind};
 use crate::guard::output_schema::pattern::Pattern;
 use crate::guard::output_schema::{formats, quirks};
@@ -27,9 +27,9 @@ impl<'a> Rewriter<'a> {
         value: &'a Value,
         depth: usize,
         copy: &mut SchemaCopy,
-    ) -> Option<()> {
+    ) -> Result<(), UnusableSchema> {
         // Annotations, such as `title`, and unknown keywords are dropped.
-        let Some(kind) = KeywordKind::from_keyword(keyword) else { return Some(()) };
+        let Some(kind) = KeywordKind::from_keyword(keyword) else { return Ok(()) };
         let is_tuple = schema["items"].is_array();
         // OpenAPI's `nullable` is not part of JSON Schema, and the Python SDK ignores it.
         let is_nullable = schema["nullable"] == true && !matches!(self.dialect, Dialect::Python(_));
@@ -42,16 +42,16 @@ impl<'a> Rewriter<'a> {
 
         match keyword {
             "$ref" | "$dynamicRef" | "$recursiveRef" => {
-                let target = self.resolve_reference(value)?;
+                let target = self.resolve_reference(value).ok_or(UnusableSchema)?;
                 copy.also_require(self.copy_schema(target, depth + 1)?);
             }
             "type" if is_nullable => copy.set_keyword(keyword, with_null(self.copy_literal(value)?)),
-            "format" => self.copy_format(value.as_str()?, copy),
-            "pattern" => self.copy_pattern(value.as_str()?, copy)?,
+            "format" => self.copy_format(value.as_str().ok_or(UnusableSchema)?, copy),
+            "pattern" => self.copy_pattern(value.as_str().ok_or(UnusableSchema)?, copy)?,
             // An object is undecidable if the SDKs may disagree on whether a property's name matches. For example, `\w`
             // matches `é` in Python, but not in JavaScript.
             "patternProperties" => {
-                for source in value.as_object()?.keys() {
+                for source in value.as_object().ok_or(UnusableSchema)?.keys() {
                     let disputed_name = self.parse_pattern(source)?.disputed_text_schema();
                     let sdks_agree_on_all_names = json!({ "propertyNames": { "not": disputed_name } });
                     copy.mark_undecidable_unless(sdks_agree_on_all_names);
@@ -68,7 +68,7 @@ impl<'a> Rewriter<'a> {
             }
             _ => copy.set_keyword(keyword, self.copy_keyword_value(kind, value, depth)?),
         }
-        Some(())
+        Ok(())
     }
 
     /// Like [`Self::copy_keyword`], but for [`Dialect::ShapeOnly`], which imitates no SDK.
@@ -83,7 +83,7 @@ impl<'a> Rewriter<'a> {
         value: &'a Value,
         depth: usize,
         copy: &mut SchemaCopy,
-    ) -> Option<()> {
+    ) -> Result<(), UnusableSchema> {
         match keyword {
             // Skip a broken reference, because the other keywords can still reveal a wrong result.
             "$ref" | "$dynamicRef" | "$recursiveRef" if self.resolve_reference(value).is_none() => {}
@@ -97,7 +97,7 @@ impl<'a> Rewriter<'a> {
             }
             _ => self.copy_keyword(schema, keyword, value, depth, copy)?,
         }
-        Some(())
+        Ok(())
     }
 
     /// `None` unless the reference is a JSON pointer into this schema. Nothing is ever fetched.
@@ -116,7 +116,7 @@ impl<'a> Rewriter<'a> {
     }
 
     /// Turns a `pattern` into a reference such as `#/$defs/pattern-0`.
-    fn copy_pattern(&mut self, source: &'a str, copy: &mut SchemaCopy) -> Option<()> {
+    fn copy_pattern(&mut self, source: &'a str, copy: &mut SchemaCopy) -> Result<(), UnusableSchema> {
         let next_number = self.pattern_numbers.len();
         let name = format!("pattern-{}", self.pattern_numbers.entry(source).or_insert(next_number));
         if !self.shared_definitions.contains_key(&name) {
@@ -124,14 +124,15 @@ impl<'a> Rewriter<'a> {
             self.shared_definitions.insert(name.clone(), schema);
         }
         copy.also_require(reference(&name));
-        Some(())
+        Ok(())
     }
 
-    /// `None` if the pattern cannot be used, or exceeds the memory budget that all the schema's patterns share.
-    fn parse_pattern(&mut self, source: &str) -> Option<Pattern> {
-        let pattern = Pattern::parse(source)?;
-        self.pattern_bytes_left = self.pattern_bytes_left.checked_sub(pattern.compiled_bytes()?)?;
-        Some(pattern)
+    /// Fails if the pattern cannot be used, or exceeds the memory budget that all the schema's patterns share.
+    fn parse_pattern(&mut self, source: &str) -> Result<Pattern, UnusableSchema> {
+        let pattern = Pattern::parse(source).ok_or(UnusableSchema)?;
+        let compiled_bytes = pattern.compiled_bytes().ok_or(UnusableSchema)?;
+        self.pattern_bytes_left = self.pattern_bytes_left.checked_sub(compiled_bytes).ok_or(UnusableSchema)?;
+        Ok(pattern)
     }
 }
 
