@@ -32,6 +32,7 @@ pub(crate) const PAYLOAD_WINDOW_NS: u64 = 3_600 * 1_000_000_000;
 /// The facts about one call that decide which task it belongs to. Times are nanoseconds.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LoggedCall<'a> {
+    // Who called what.
     /// The method, path and query, or the tool.
     pub route: Fingerprint,
     /// The route without caller-generated IDs, such as `client_order_id`, if its query has any.
@@ -42,6 +43,8 @@ pub(crate) struct LoggedCall<'a> {
     pub client: Option<Fingerprint>,
     /// The service that handled the call. `None` if only the client's side was logged.
     pub server: Option<Fingerprint>,
+
+    // What identifies the operation.
     /// The operation's ID, such as an order number. All attempts at the task share it, and no other task has it.
     pub operation_id: Option<Fingerprint>,
     /// If a job such as `nightly-billing` ran twice, a call of the first run and its counterpart in the second run
@@ -49,14 +52,18 @@ pub(crate) struct LoggedCall<'a> {
     pub rerun_fingerprint: Option<Fingerprint>,
     pub key: Option<Fingerprint>,
     pub arguments: Option<&'a Arguments>,
+
+    // Where to look for another attempt.
     /// The conversation, or else the OpenTelemetry trace. The retry of a failed call is first sought in this scope.
     pub scope: Fingerprint,
-    /// One prompt of the conversation, or else the whole trace. After a success, an equal call counts as a repeat only
-    /// within the same turn. `None` for a tool that agents repeat on purpose.
+    /// After a success, an equal call counts as a repeat only within this part of the log: one prompt of the
+    /// conversation, or else the whole trace. `None` for a tool that agents repeat on purpose.
     pub repeat_scope: Option<Fingerprint>,
-    /// How long after a success an equal call in the same turn still counts as the same task.
+    /// How long after a success an equal call in the same `repeat_scope` still counts as the same task.
     pub repeat_window: u64,
     pub expected_retry_location: RetryLocation,
+
+    // How the call went.
     pub sent_at: u64,
     pub ended_at: u64,
     /// Whether the caller had no reason to retry.
@@ -367,8 +374,9 @@ fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Op
 
     // The first order succeeded, and the same book is ordered much later, or for another prompt.
     let is_much_later = later.sent_at.saturating_sub(earlier.ended_at) > later.repeat_window;
-    let is_same_turn = earlier.repeat_scope.is_some() && earlier.repeat_scope == later.repeat_scope;
-    if earlier.succeeded && (is_much_later || !is_same_turn) {
+    let is_repeated_on_purpose = earlier.repeat_scope.is_none();
+    let is_in_other_repeat_scope = earlier.repeat_scope != later.repeat_scope;
+    if earlier.succeeded && (is_much_later || is_repeated_on_purpose || is_in_other_repeat_scope) {
         return None;
     }
 

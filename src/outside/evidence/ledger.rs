@@ -100,6 +100,8 @@ pub struct Effect {
 #[derive(Debug, Default)]
 pub struct Ledger {
     counting: Counting,
+
+    // The calls and their deliveries.
     tasks: Tasks,
     /// Pairs of tasks in which the second is probably a retry with a changed payload.
     changed_retries: ChangedRetries,
@@ -111,6 +113,7 @@ pub struct Ledger {
     /// The service's latest count, and the deliveries that may have raised it.
     attribution: Attribution,
 
+    // What the responses have shown.
     /// The objects, such as order 1, that each task has received.
     returned_objects: HashSet<(TaskId, Fingerprint)>,
     /// For each response body that contains an id, the task that received it first.
@@ -118,6 +121,7 @@ pub struct Ledger {
     /// For each delivered call, whether it may have reached the code that writes. A call that only got a 401 did not.
     reached_handler: HashMap<CallId, bool>,
 
+    // The effects credited so far.
     total_effects: usize,
     calls_with_effect: HashSet<CallId>,
     /// The keys under which each task has taken effect.
@@ -129,6 +133,7 @@ pub struct Ledger {
     /// The caller, key, route and payload of each task that took effect in an earlier run against the same service.
     earlier_run_tasks: HashSet<Fingerprint>,
 
+    // What the lab has reported about the run.
     expectation: Option<Expectation>,
     /// How the lab itself may have kept a write from taking effect, as by refusing one that is too large.
     interference: Interference,
@@ -137,8 +142,9 @@ pub struct Ledger {
     /// Whether the client's final report was anything but "completed".
     has_client_failed: bool,
     /// Whether the time of `--settle` has passed, so that no further effects are expected.
-    is_settled: bool,
+    has_waited_for_late_effects: bool,
 
+    // Results for the lab.
     /// Newly credited effects wait here until a method such as [`Self::record_count`] returns them to the lab.
     new_effects: Vec<Effect>,
     doubts: BTreeSet<Doubt>,
@@ -213,7 +219,7 @@ impl Ledger {
 
     /// Records that the user's settling time has passed, so that no further effects are expected.
     pub const fn mark_settled(&mut self) {
-        self.is_settled = true;
+        self.has_waited_for_late_effects = true;
     }
 
     /// Whether the lab asks a real service for its total of effects, as with `--count`.
@@ -231,6 +237,10 @@ impl Ledger {
 
     const fn task_indices(&self) -> Range<TaskId> {
         0..self.task_results.len()
+    }
+
+    fn task_of(&self, call: CallId) -> TaskId {
+        self.tasks.calls[call].task
     }
 
     /// The identity of a task's first call.

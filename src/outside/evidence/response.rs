@@ -21,9 +21,9 @@
 //! | `commentId` | Suspected | `differs_only_in_further_id`, `suggests_second_object` |
 //! | `authorId` | Proven | `is_distinct_from` |
 //!
-//! `same_object` compares only the primary ids, so it returns `Some(true)` for the first three rows. Without ids, it
-//! compares the `Location` headers. Without those too, `is_distinct_from` compares the text: "Created order 2" after
-//! "Created order 1" proves a second object.
+//! `names_same_object` and `names_other_object` compare only the primary ids, or else the `Location` headers. Without
+//! either, both are false, but `is_distinct_from` still compares the text: "Created order 2" after "Created order 1"
+//! proves a second object.
 
 use std::collections::HashSet;
 
@@ -184,6 +184,14 @@ impl Response {
         Some(self.location? == other.location?)
     }
 
+    pub(super) fn names_same_object(&self, other: &Self) -> bool {
+        self.same_object(other) == Some(true)
+    }
+
+    pub(super) fn names_other_object(&self, other: &Self) -> bool {
+        self.same_object(other) == Some(false)
+    }
+
     pub(super) fn has_comparable_id(&self, other: &Self) -> bool {
         self.same_object(other).is_some()
     }
@@ -203,7 +211,7 @@ impl Response {
 
     /// Whether the primary id or `Location` is the same, and no further id has changed. This recognises a replay.
     pub(crate) fn is_surely_same_object(&self, other: &Self) -> bool {
-        self.same_object(other) == Some(true) && !self.differs_only_in_further_id(other)
+        self.names_same_object(other) && !self.differs_only_in_further_id(other)
     }
 
     /// Whether the primary ids are equal, but a further id such as `commentId` has changed. A new tracing id does not

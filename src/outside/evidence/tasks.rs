@@ -42,12 +42,16 @@ pub(super) struct Task {
     pub identity: Identity,
     pub first_call: usize,
     pub last_call: usize,
+
+    // What its client has seen.
     /// The number of successes that the client has received.
     successes: u32,
     /// A later success does not clear this.
     latest_failure: Option<Failure>,
-    /// How many calls the run had at `latest_failure`. Only calls from this index on can be a reaction to that failure.
-    pub call_count_at_failure: Option<usize>,
+    /// The index that the run's next call gets after `latest_failure`. No earlier call can be a reaction to it.
+    pub first_call_after_failure: Option<usize>,
+
+    // Further evidence for the verdict.
     /// Whether a fault touched any of its calls.
     pub was_faulted: bool,
     /// Whether the client sent it again after a success, with no key or operation ID to show that it is a repeat.
@@ -105,6 +109,13 @@ pub(super) struct GroupedCall {
     /// Whether the client had received a success for the task before it sent this call.
     pub follows_success: bool,
     has_ended: bool,
+}
+
+impl GroupedCall {
+    /// Whether the call has an idempotency key that differs from its own `operation_id`.
+    pub(super) fn has_key_other_than(&self, operation_id: Fingerprint) -> bool {
+        self.key_or_operation_id != Some(operation_id)
+    }
 }
 
 #[derive(Debug, Default)]
@@ -177,7 +188,7 @@ impl Tasks {
             last_call: self.calls.len(),
             successes: 0,
             latest_failure: None,
-            call_count_at_failure: None,
+            first_call_after_failure: None,
             was_faulted: false,
             is_repeated_after_success: false,
             began_while_other_task_awaited_retry: self.awaiting_retry_count > 0,
@@ -267,7 +278,7 @@ impl Tasks {
 
     /// Records that the client received a call's success, even if the call has already ended as a failure.
     /// For example, a response stream breaks, and the client reconnects to fetch the result.
-    pub(super) fn acknowledge(&mut self, call: usize) {
+    pub(super) fn record_late_success(&mut self, call: usize) {
         if !self.all[self.calls[call].task].client_saw_success() {
             // Reopen the call, because `end` ignores a second ending.
             self.calls[call].has_ended = false;
@@ -276,7 +287,7 @@ impl Tasks {
     }
 
     fn end(&mut self, call: usize, ending: CallEnding) {
-        let call_count = self.calls.len();
+        let next_call = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
         if let Some(usage) = call.key_or_operation_id.and_then(|key| self.key_uses.get_mut(&key)) {
@@ -292,7 +303,7 @@ impl Tasks {
             CallEnding::Success => task.successes += 1,
             CallEnding::Failure(failure) => {
                 task.latest_failure = Some(failure);
-                task.call_count_at_failure = Some(call_count);
+                task.first_call_after_failure = Some(next_call);
             }
         }
         if task.awaits_retry() {

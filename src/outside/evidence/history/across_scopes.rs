@@ -121,11 +121,14 @@ impl History<'_> {
             return may_be_resent.then_some(LinkReason::PossibleRetry);
         }
 
+        // The shipping job does not retry the calls of the billing job.
+        if known_to_differ(job_name(earlier_call), job_name(later_call)) {
+            return None;
+        }
+
         let is_new_trace_expected = match (earlier_call.expected_retry_location, later_call.expected_retry_location) {
             // This client starts a trace for every call, and so also for a retry.
             (RetryLocation::NewTrace, RetryLocation::NewTrace) => true,
-            // The shipping job does not retry the calls of the billing job.
-            (RetryLocation::Job { name, .. }, RetryLocation::Job { name: other, .. }) if name != other => return None,
             // Both calls come from the billing job, which is expected to run again if it failed.
             (RetryLocation::Job { is_expected_to_run_again, .. }, RetryLocation::Job { .. }) => {
                 is_expected_to_run_again
@@ -141,6 +144,13 @@ impl History<'_> {
         let reason = self.reason_to_link(earlier, later)?;
         let is_typical_retry = is_new_trace_expected && is_soon && !has_new_key;
         Some(if is_typical_retry { reason } else { LinkReason::PossibleRetry })
+    }
+}
+
+const fn job_name(call: &LoggedCall<'_>) -> Option<Fingerprint> {
+    match call.expected_retry_location {
+        RetryLocation::Job { name, .. } => Some(name),
+        _ => None,
     }
 }
 

@@ -48,14 +48,14 @@ impl Ledger {
 
     /// Whether the client has sent a call's task again.
     pub(crate) fn was_resent(&self, call: usize) -> bool {
-        let task = self.tasks.calls[call].task;
+        let task = self.task_of(call);
         // Calls are numbered in order of arrival.
         self.tasks.all[task].last_call > call
     }
 
     /// Whether the service reported success for a call's task, and the count did not change.
     pub(crate) fn succeeded_without_effect(&self, call: usize) -> bool {
-        let task_result = &self.task_results[self.tasks.calls[call].task];
+        let task_result = &self.task_results[self.task_of(call)];
         self.has_count() && task_result.first_success.is_some() && task_result.effects == 0
     }
 
@@ -81,19 +81,13 @@ impl Ledger {
         // A task's identity holds the ID and the key of its first call. Later calls have that ID too.
         let first_identity = self.task_identity(call.task);
         let operation_id = first_identity.explicit_operation_id()?;
-        if first_identity.key.is_some() {
-            return None;
-        }
-
-        // A retry may add a key. Each call stores only one value: its key if it has one, and otherwise its ID.
-        // So any value but the ID is a key.
-        let has_added_key = call.key_or_operation_id != Some(operation_id);
-        if has_added_key { None } else { Some(operation_id) }
+        let has_key = first_identity.key.is_some() || call.has_key_other_than(operation_id);
+        if has_key { None } else { Some(operation_id) }
     }
 
     /// Whether two calls come from the same caller, judging by their credentials.
     pub(crate) fn have_same_caller(&self, calls: [usize; 2]) -> bool {
-        let [first, second] = calls.map(|call| self.tasks.all[self.tasks.calls[call].task].identity.caller);
+        let [first, second] = calls.map(|call| self.task_identity(self.task_of(call)).caller);
         first == second
     }
 }

@@ -82,7 +82,7 @@ impl Ledger {
         // Under `--expect 2`, a second effect is intended if the run has had only one so far.
         let user_expects_more_effects = self.expect_option().is_some_and(|intended| self.total_effects < intended);
         // If both responses name order 1, one of them is probably a replay.
-        let got_same_object = second.response.same_object(&first.response) == Some(true);
+        let got_same_object = second.response.names_same_object(&first.response);
         self.has_more_items_than_effects(second.task)
             || user_expects_more_effects
             || got_same_object

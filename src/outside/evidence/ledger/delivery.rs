@@ -55,7 +55,7 @@ impl Ledger {
     /// Records that a call is about to be sent to the service.
     pub fn start_delivery(&mut self, call: CallId) -> DeliveryId {
         let id = self.deliveries.len();
-        let task = self.tasks.calls[call].task;
+        let task = self.task_of(call);
         self.deliveries.push(Delivery {
             call,
             task,
@@ -142,13 +142,12 @@ impl Ledger {
     /// that stream breaks, the client may reconnect and *resume* it.
     pub(crate) fn resume_call(&mut self, call: CallId, response: Response) -> Vec<Effect> {
         if response.outcome.looks_successful() {
-            // The client has now seen a success.
-            self.tasks.acknowledge(call);
+            self.tasks.record_late_success(call);
         }
 
         // If the call's first delivery timed out or broke off, its handler may have kept running. The fetched response
         // is that handler's result, so it replaces the recorded one.
-        let deliveries = &self.task_results[self.tasks.calls[call].task].deliveries;
+        let deliveries = &self.task_results[self.task_of(call)].deliveries;
         if let Some(id) = deliveries.iter().copied().find(|id| self.deliveries[*id].call == call)
             && self.deliveries[id].response.handler_may_be_running()
         {

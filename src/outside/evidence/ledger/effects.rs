@@ -66,7 +66,7 @@ impl Ledger {
     }
 
     fn mark_duplicate_if_task_has_effect(&mut self, call: usize) {
-        let task = self.tasks.calls[call].task;
+        let task = self.task_of(call);
         if self.has_effect(task) {
             let repeats_call_or_key = self.calls_with_effect.contains(&call) || self.has_effect_under_same_key(call);
             self.task_results[task].is_duplicated = true;
@@ -75,7 +75,7 @@ impl Ledger {
     }
 
     fn update_effect_totals(&mut self, call: usize) {
-        let task = self.tasks.calls[call].task;
+        let task = self.task_of(call);
         self.calls_with_effect.insert(call);
         if let Some(key) = self.tasks.calls[call].key_or_operation_id {
             self.keys_with_effect.insert((task, key));

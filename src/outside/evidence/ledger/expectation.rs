@@ -16,13 +16,27 @@
 mod doubts;
 mod duplicate;
 
-use std::cmp::Ordering;
+use std::collections::BTreeSet;
 
 use retryscope_core::trace::Verdict;
 
 use super::judge::Judge;
 use super::lost_tasks::TotalCheck;
 use crate::evidence::{Assessment, Doubt, Expectation, Remark};
+
+/// What the comparison of the total with the intended number shows.
+#[derive(Clone, Copy)]
+enum TotalVerdict {
+    ExactlyOnce,
+    Duplicate,
+    TooFewEffects {
+        missing: usize,
+    },
+    /// The client intended a book and a lamp, but got two books.
+    DuplicateHidesLoss,
+    NewDoubt(Doubt),
+    AlreadyInDoubt,
+}
 
 impl Judge<'_> {
     pub(super) fn revise_for_expectation(&self, expectation: Expectation, assessment: &mut Assessment) {
@@ -38,61 +52,39 @@ impl Judge<'_> {
             self.keep_verdict_or_ask_for_count(intended, assessment);
         } else {
             self.revise_doubts_and_remarks(intended, assessment);
-            self.judge_by_total(intended, assessment);
+            let operations_with_effect = self.ledger.total_effects.min(intended);
+            assessment.effective = operations_with_effect;
+            self.judge_by_total(intended, &assessment.doubts).replace_verdict_of(assessment);
         }
     }
 
-    /// Discards the inferred verdict, and judges by comparing the total with the intended number.
-    fn judge_by_total(&self, intended: usize, assessment: &mut Assessment) {
-        let total = self.ledger.total_effects;
-        // `effective` is the number of operations that took effect, which cannot exceed the intended number.
-        assessment.effective = total.min(intended);
-        assessment.missing = 0;
-        assessment.verdict = None;
-
+    fn judge_by_total(&self, intended: usize, doubts: &BTreeSet<Doubt>) -> TotalVerdict {
         // One operation took effect twice, or the lab can prove that there are more effects than intended.
         if self.has_unintended_duplicate(intended) {
-            assessment.verdict = Some(Verdict::Duplicate);
-            return;
+            return TotalVerdict::Duplicate;
         }
 
-        match total.cmp(&intended) {
-            // The responses suggest too many effects, but do not prove them. Ask for a count.
-            Ordering::Greater => {
-                assessment.doubts.insert(Doubt::Uncounted);
-            }
-            Ordering::Less => {
-                if assessment.doubts.is_empty() {
-                    assessment.missing = intended - total;
-                    assessment.verdict = Some(Verdict::Missing);
-                }
-            }
-            Ordering::Equal => self.judge_right_total(assessment),
+        let total = self.ledger.total_effects;
+        // The responses suggest too many effects, but do not prove them. Ask for a count.
+        if total > intended {
+            return TotalVerdict::NewDoubt(Doubt::Uncounted);
         }
-    }
-
-    /// Lets a run with the intended total pass, unless it has a doubt or a lost task.
-    fn judge_right_total(&self, assessment: &mut Assessment) {
         // Under `--expect 2`, a task with two effects is normally taken for two identical orders, both intended. But a
         // client that reported a failure may have duplicated its first order, and never sent its second.
-        if self.ledger.has_duplicated_task() && self.ledger.has_client_failed {
-            assessment.doubts.insert(Doubt::IdenticalTasks);
+        if total == intended && self.ledger.has_duplicated_task() && self.ledger.has_client_failed {
+            return TotalVerdict::NewDoubt(Doubt::IdenticalTasks);
         }
-        if !assessment.doubts.is_empty() {
-            return;
+        if !doubts.is_empty() {
+            return TotalVerdict::AlreadyInDoubt;
         }
 
+        if total < intended {
+            return TotalVerdict::TooFewEffects { missing: intended - total };
+        }
         match self.check_total_for_lost_task() {
-            TotalCheck::Trusted => assessment.verdict = Some(Verdict::ExactlyOnce),
-            // The client intended a book and a lamp, but got two books.
-            TotalCheck::HidesLostTask => {
-                assessment.missing = 1;
-                assessment.remarks.insert(Remark::OffsettingEffects);
-                assessment.verdict = Some(Verdict::Missing);
-            }
-            TotalCheck::Doubtful(doubt) => {
-                assessment.doubts.insert(doubt);
-            }
+            TotalCheck::Trusted => TotalVerdict::ExactlyOnce,
+            TotalCheck::HidesLostTask => TotalVerdict::DuplicateHidesLoss,
+            TotalCheck::Doubtful(doubt) => TotalVerdict::NewDoubt(doubt),
         }
     }
 
@@ -140,6 +132,24 @@ impl Judge<'_> {
         } else if is_stated_by_user {
             // Drop the doubts that `--expect` settles, such as whether a request was a retry or a second order.
             assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
+        }
+    }
+}
+
+impl TotalVerdict {
+    fn replace_verdict_of(self, assessment: &mut Assessment) {
+        (assessment.verdict, assessment.missing) = match self {
+            Self::ExactlyOnce => (Some(Verdict::ExactlyOnce), 0),
+            Self::Duplicate => (Some(Verdict::Duplicate), 0),
+            Self::TooFewEffects { missing } => (Some(Verdict::Missing), missing),
+            Self::DuplicateHidesLoss => (Some(Verdict::Missing), 1),
+            Self::NewDoubt(_) | Self::AlreadyInDoubt => (None, 0),
+        };
+        if matches!(self, Self::DuplicateHidesLoss) {
+            assessment.remarks.insert(Remark::OffsettingEffects);
+        }
+        if let Self::NewDoubt(doubt) = self {
+            assessment.doubts.insert(doubt);
         }
     }
 }

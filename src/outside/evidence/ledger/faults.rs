@@ -21,14 +21,15 @@ impl Ledger {
         // A call that never arrived has no entry.
         let was_rejected = self.reached_handler.get(&call) == Some(&false);
         if !was_rejected || self.was_overtaken_by_retry(call) {
-            self.tasks.all[self.tasks.calls[call].task].was_faulted = true;
+            let task = self.task_of(call);
+            self.tasks.all[task].was_faulted = true;
         }
     }
 
     /// Whether a rejected call arrived after its own retry had taken effect. A service with a unique field rejects
     /// such a late request, so that rejection is the deduplication under test.
     fn was_overtaken_by_retry(&self, call: usize) -> bool {
-        let task = self.tasks.calls[call].task;
+        let task = self.task_of(call);
         let mut deliveries = self.task_results[task].deliveries.iter().copied();
         let Some(late_delivery) = deliveries.find(|id| self.deliveries[*id].call == call) else { return false };
 

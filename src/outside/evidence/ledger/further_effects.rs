@@ -32,7 +32,7 @@ impl Judge<'_> {
         let first_success = &self.ledger.deliveries[first_successful_delivery].response;
         let further_objects = self.deliveries(task).filter(|delivery| {
             // A further object has another id or `Location` than the first success. Other text is not enough.
-            let differs_from_first = delivery.response.same_object(first_success) == Some(false);
+            let differs_from_first = delivery.response.names_other_object(first_success);
             // If the responses name orders 1, 2 and 2, order 2 must be counted only once.
             let is_first_mention = delivery.returned_object == ReturnedObject::DiffersFromEarlier;
             differs_from_first && is_first_mention
@@ -50,7 +50,7 @@ impl Judge<'_> {
         // effect. So the count is trusted once the run is *settled*: the lab has waited for the time that the user
         // allowed for queued jobs with `--settle`.
         if self.has_outcome(task, Outcome::Accepted) {
-            return if self.ledger.is_settled { None } else { Some(Doubt::Unsettled) };
+            return if self.ledger.has_waited_for_late_effects { None } else { Some(Doubt::Unsettled) };
         }
         Some(Doubt::CountIncomplete)
     }

@@ -93,8 +93,7 @@ impl Judge<'_> {
         if !self.ledger.failed_for_client(task) {
             return false;
         }
-        // Calls are numbered from 0. If the run had three calls when the task failed, its retry is call 3 or later.
-        let Some(first_possible_retry) = self.ledger.tasks.all[task].call_count_at_failure else { return false };
+        let Some(first_possible_retry) = self.ledger.tasks.all[task].first_call_after_failure else { return false };
         last_call_with_effect < first_possible_retry
     }
 

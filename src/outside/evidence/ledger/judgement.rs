@@ -30,17 +30,7 @@ impl Ledger {
         }
         judge.add_doubts_about_whole_run(&mut assessment);
 
-        let nothing_took_effect = judge.tasks_with_effect().next().is_none();
-        // A duplicate stands despite any doubt. A loss or a pass needs a run without doubts.
-        assessment.verdict = if self.has_duplicated_task() {
-            Some(Verdict::Duplicate)
-        } else if !assessment.doubts.is_empty() {
-            None
-        } else if assessment.missing > 0 || nothing_took_effect {
-            Some(Verdict::Missing)
-        } else {
-            Some(Verdict::ExactlyOnce)
-        };
+        assessment.verdict = judge.verdict_from_tasks(&assessment);
 
         // If the intended number of effects is known, as from `--expect`, it can overrule that verdict.
         if let Some(expectation) = self.expectation {
@@ -86,6 +76,20 @@ impl Judge<'_> {
             effects: effects_source,
             doubts: ledger.doubts.clone(),
             remarks: ledger.remarks.clone(),
+        }
+    }
+
+    /// A duplicate stands despite any doubt. A loss or a pass needs a run without doubts.
+    fn verdict_from_tasks(&self, assessment: &Assessment) -> Option<Verdict> {
+        let nothing_took_effect = self.tasks_with_effect().next().is_none();
+        if self.ledger.has_duplicated_task() {
+            Some(Verdict::Duplicate)
+        } else if !assessment.doubts.is_empty() {
+            None
+        } else if assessment.missing > 0 || nothing_took_effect {
+            Some(Verdict::Missing)
+        } else {
+            Some(Verdict::ExactlyOnce)
         }
     }
 

@@ -116,7 +116,6 @@ impl Ledger {
         };
         let key_has_no_credited_effect =
             self.tasks.calls[call].key_or_operation_id.is_some() && !self.has_effect_under_same_key(call);
-        let names_other_object = response.same_object(&self.deliveries[earlier_success].response) == Some(false);
-        key_has_no_credited_effect && names_other_object
+        key_has_no_credited_effect && response.names_other_object(&self.deliveries[earlier_success].response)
     }
 }

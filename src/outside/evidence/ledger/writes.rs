@@ -72,7 +72,7 @@ impl Ledger {
         let mut non_writes = KnownNonWrites::default();
         for call in 0..first_write.call {
             // This call may be the real first write, which the fault must not skip.
-            if self.may_have_started_job(self.tasks.calls[call].task, first_write) {
+            if self.may_have_started_job(self.task_of(call), first_write) {
                 break;
             }
             let kind = self.kind_of_call(call);
@@ -100,7 +100,7 @@ impl Ledger {
         }
         self.deliveries_of(task).any(|delivery| {
             let is_only_creator = delivery.response.status == Some(201) && write.response.status != Some(201);
-            is_only_creator || delivery.response.same_object(&write.response) == Some(true)
+            is_only_creator || delivery.response.names_same_object(&write.response)
         })
     }
 
@@ -122,7 +122,7 @@ impl Ledger {
 
     /// The kind of request with which a call's task began.
     pub(crate) fn kind_of_call(&self, call: usize) -> Fingerprint {
-        self.tasks.all[self.tasks.calls[call].task].identity.request_kind()
+        self.task_identity(self.task_of(call)).request_kind()
     }
 
     /// Whether any endpoint, such as `POST /orders`, has certainly raised the count. Until one has, the lab cannot tell

@@ -90,13 +90,10 @@ fn classify_apparent_success(text: &str, lines: &FirstAndLastLine, context: Cont
     // Look for a failure only in the first and the last line. A timeout in the middle of a returned log is just data.
     let (first_sentence, after_first_sentence) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
     let last_line = if ends_with_data(text) { "" } else { &lines.last };
-    match worst_stated_failure(first_sentence, after_first_sentence, last_line) {
-        // "Payment API timed out".
-        Some(failure) if failure.is_ambiguous() => return failure,
+    if let Some(failure) = worst_stated_failure(first_sentence, after_first_sentence, last_line) {
         // A plain failure, such as "Connection refused", shows that the text is an error. Classify it again as one,
         // because a vague phrase such as "the bank is not responding" can make an error ambiguous.
-        Some(_) => return error::classify(text, context),
-        None => {}
+        return if failure.is_ambiguous() { failure } else { error::classify(text, context) };
     }
 
     let opens_with_running_status =

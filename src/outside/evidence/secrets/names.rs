@@ -6,7 +6,8 @@
 //! [`is_secret_parameter`] and [`CommandOptions`] cover those.
 
 use super::shapes;
-use crate::evidence::{fields, words};
+use crate::evidence::fields::is_key as is_idempotency_key;
+use crate::evidence::words;
 
 /// These may end a longer word, as in `PGPASSWORD`.
 const SECRET_WORD_ENDINGS: [&str; 13] = [
@@ -125,8 +126,8 @@ pub(super) fn secrecy(name: &str) -> Secrecy {
         || is_key_with_prefix
         || words::list_contains("keys tokens assertion", last)
         || is_upload_session(&words);
-    // `is_key` recognises the names of idempotency keys. `clientToken` is one, although it sounds like a credential.
-    if !may_hold_secret || fields::is_key(singular(name)) {
+    // `clientToken` is an idempotency key, although it sounds like a credential.
+    if !may_hold_secret || is_idempotency_key(singular(name)) {
         return Secrecy::None;
     }
     if has_secret_name { Secrecy::Always } else { Secrecy::IfGenerated }

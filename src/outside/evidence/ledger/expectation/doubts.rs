@@ -59,10 +59,10 @@ impl Judge<'_> {
             Doubt::UncountedWrite => !is_stated_by_user,
             // The same goes for a write that the lab itself refused, such as an oversized one.
             Doubt::Refused => !is_stated_by_user,
-            // The service has queued work, which may still supply a missing effect or add a duplicate. The run is
-            // *settled* once the lab has waited for that work, for the time that the user gave with `--settle`.
+            // The service has queued work, which may still supply a missing effect or add a duplicate. The lab waits
+            // for that work if the user passes `--settle`.
             Doubt::Unsettled => {
-                let is_work_done = is_total_reached && self.ledger.is_settled;
+                let is_work_done = is_total_reached && self.ledger.has_waited_for_late_effects;
                 !is_work_done
             }
             // The service may have replayed an order from an earlier run. That matters only if the total is too low.
@@ -141,8 +141,8 @@ impl Judge<'_> {
     /// Whether the count is up to date, and the lab never had to guess which task had raised it.
     fn is_count_reliable(&self) -> bool {
         let ledger = self.ledger;
-        // If the service responds first and writes later, the count may lag until the run is settled.
-        let may_lag = ledger.attribution.service_writes_late && !ledger.is_settled;
+        // If the service responds first and writes later, the count may lag.
+        let may_lag = ledger.attribution.service_writes_late && !ledger.has_waited_for_late_effects;
         !may_lag && !ledger.task_results.iter().any(|task_result| task_result.was_credited_by_guess)
     }
 }
