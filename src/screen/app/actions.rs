@@ -68,8 +68,7 @@ impl App {
             Action::Replay => self.replay(),
             Action::Speed(direction) => self.change_speed(direction),
 
-            // Shows or hides the events that the clock has not reached yet.
-            Action::Future => self.future = !self.future,
+            Action::Future => self.set_wants_future_events(!self.wants_future_events()),
             Action::Code => self.place.run.shows_code = !self.place.run.shows_code,
             Action::Contract(direction) => self.cycle_contract(direction),
             Action::ResetContract => self.switch_contract(self.grid().scenario_as_opened().contract.clone()),

@@ -104,7 +104,6 @@ impl App {
     pub(super) fn act_in_lesson(&mut self, action: Action) -> bool {
         let is_page_text_withheld = self.is_page_text_withheld();
         let lesson = &mut self.lesson_or_quiz;
-        let votes_by_phone = lesson.phones;
         match action {
             // On the title page, a digit picks a strategy. The page's run opens in Explore, and plays with it.
             Action::Nth(strategy) if lesson.is_title_page() => {
@@ -121,7 +120,7 @@ impl App {
             // An audience can vote in two rounds, before and after a discussion.
             Action::SwitchVotingRound => lesson.switch_round(),
             // One key shows or hides the phones' votes. Without phones, it turns the counting of hands on or off.
-            Action::HandsOrVotes if votes_by_phone => lesson.toggle_votes(),
+            Action::HandsOrVotes if lesson.votes_by_phone() => lesson.toggle_votes(),
             Action::HandsOrVotes => lesson.toggle_hand_counting(),
             Action::LockKeyboard => lesson.locked = !lesson.locked,
 

@@ -136,6 +136,12 @@ impl Place {
     pub(super) const fn view(&self) -> PlaceView {
         self.view
     }
+
+    /// Sets the clock. This discards any playback, which would move the clock back to its own position.
+    pub(super) fn jump_clock_to(&mut self, at: Time) {
+        self.playback = None;
+        self.clock_time = at;
+    }
 }
 
 /// The places below the top one, root first.
@@ -179,11 +185,10 @@ impl App {
         let public_fields = self.save_public_fields();
 
         // A page decides for itself whether to show the *future*, the events after its clock. Other screens follow the
-        // setting `self.future`. Copy the page's decision into that setting, so that a screen over a question does not
+        // user's setting. Copy the page's decision into that setting, so that a screen over a question does not
         // give the answer away.
         if self.place.view == PlaceView::LessonPage {
-            let page_shows_future = self.shows_future();
-            self.future = page_shows_future;
+            self.set_wants_future_events(self.shows_future());
         }
 
         // The app may be showing a run that `retryscope lab` is still recording. Only the top place receives the new
@@ -263,7 +268,7 @@ impl App {
 #[derive(Debug)]
 struct SavedPublicFields {
     /// Whether to draw the events that the clock has not reached yet.
-    shows_future: bool,
+    wants_future_events: bool,
     why: Option<Why>,
     /// The "What if" screen's list of faults for one message, if that list is open.
     message_faults: Option<MessageFaults>,
@@ -278,9 +283,9 @@ impl App {
     fn save_public_fields(&mut self) -> SavedPublicFields {
         let is_challenge = matches!(self.place.view, PlaceView::Game | PlaceView::Fix);
         SavedPublicFields {
-            shows_future: self.future,
+            wants_future_events: self.wants_future_events(),
             why: self.analysis.why.take(),
-            message_faults: self.analysis.what_if.clone(),
+            message_faults: self.message_faults().cloned(),
             compare: self.analysis.compare.clone(),
             challenge_edit: if is_challenge { self.analysis.edit.take() } else { None },
         }
@@ -288,9 +293,9 @@ impl App {
 
     /// Called once the covered place is on top again.
     fn restore_public_fields(&mut self, saved: SavedPublicFields) {
-        self.future = saved.shows_future;
+        self.set_wants_future_events(saved.wants_future_events);
         self.analysis.why = saved.why;
-        self.analysis.what_if = saved.message_faults;
+        self.set_message_faults(saved.message_faults);
         self.analysis.compare = saved.compare;
 
         if saved.challenge_edit.is_some() {

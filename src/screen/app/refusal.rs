@@ -17,7 +17,7 @@ mod spoilers;
 
 use super::command::Command;
 use super::message::{caption_message, key_bar_message};
-use super::{Analysis, App, PlaceView};
+use super::{App, PlaceView};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action::{
     self, Advise, Autoplay, Challenges, Chapter, Check, Code, Compare, CountHand, Details, Edit, FirstPage, Hint,
@@ -37,23 +37,22 @@ impl App {
     /// The message to show instead of running a command, or `None` if it may run. A *command* is what a key or a click
     /// means right now. Most commands just perform an action, and [`Self::refusal_reason`] has the rules for those.
     pub(super) fn refusal_of_command(&self, command: Command) -> Option<StatusMessage> {
-        let action = match command {
+        match command {
             // The action stays inside a popup, such as the help, so the rules of the covered screen do not apply.
             // A seat's limits still do. For example, a player in a seat may not save a file.
-            Command::InPopup(action) => return self.refusal_of_seat(action).map(key_bar_message),
+            Command::InPopup(action) => self.refusal_of_seat(action).map(key_bar_message),
             Command::RestartLesson | Command::Perform(FirstPage) if self.is_on_unsaved_workshop_quiz() => {
                 // Pressing Home twice restarts a quiz, which erases its answers. They must be saved first, because the
                 // audience cannot retake the first quiz once it has seen the lesson.
-                return Some(key_bar_message("To start this quiz again, first save it with Ctrl-S."));
+                Some(key_bar_message("To start this quiz again, first save it with Ctrl-S."))
             }
             // A player in a seat who is watching a replay cannot click through to another run.
-            Command::OpenRun(_) if self.is_watching_replay() => {
-                return Some(key_bar_message("This run can only be played."));
-            }
-            // Any other command is allowed, unless it has an action that is refused below.
-            _ => command.action()?,
-        };
+            Command::OpenRun(_) if self.is_watching_replay() => Some(key_bar_message("This run can only be played.")),
+            _ => command.action().and_then(|action| self.refusal_of_action(action)),
+        }
+    }
 
+    fn refusal_of_action(&self, action: Action) -> Option<StatusMessage> {
         if let Some(reason) = self.refusal_reason(action) {
             // The reason usually replaces the run's caption. It goes in the key bar instead on a lesson page, in a
             // popup, or if a seat forbids the action.
@@ -190,19 +189,20 @@ impl App {
 
     /// Refuses Enter or an arrow in a list, such as the causes on "Why", if there is no item to open or to move to.
     fn empty_list_reason(&self, action: Action) -> Option<&'static str> {
-        let Analysis { why, what_if, .. } = &self.analysis;
-        let item_count = match self.working_context() {
-            Context::Why => why::selectable_count(why.as_ref()?, action),
-            Context::WhatIf => what_if.as_ref()?.alternative_count(),
-            Context::Search | Context::Map if action == Open => {
-                let selected_run = self.search_screen().selected_run(self.spec());
-                return selected_run.is_none().then_some(NOTHING_TO_SELECT);
-            }
-            _ => return None,
+        let context = self.working_context();
+        if matches!(context, Context::Search | Context::Map) && action == Open {
+            let selected_run = self.search_screen().selected_run(self.spec());
+            return selected_run.is_none().then_some(NOTHING_TO_SELECT);
+        }
+
+        let item_count = match context {
+            Context::Why => Some(why::selectable_count(self.analysis.why.as_ref()?, action)),
+            Context::WhatIf => Some(self.message_faults()?.alternative_count()),
+            _ => None,
         };
         match (item_count, action) {
-            (0, _) => Some(NOTHING_TO_SELECT),
-            (1, Move(Direction::Left | Direction::Right)) => Some("This is the only one."),
+            (Some(0), _) => Some(NOTHING_TO_SELECT),
+            (Some(1), Move(Direction::Left | Direction::Right)) => Some("This is the only one."),
             _ => None,
         }
     }

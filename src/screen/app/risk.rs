@@ -99,15 +99,19 @@ impl App {
         may_be_accident.then_some(Risk::LeavesQuiz)
     }
 
-    /// The risk of a command while the right answer is still hidden. An action counts as risky unless it is listed as
-    /// safe, so a newly added action cannot reveal the answer by oversight.
+    /// The risk of a command while the right answer is still hidden.
     fn risk_to_hidden_answer(&self, lesson: &LessonState, command: Command) -> Option<Risk> {
-        let action = match command {
-            Command::Perform(action) | Command::OpenTarget(NavigationTarget::Screen(action)) => action,
-            Command::OpenTarget(_) | Command::OpenRun(_) => return Some(Risk::RevealsRightAnswer),
-            _ => return None,
-        };
+        match command {
+            Command::Perform(action) | Command::OpenTarget(NavigationTarget::Screen(action)) => {
+                self.risk_of_action_to_hidden_answer(lesson, action)
+            }
+            Command::OpenTarget(_) | Command::OpenRun(_) => Some(Risk::RevealsRightAnswer),
+            _ => None,
+        }
+    }
 
+    /// An action counts as risky unless it is listed as safe, so a new action cannot reveal the answer by oversight.
+    fn risk_of_action_to_hidden_answer(&self, lesson: &LessonState, action: Action) -> Option<Risk> {
         let is_on_results = lesson.page().kind == PageKind::Results;
         let goes_back = matches!(action, Action::PageBack | Action::Chapter(Back));
         if goes_back && is_on_results && self.has_voting_audience() {

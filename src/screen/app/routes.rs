@@ -90,40 +90,46 @@ impl App {
         Some(reply)
     }
 
-    /// Draws a screen. Returns `None` if its state is missing.
-    pub(super) fn draw_view(
-        &self,
-        frame: &mut Frame<'_>,
-        area: Rect,
-        view: PlaceView,
-        input: &ViewInput<'_>,
-    ) -> Option<()> {
+    /// Draws a screen, or nothing if its state is missing.
+    pub(super) fn draw_view(&self, frame: &mut Frame<'_>, area: Rect, view: PlaceView, input: &ViewInput<'_>) {
         let Analysis { cases: incidents, why, what_if: message_faults, compare, edit, challenges, advising, .. } =
             &self.analysis;
         match view {
             // A lesson page is drawn as a run, a summary or a comparison.
-            PlaceView::LessonPage => self.draw_view(frame, area, self.drawn_view(), input)?,
+            PlaceView::LessonPage => self.draw_view(frame, area, self.drawn_view(), input),
             PlaceView::Run => run::view::draw(frame, area, &self.run_input(&self.page_input(input))),
             PlaceView::Summary => summary::view::draw(frame, area, &self.page_input(input)),
             PlaceView::Incidents => incidents::view::draw(frame, area, incidents, input),
-            PlaceView::Why => why::view::draw(frame, area, why.as_ref()?, input),
+            PlaceView::Why => {
+                let Some(state) = why else { return };
+                why::view::draw(frame, area, state, input);
+            }
             PlaceView::WhatIf => {
                 what_if::view::draw(frame, area, self.place.what_if_questions.as_ref(), message_faults.as_ref(), input);
             }
-            PlaceView::Compare => compare::view::draw(frame, area, compare.as_ref()?, &self.page_input(input)),
+            PlaceView::Compare => {
+                let Some(state) = compare else { return };
+                compare::view::draw(frame, area, state, &self.page_input(input));
+            }
             PlaceView::Search => search_map::view::draw(frame, area, self.search_screen(), input),
-            PlaceView::Editor => editor::view::draw(frame, area, edit.as_ref()?, input),
+            PlaceView::Editor => {
+                let Some(state) = edit else { return };
+                editor::view::draw(frame, area, state, input);
+            }
             PlaceView::Game | PlaceView::Fix => {
-                open::draw(frame, area, &ChallengeInput { view: input, challenges, editor: edit.as_ref()? });
+                let Some(editor) = edit else { return };
+                open::draw(frame, area, &ChallengeInput { view: input, challenges, editor });
             }
             PlaceView::Levels => match self.seated_audience() {
                 // The host of a workshop sees a board with the players' progress.
                 Some(audience) => challenges::view::board::draw(frame, area, challenges, audience, input),
                 None => challenges::view::draw(frame, area, challenges, input),
             },
-            PlaceView::Advice => advice::view::draw(frame, area, advising.as_ref()?, input),
+            PlaceView::Advice => {
+                let Some(state) = advising else { return };
+                advice::view::draw(frame, area, state, input);
+            }
         }
-        Some(())
     }
 
     /// The number of items that the digit keys select from.

@@ -137,6 +137,10 @@ impl App {
         self.analysis.what_if.as_ref()
     }
 
+    pub(super) fn set_message_faults(&mut self, faults: Option<MessageFaults>) {
+        self.analysis.what_if = faults;
+    }
+
     /// The questions of the "What if" screen, if it lists those.
     pub(crate) fn question_list(&self) -> Option<&QuestionList> {
         if self.message_faults().is_some() { None } else { self.place.what_if_questions.as_ref() }

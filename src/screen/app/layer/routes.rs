@@ -56,19 +56,14 @@ impl App {
         }
     }
 
-    /// Draws a layer. Returns `None` if its state is missing.
-    pub(in crate::app) fn draw_layer(
-        &self,
-        frame: &mut Frame<'_>,
-        area: Rect,
-        layer: Layer,
-        input: &ViewInput<'_>,
-    ) -> Option<()> {
+    /// Draws a layer, or nothing if its state is missing.
+    pub(in crate::app) fn draw_layer(&self, frame: &mut Frame<'_>, area: Rect, layer: Layer, input: &ViewInput<'_>) {
         match layer {
             Layer::Blank => {}
             Layer::Join => {
+                let Some(phones) = &self.analysis.phones else { return };
                 let join_input = JoinInput {
-                    phones: self.analysis.phones.as_ref()?,
+                    phones,
                     workshop_notice: self.workshop.as_ref().map(|workshop| &workshop.join_notice),
                     // While a command waits for a second press, the status message says so: "Press q again".
                     restart_prompt: if self.prompt.is_some() { self.status_message() } else { None },
@@ -91,8 +86,7 @@ impl App {
             Layer::Modal(Modal::PreparedAnswers { selected }) => {
                 audience_questions::view::draw(frame, area, &self.lesson_or_quiz, selected, input);
             }
-            Layer::Screen(view) => self.draw_view(frame, area, view, input)?,
+            Layer::Screen(view) => self.draw_view(frame, area, view, input),
         }
-        Some(())
     }
 }

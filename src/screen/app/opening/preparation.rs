@@ -55,8 +55,8 @@ impl App {
         let is_lessons_task = self.lesson_or_quiz.begun && task.tool == self.lesson_or_quiz.beat().scenario.task.tool;
         let rewording = self.lesson_or_quiz.rewording().filter(|words| is_lessons_task && words.applies_to(task));
         self.place.what_if_questions = Some(QuestionList::new(self.grid(), rewording.as_ref()));
-        // While `analysis.what_if` is set, the screen lists the faults of one message. Start on the questions instead.
-        self.analysis.what_if = None;
+        // Start on the questions, and not on the faults of one message.
+        self.set_message_faults(None);
         self.pause_at(self.end_of_visible_runs());
     }
 

@@ -76,16 +76,16 @@ impl App {
     pub(crate) fn workshop_position(&self) -> String {
         let lesson = &self.lesson_or_quiz;
         let (page, _page_count) = lesson.page_number_and_count();
-        let quiz = match self.current_part() {
-            Part::Lesson => return format!("page {page} of the lesson"),
-            Part::Levels => return "the levels".to_owned(),
-            Part::Quiz(WorkshopQuiz::Before) => "the first quiz",
-            Part::Quiz(WorkshopQuiz::After) => "the second quiz",
-        };
-        match lesson.page().kind {
+        let position_in = |quiz: &str| match lesson.page().kind {
             PageKind::Question => format!("question {page} of {quiz}"),
             PageKind::Answer => format!("the answers of {quiz}"),
             PageKind::Results | PageKind::Text => format!("the results of {quiz}"),
+        };
+        match self.current_part() {
+            Part::Lesson => format!("page {page} of the lesson"),
+            Part::Levels => "the levels".to_owned(),
+            Part::Quiz(WorkshopQuiz::Before) => position_in("the first quiz"),
+            Part::Quiz(WorkshopQuiz::After) => position_in("the second quiz"),
         }
     }
 

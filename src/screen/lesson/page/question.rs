@@ -9,7 +9,7 @@
 //!
 //! The two bars are the *rounds* of voting, before and after a discussion. There are three ways to answer:
 //!
-//! | Who answers | `has_voting_audience()` | `phones` | The bars appear |
+//! | Who answers | `has_voting_audience()` | `votes_by_phone()` | The bars appear |
 //! |---|---|---|---|
 //! | A single user, who picks an option | no | no | Never |
 //! | An audience, whose hands the speaker counts | yes | no | From the start |
@@ -197,7 +197,7 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
         let hands = poll.hands[option][poll.round()];
         return format!("Hands for answer {}: {hands}. Type the number, and press Enter.", option + 1);
     }
-    if lesson.phones {
+    if lesson.votes_by_phone() {
         let toggle = if poll.is_shown { "v hides them" } else { "v shows them" };
         // Only the speaker can tell a room behind one router from one person voting repeatedly.
         let most = input.most_votes_from_one_address;
@@ -235,13 +235,13 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
 
 fn shows_votes(lesson: &LessonState) -> bool {
     let poll = lesson.poll();
-    let counts_hands = lesson.has_voting_audience() && !lesson.phones;
+    let counts_hands = lesson.has_voting_audience() && !lesson.votes_by_phone();
     if counts_hands {
         return true;
     }
 
     let has_votes = poll.totals_by_option().flatten().any(|count| count > 0);
-    let is_secret = lesson.phones && lesson.page().kind == PageKind::Question && !poll.is_shown;
+    let is_secret = lesson.votes_by_phone() && lesson.page().kind == PageKind::Question && !poll.is_shown;
     has_votes && !is_secret
 }
 

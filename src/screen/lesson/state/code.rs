@@ -22,12 +22,15 @@ impl LessonState {
         let policy = trace.spec().policy();
         let staging = self.staging();
         let could_give_answer_away = matches!(self.page().kind, PageKind::Question | PageKind::Results);
+        if staging.code.is_none() && (could_give_answer_away || staging.slide.is_some()) {
+            return None;
+        }
+
         let code = match &staging.code {
             Some(Code::Own(listing)) => CodeView::from_lesson_listing(listing),
             Some(Code::Service) => CodeView::for_service(trace, snapshot, self.previous_contract(&scenario.contract)),
             // `Code::Harness`. The enum is non-exhaustive.
             Some(_) => CodeView::for_harness(trace, snapshot, self.latest_run_with_other_policy(&policy).as_ref()),
-            None if could_give_answer_away || staging.slide.is_some() => return None,
             None if self.shows_diff_by_default(&policy) => {
                 CodeView::for_harness(trace, snapshot, self.latest_run_with_other_policy(&policy).as_ref())
             }

@@ -80,6 +80,10 @@ impl LessonState {
         self.room
     }
 
+    pub(crate) const fn votes_by_phone(&self) -> bool {
+        self.phones
+    }
+
     /// Without phones, switches between counting an audience's hands and taking a single user's answer.
     pub(crate) const fn toggle_hand_counting(&mut self) {
         self.room = !self.room;
@@ -147,7 +151,7 @@ impl LessonState {
     /// [`Self::count_hand`].
     pub fn pick(&mut self, option: usize) {
         let has_audience = self.has_voting_audience();
-        let votes_by_phone = self.phones;
+        let votes_by_phone = self.votes_by_phone();
         let Some(poll) = self.asked_poll_mut() else { return };
         poll.choice = Some(option);
         match (has_audience, votes_by_phone) {
