@@ -26,7 +26,7 @@ use crate::model::spec::RunSpec;
 use crate::model::{Scenario, Text};
 use crate::recipe::fix::service::ServiceChange;
 use crate::recipe::fix::{self, Changes};
-use crate::search::fix::{Fix as CheckedPolicy, SweepResult};
+use crate::search::fix::Fix as CheckedPolicy;
 use crate::search::safety::sweep;
 
 pub(super) struct RecipeTrial {
@@ -40,8 +40,7 @@ pub(super) fn try_recipe(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64
     let client_only = run_safety_check(&spec_with_fixed_client(spec), stop, progress);
     let changes = Changes::to_pass_safety_check(spec);
     if changes.service_changes().is_empty() {
-        let is_safe = rules_out_harm(&client_only) && completes_without_faults(&client_only);
-        return if is_safe {
+        return if client_only.swept.passes() {
             RecipeTrial { remedy: Remedy::Policy(client_only), stopgap: None }
         } else {
             RecipeTrial { remedy: Remedy::None, stopgap: Some(client_only) }
@@ -52,7 +51,7 @@ pub(super) fn try_recipe(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64
     let spec_with_all_changes = changes.spec_with_all_changes();
     let with_new_service = run_safety_check(&prepared_for_safety_check(&spec_with_all_changes), stop, progress);
     // A change to the service counts as a remedy if it stops the harm, even if the client always has to ask a person.
-    let remedy = if rules_out_harm(&with_new_service) {
+    let remedy = if with_new_service.swept.rules_out_failure() {
         service_remedy(spec, &spec_with_all_changes, changes.service_changes(), with_new_service)
     } else {
         Remedy::None
@@ -64,17 +63,6 @@ fn run_safety_check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> 
     let results = sweep::check(spec, &bounds(spec.settings()), stop, progress);
     // The check ran on the exact spec. The result can hold only a `Strategy`, so it gets an approximation.
     CheckedPolicy { strategy: closest_scenario(spec).strategy, swept: results }
-}
-
-/// Whether every run was simulated, and none has a duplicate or a false report.
-const fn rules_out_harm(policy: &CheckedPolicy) -> bool {
-    let SweepResult { wrong: harmful_run, too_long: skipped_runs, .. } = &policy.swept;
-    harmful_run.is_none() && *skipped_runs == 0
-}
-
-const fn completes_without_faults(policy: &CheckedPolicy) -> bool {
-    let SweepResult { never_works: problem_without_faults, .. } = &policy.swept;
-    problem_without_faults.is_none()
 }
 
 /// The remedy of step 2, in which the service changes too.

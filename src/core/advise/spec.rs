@@ -115,7 +115,7 @@ impl SpecAdvice {
 
     /// Simulates the search's smallest failing run again. `None` if the policy is safe.
     pub fn simulate_example_failure(&self) -> Option<Failure> {
-        sweep::rebuild_failure(&self.searched_spec(), &self.bounds(), &self.results.now)
+        sweep::rebuild_failure(&self.searched_spec(), &self.bounds(), self.current_policy_results())
     }
 
     /// The conditions that the current policy relies on, such as unexpired keys, and which of them have failed.

@@ -53,17 +53,15 @@ pub struct RunFix {
 /// Prefers a fix that the client can make alone. `None` if no fix could be confirmed by simulation.
 pub fn find(run: &RunSpec) -> Option<RunFix> {
     let recommended = Changes::for_stated_fault(run);
-    let mut applied: Vec<FixChange> = recommended.client_steps().collect();
-    let mut postponed = Vec::new();
-    let client_is_enough = is_corrected_by(run, &applied);
-    // The remaining steps are the service's changes, and the client's switch to resending.
-    if client_is_enough {
-        postponed.extend(recommended.service_steps_then_resend());
-    } else {
-        applied.extend(recommended.service_steps_then_resend());
-        if !is_corrected_by(run, &applied) {
-            return None;
-        }
+    let client_steps: Vec<FixChange> = recommended.client_steps().collect();
+    let client_is_enough = is_corrected_by(run, &client_steps);
+    let later_steps: Vec<FixChange> = recommended.service_steps_then_resend().collect();
+
+    let (applied, postponed) =
+        if client_is_enough { (client_steps, later_steps) } else { ([client_steps, later_steps].concat(), Vec::new()) };
+    let is_corrected = client_is_enough || is_corrected_by(run, &applied);
+    if !is_corrected {
+        return None;
     }
 
     let (needed, precautionary) = split_by_need(run, &applied);

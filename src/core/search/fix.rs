@@ -1,17 +1,18 @@
 //! Finds the smallest change that fixes a retry policy.
 //!
 //! A *sweep* runs one policy under every plan within the bounds, such as at most 3 faults in 4 calls. The policy
-//! *passes* if it works without faults, and no plan has a forbidden outcome. The caller says which outcomes are
-//! forbidden, such as a duplicate, with the function `is_forbidden`.
+//! *passes* if at least one run without faults completes, and no plan is a *failure*, which means that it has a
+//! forbidden outcome. The caller chooses those outcomes with `is_forbidden`, usually [`is_unsafe`] or [`is_wrong`].
 //!
 //! [`smallest_fix`] sweeps many *candidates*: variants of the policy with another key, lookup, number of attempts or
 //! final report. For example, a candidate that only adds a key beats one that also adds a lookup, if both pass.
-//! If none passes, [`least_wrong`] picks the candidate that does the least harm.
+//! If none passes, [`least_wrong`] picks the candidate that comes closest.
 //!
 //! A `stop` flag cancels a search, whose result must then be discarded. Runs beyond the bounds, such as an agent crash,
 //! are in [`safety`](super::safety).
 
 mod candidates;
+mod result;
 
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,6 +20,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use rayon::prelude::*;
 
 pub(crate) use self::candidates::candidates;
+use self::result::FaultlessRuns;
+pub use self::result::SweepResult;
 use super::bounds::Bounds;
 use super::walk::{Target, every_plan_while};
 use crate::model::number::thousands;
@@ -26,102 +29,6 @@ use crate::model::spec::RunSpec;
 use crate::model::strategy::KeyPolicy;
 use crate::model::{FaultPlan, Scenario, Strategy};
 use crate::trace::{Event, OutcomeKind, Verdict};
-
-/// A policy's results over all plans. The field names are released, and cannot change.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct SweepResult {
-    /// The number of plans run.
-    pub plans: u64,
-    /// Plans that escalate to a person.
-    pub escalations: u64,
-    /// Plans that report a failure although the effect happened.
-    pub false_failures: u64,
-    /// The most calls in any plan, including transport retries.
-    pub calls: u32,
-    /// How many runs had too many events or agents to simulate. If there are any, the result is inconclusive.
-    pub too_long: u64,
-
-    /// If the policy *gives up* (reports "failed" or unknown) even without faults, the outcome of that run.
-    pub never_works: Option<OutcomeKind>,
-    /// Whether some task has no effect in the ledger, even without faults.
-    pub does_nothing: bool,
-
-    /// The number of plans with a forbidden outcome.
-    pub wrongs: u64,
-    /// One of those plans to show to the user, with its outcome.
-    pub wrong: Option<(FaultPlan, OutcomeKind)>,
-}
-
-/// How a policy does without any fault, from best to worst.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Baseline {
-    Works,
-    /// The operation takes effect, but the agent asks a person.
-    Escalates,
-    DoesHarmOrNothing,
-}
-
-impl SweepResult {
-    /// A sort key that puts the best baseline first, and then the fewest plans with a forbidden outcome.
-    fn harm(&self) -> (Baseline, u64) {
-        (self.baseline(), self.wrongs)
-    }
-
-    fn baseline(&self) -> Baseline {
-        let does_harm_without_faults = self.example_failure().is_some_and(|(plan, _)| plan.is_empty());
-        if does_harm_without_faults {
-            return Baseline::DoesHarmOrNothing;
-        }
-        let Self { never_works: gave_up_with, does_nothing: lacks_effect, .. } = *self;
-        match gave_up_with {
-            // The policy does not give up, and forbidden outcomes were handled above.
-            None => Baseline::Works,
-            Some(OutcomeKind::HonestUnknown) if !lacks_effect => Baseline::Escalates,
-            Some(_) => Baseline::DoesHarmOrNothing,
-        }
-    }
-
-    /// A sentence for the user, if the policy gives up even without faults.
-    pub fn baseline_problem(&self) -> Option<&'static str> {
-        self.never_works.map(|kind| match kind {
-            OutcomeKind::HonestUnknown => "It escalates to a person even without faults.",
-            OutcomeKind::FalseFailure => "It reports a false failure even without faults.",
-            _ => "It never works: the task fails even without faults.",
-        })
-    }
-
-    /// Whether the policy passes. An inconclusive sweep is not a pass.
-    pub(crate) const fn passes(&self) -> bool {
-        self.example_failure().is_none() && self.too_long == 0 && self.never_works.is_none()
-    }
-
-    /// The plan that is shown to the user as an example of a forbidden outcome, with that outcome.
-    pub(crate) const fn example_failure(&self) -> Option<&(FaultPlan, OutcomeKind)> {
-        self.wrong.as_ref()
-    }
-
-    pub(crate) fn set_example_failure(&mut self, plan: &FaultPlan, outcome: OutcomeKind) {
-        self.wrong = Some((plan.clone(), outcome));
-    }
-
-    /// Notes that a run was too long to simulate.
-    pub(crate) const fn mark_inconclusive(&mut self) {
-        self.too_long += 1;
-    }
-
-    pub(crate) const fn count_failing_plan(&mut self) {
-        self.wrongs += 1;
-    }
-
-    /// Counts one plan, with its calls and any escalation or false failure. A run can have several agents, and
-    /// `has_outcome` says whether any of them has a given outcome.
-    pub(super) fn count_plan(&mut self, calls: u32, has_outcome: impl Fn(OutcomeKind) -> bool) {
-        self.plans += 1;
-        self.calls = self.calls.max(calls);
-        self.escalations += u64::from(has_outcome(OutcomeKind::HonestUnknown));
-        self.false_failures += u64::from(has_outcome(OutcomeKind::FalseFailure));
-    }
-}
 
 /// Whether the outcome is a duplicate or a false success. This is one choice for `is_forbidden`.
 pub const fn is_unsafe(kind: OutcomeKind) -> bool {
@@ -184,26 +91,6 @@ pub(crate) fn run_plans(
     run_ranked_plans(spec, bounds, is_forbidden, until, || stop.load(Ordering::Relaxed), equal_rank)
 }
 
-/// What a sweep has seen in its runs without faults. There can be several such runs, because a backoff with jitter is
-/// tried at several lengths.
-#[derive(Default)]
-struct FaultlessRuns {
-    any_completed: bool,
-    any_lacks_effect: bool,
-    /// The outcome of the latest run in which an agent gave up.
-    gave_up_with: Option<OutcomeKind>,
-}
-
-impl FaultlessRuns {
-    const fn add_run(&mut self, gave_up_with: Option<OutcomeKind>, lacks_effect: bool) {
-        match gave_up_with {
-            Some(outcome) => self.gave_up_with = Some(outcome),
-            None => self.any_completed = true,
-        }
-        self.any_lacks_effect |= lacks_effect;
-    }
-}
-
 /// Like [`run_plans`], but the caller has a say in which failure is shown.
 ///
 /// The failure with the lowest `rank` is shown. For example, a caller can give a duplicate a lower rank than a false
@@ -249,13 +136,12 @@ pub(super) fn run_ranked_plans<R: Ord>(
         if until == SweepUntil::FirstFailure { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
 
-    swept.never_works = if faultless.any_completed { None } else { faultless.gave_up_with };
-    swept.does_nothing = faultless.any_lacks_effect;
+    swept.set_baseline(&faultless);
 
     // A circumstance such as `second-worker` is skipped if the run would have too many agents. Like a skipped plan,
     // that makes the result inconclusive.
     let skipped_circumstances = spec.unsimulated_circumstances().len() as u64;
-    swept.too_long = skipped_plans + skipped_circumstances;
+    swept.set_skipped_runs(skipped_plans + skipped_circumstances);
     swept
 }
 
@@ -316,7 +202,10 @@ pub(crate) fn passing_candidates(
     passing_fixes.collect()
 }
 
-/// The least harmful candidate, as a fallback if no candidate passes.
+/// A fallback if no candidate passes: the one that does best without faults, and then has the fewest failures.
+///
+/// [`smallest_fix`] chooses among passing policies, so it ranks the size of the change first. This function ranks the
+/// results first, and uses the size of the change only to break ties.
 pub fn least_wrong(
     scenario: &Scenario,
     bounds: &Bounds,
@@ -328,18 +217,18 @@ pub fn least_wrong(
         Fix { strategy, swept: sweep(&candidate, bounds, is_forbidden, stop) }
     };
 
-    // Round 1: sweep all candidates with at most one fault, and keep those that tie for the least harm.
+    // Round 1: sweep all candidates with at most one fault, and keep those that tie for the lowest severity.
     let one_fault = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };
     let mut best: Vec<Fix> =
         candidates(scenario).into_par_iter().map(|policy| try_policy(policy, &one_fault)).collect();
-    let least_harm = best.iter().map(|fix| fix.swept.harm()).min()?;
-    best.retain(|fix| fix.swept.harm() == least_harm);
+    let lowest_severity = best.iter().map(|fix| fix.swept.severity()).min()?;
+    best.retain(|fix| fix.swept.severity() == lowest_severity);
 
-    // Round 2: sweep those with the full bounds. The least harm wins, and the later criteria break ties.
+    // Round 2: sweep those with the full bounds.
     let fully_searched = best.into_par_iter().map(|fix| try_policy(fix.strategy, bounds));
     fully_searched.min_by_key(|Fix { strategy, swept }| {
         let changed_settings = changed_settings(strategy, &scenario.strategy);
-        (swept.harm(), swept.escalations, swept.calls, changed_settings, key_rank(strategy))
+        (swept.severity(), swept.escalations, swept.calls, changed_settings, key_rank(strategy))
     })
 }
 
@@ -368,15 +257,6 @@ fn changed_settings(one: &Strategy, other: &Strategy) -> usize {
         differs_elsewhere,
     ];
     differences.into_iter().filter(|differs| *differs).count()
-}
-
-// The released names of two functions above.
-
-impl SweepResult {
-    /// Whether the policy passes. An inconclusive sweep is not a pass.
-    pub const fn is_right(&self) -> bool {
-        self.passes()
-    }
 }
 
 /// Every candidate that passes.

@@ -27,7 +27,7 @@ pub(crate) mod assumed;
 pub(crate) mod sweep;
 pub(crate) mod variants;
 
-use super::assumption::witness::JudgedRun;
+use super::assumption::witness::{JudgedRun, WitnessError};
 use super::assumption::{self, Assumption};
 use super::bounds::{Bounds, FaultKind, Forbid};
 use super::counterexample::Counterexample;
@@ -236,11 +236,9 @@ impl ExtraRuns {
             for witness in assumption.witnesses() {
                 let trigger = witness.trigger;
                 match witness.run_within(bounds, spec) {
-                    Some(Ok(run)) => self.runs.push(ExtraRun { trigger, run, assumption_index: Some(index) }),
-                    Some(Err(TooManyEvents)) => self.is_partial = true,
-                    // The witness was skipped. For example, it needs a fault that the bounds exclude, or something
-                    // far-fetched, such as a request that takes an hour.
-                    None => {}
+                    Ok(run) => self.runs.push(ExtraRun { trigger, run, assumption_index: Some(index) }),
+                    Err(WitnessError::TooManyEvents) => self.is_partial = true,
+                    Err(WitnessError::OutsideCheck | WitnessError::InvalidScenario) => {}
                 }
             }
         }

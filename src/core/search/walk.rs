@@ -37,7 +37,7 @@ use std::ops::ControlFlow;
 use self::frontier::Frontier;
 pub(super) use self::target::Target;
 use super::bounds::{Bounds, Delays, FaultKind};
-use super::instants::Sweep;
+use super::instants::Sweep as RangeSplitter;
 use crate::model::fault::FaultPlan;
 use crate::model::{Participants, SimDuration};
 use crate::sim::{JitteredPause, Simulator};
@@ -102,7 +102,7 @@ pub(super) struct PlanWalk<'a> {
     bounds: &'a Bounds,
     simulator: Simulator,
     /// Finds the delays at which the order of events changes.
-    sweep: Sweep,
+    range_splitter: RangeSplitter,
     /// The run of the node that was visited last.
     pub(super) node_events: Vec<Event>,
     /// A buffer for the same run with one fault removed.
@@ -121,7 +121,7 @@ impl<'a> PlanWalk<'a> {
             participants,
             bounds,
             simulator: Simulator::default(),
-            sweep: Sweep::default(),
+            range_splitter: RangeSplitter::default(),
             node_events: Vec::new(),
             events_without_fault: Vec::new(),
             is_cancelled,

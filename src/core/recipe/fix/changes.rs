@@ -16,11 +16,11 @@ use serde_json::{Value, json};
 use super::client::{self, ClientChange};
 use super::service::{self, ServiceChange};
 use super::trial::{FixChange, is_corrected_by, with_fix, without};
+use crate::model::Text;
 use crate::model::number::counted;
 use crate::model::spec::file::short_strategy_json;
 use crate::model::spec::{PinOptions, RunSpec};
 use crate::model::text::truncated_name;
-use crate::model::{SimDuration, Text};
 use crate::recipe::lifetime;
 
 /// Everything that has to change in a file's client and service.
@@ -168,11 +168,7 @@ impl Changes {
         if !self.run.settings().contract.stores_keys() {
             return Some(SendOnceReason::NoKeys);
         }
-        let safe_resend_period = lifetime::longest_safe_resend_period(&self.spec_with_client_changes());
-        match safe_resend_period {
-            Some(SimDuration::ZERO) => Some(SendOnceReason::ShortRetention),
-            _ => None,
-        }
+        lifetime::must_send_once(&self.spec_with_client_changes()).then_some(SendOnceReason::ShortRetention)
     }
 
     pub(crate) fn client_changes(&self) -> &[ClientChange] {
@@ -204,9 +200,11 @@ impl Changes {
 
         let service = self.service.iter().copied().map(FixChange::Service);
         let changed = with_fix(&self.run, &self.client_steps().chain(service).collect::<Vec<_>>());
+        if lifetime::must_send_once(&changed) {
+            return None;
+        }
+
         let resend_period = match lifetime::longest_safe_resend_period(&changed) {
-            // Even the changed service does not keep a key long enough for a resend.
-            Some(SimDuration::ZERO) => return None,
             Some(safe_period) => safe_period.min(PinOptions::DEFAULT_KEY_LIFETIME),
             // The service's keys never expire.
             None => PinOptions::DEFAULT_KEY_LIFETIME,

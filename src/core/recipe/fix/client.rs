@@ -37,9 +37,10 @@ pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
     // The lifetime depends on the timeout, so raise the timeout first.
     let with_timeout = with_changes(spec, timeout_change.as_slice());
 
-    let mut changes = match lifetime::longest_safe_resend_period(&with_timeout) {
-        Some(SimDuration::ZERO) => recipe_for_sending_once(&with_timeout),
-        key_lifetime => recipe_for_resending(&with_timeout, key_lifetime),
+    let mut changes = if lifetime::must_send_once(&with_timeout) {
+        recipe_for_sending_once(&with_timeout)
+    } else {
+        recipe_for_resending(&with_timeout)
     };
     changes.extend(timeout_change);
 
@@ -94,14 +95,14 @@ fn needed_timeout(spec: &RunSpec) -> Option<SimDuration> {
     Some(advised.min(SimDuration::MAX))
 }
 
-/// The recipe for a service that keeps keys long enough for a resend. `lifetime` is `None` if they never expire.
-fn recipe_for_resending(spec: &RunSpec, lifetime: Option<SimDuration>) -> Vec<ClientChange> {
+/// The recipe for a service that keeps keys long enough for a resend.
+fn recipe_for_resending(spec: &RunSpec) -> Vec<ClientChange> {
     use ClientChange::{
         EscalateAfterLastAttempt, PinKey, RepeatKeyInSdk, ShortenKeyLifetime, StopRetryingRefusal,
         TreatRewordingAsRetry,
     };
     let mut candidates = vec![PinKey];
-    candidates.extend(lifetime.map(ShortenKeyLifetime));
+    candidates.extend(lifetime::longest_safe_resend_period(spec).map(ShortenKeyLifetime));
     candidates.extend([TreatRewordingAsRetry, RepeatKeyInSdk]);
 
     let pinned_spec = with_changes(spec, &candidates);

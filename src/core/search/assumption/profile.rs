@@ -244,15 +244,17 @@ impl KeyScope {
     }
 
     const fn of(source: &KeySource, keys: Keys) -> Self {
-        let is_required = match keys {
-            Keys::Ignored | Keys::Refused => return Self::Keyless,
-            Keys::Stored => false,
-            Keys::Required => true,
-        };
+        match (keys, source) {
+            (Keys::Ignored | Keys::Refused, _) => Self::Keyless,
+            // The service rejects the first attempt for having no key. All later attempts have the operation's key.
+            (Keys::Required, KeySource::AfterFirst) => Self::Operation,
+            (Keys::Stored | Keys::Required, _) => Self::if_service_stores_keys(source),
+        }
+    }
+
+    const fn if_service_stores_keys(source: &KeySource) -> Self {
         match source {
             KeySource::None => Self::Keyless,
-            // The service rejects the first attempt for having no key. All later attempts have the operation's key.
-            KeySource::AfterFirst if is_required => Self::Operation,
             KeySource::AfterFirst => Self::AfterFirstAttempt,
             KeySource::PerAttempt => Self::Attempt,
             KeySource::PerRun => Self::Worker,

@@ -86,6 +86,20 @@ pub(in crate::search) struct Witness {
     affects_verdict: bool,
 }
 
+pub(in crate::search) enum WitnessError {
+    /// The witness is only an illustration, or needs a copied request that the bounds exclude.
+    OutsideCheck,
+    /// A rewording makes the scenario invalid, for example by adding an argument beyond the size limit.
+    InvalidScenario,
+    TooManyEvents,
+}
+
+impl From<TooManyEvents> for WitnessError {
+    fn from(_: TooManyEvents) -> Self {
+        Self::TooManyEvents
+    }
+}
+
 impl Witness {
     /// A run of the agent that `profile` describes, without other agents or faults.
     pub(super) fn of_profile(profile: &AgentProfile) -> Self {
@@ -153,17 +167,16 @@ impl Witness {
     }
 
     /// Runs the witness for the check of `checked_spec`, with each delay replaced by the nearest one that `bounds`
-    /// allows. `None` if the check skips it: it is only an illustration, it needs a copy that `bounds` excludes, or it
-    /// is not a valid run.
+    /// allows.
     pub(in crate::search) fn run_within(
         mut self,
         bounds: &Bounds,
         checked_spec: &RunSpec,
-    ) -> Option<Result<JudgedRun, TooManyEvents>> {
+    ) -> Result<JudgedRun, WitnessError> {
         let has_copy = self.plan.calls.iter().any(|fault| matches!(fault.request, RequestDelivery::Copied { .. }));
         let needs_excluded_copy = has_copy && !bounds.kinds.contains(&FaultKind::Copied);
         if !self.affects_verdict || needs_excluded_copy {
-            return None;
+            return Err(WitnessError::OutsideCheck);
         }
         for delay in self.delays_mut() {
             *delay = bounds.delays.nearest_allowed(*delay, checked_spec);
@@ -177,7 +190,7 @@ impl Witness {
         let longest = self.delays_mut().map(|delay| *delay).max().unwrap_or_default();
         let settings = self.spec.settings();
         self.spec = self.spec.with_horizon_for(capped_to_max_duration(longest + settings.network.latency));
-        self.run()?.ok()
+        self.run().ok()
     }
 
     fn delays_mut(&mut self) -> impl Iterator<Item = &mut SimDuration> {
@@ -189,17 +202,15 @@ impl Witness {
         })
     }
 
-    /// `None` if a rewording makes the scenario invalid, for example by adding an argument beyond the size limit.
-    fn run(self) -> Option<Result<JudgedRun, TooManyEvents>> {
+    fn run(self) -> Result<JudgedRun, WitnessError> {
         let is_invalid = self.spec.rewording().is_some() && self.spec.check().is_err();
         if is_invalid {
-            return None;
+            return Err(WitnessError::InvalidScenario);
         }
-        match with_fault_plan(&self.spec, self.plan).simulate().map(JudgedRun::checking_arguments) {
-            // A wrong run may be shown to the user, so drop its faults on calls that were never made.
-            Ok(run) if run.is_wrong() => Some(without_unused_faults(&run.trace)),
-            result => Some(result),
-        }
+
+        let run = JudgedRun::checking_arguments(with_fault_plan(&self.spec, self.plan).simulate()?);
+        // A wrong run may be shown to the user, so drop its faults on calls that were never made.
+        if run.is_wrong() { Ok(without_unused_faults(&run.trace)?) } else { Ok(run) }
     }
 }
 

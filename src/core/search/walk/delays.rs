@@ -48,7 +48,7 @@ impl PlanWalk<'_> {
             let earliest =
                 earliest_late_arrival(kind, delay_start, latency).max(node.frontier.earliest_arrival(target, events));
 
-            // `self.sweep` finds the stretches by simulating several arrival times, and comparing their `trial_events`.
+            // The splitter finds the stretches by simulating several arrival times, and comparing their `trial_events`.
             let mut trial_plan = node.plan.clone();
             let simulate_arrival = |at: Time, trial_events: &mut Vec<Event>| {
                 target.set_fault(&mut trial_plan, kind, at - delay_start);
@@ -58,7 +58,7 @@ impl PlanWalk<'_> {
                 }
             };
             let (stretches, is_complete) =
-                self.sweep.stretches(participants, &node.plan, (earliest, latest), simulate_arrival);
+                self.range_splitter.stretches(participants, &node.plan, (earliest, latest), simulate_arrival);
             found_all_stretches &= is_complete;
 
             for at in stretches.iter().flat_map(TimeRange::endpoints) {
@@ -112,7 +112,8 @@ impl PlanWalk<'_> {
             // Stretches are found by comparing the times of events, so the end of the pause must be an event too.
             add_end_of_pause(trial_events, end);
         };
-        let (stretches, is_complete) = self.sweep.stretches(participants, &node.plan, possible_ends, simulate_pause);
+        let (stretches, is_complete) =
+            self.range_splitter.stretches(participants, &node.plan, possible_ends, simulate_pause);
 
         children.extend(stretches.iter().flat_map(TimeRange::endpoints).map(|end| PlanNode {
             plan: node.plan_with_pause(end - start.at),
