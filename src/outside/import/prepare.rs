@@ -170,19 +170,9 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
         let mut next = Call { deliveries: vec![delivery], ..call.clone() };
         if let Some(previous) = requests.last_mut() {
             let estimated_sent_at = arrived_at.saturating_sub(latency);
-            // The client did not log how the previous request ended, so infer that. It ended with the service's 429 or
-            // 5xx, if the service sent one before the resend arrived. Otherwise it timed out.
-            let previous_delivery = &previous.deliveries[0];
-            if let Some(status @ (429 | 500..)) = previous_delivery.status
-                && let Some(error_at) = previous_delivery.responded_at
-                && error_at <= arrived_at
-            {
-                next.sent_at = estimated_sent_at.max(error_at);
-                previous.end = Some(TimedOutcome { at: error_at, outcome: CallOutcome::Status(status) });
-            } else {
-                next.sent_at = estimated_sent_at.max(previous.sent_at);
-                previous.end = Some(TimedOutcome { at: next.sent_at, outcome: CallOutcome::TimedOut });
-            }
+            let previous_end = end_before_resend(previous, estimated_sent_at, arrived_at);
+            previous.end = Some(previous_end);
+            next.sent_at = estimated_sent_at.max(previous_end.at);
             next.is_transport_retry = true;
             // The response that the client logged belongs only to the last request.
             previous.response = None;
@@ -190,6 +180,20 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
         requests.push(next);
     }
     requests
+}
+
+/// Infers how the request before a resend ended, which the client did not log. It ended with the service's 429 or 5xx,
+/// if the service sent one before the resend arrived. Otherwise it timed out.
+fn end_before_resend(previous: &Call, resend_sent_at: u64, resend_arrived_at: u64) -> TimedOutcome {
+    let delivery = &previous.deliveries[0];
+    if let Some(status @ (429 | 500..)) = delivery.status
+        && let Some(error_at) = delivery.responded_at
+        && error_at <= resend_arrived_at
+    {
+        TimedOutcome { at: error_at, outcome: CallOutcome::Status(status) }
+    } else {
+        TimedOutcome { at: resend_sent_at.max(previous.sent_at), outcome: CallOutcome::TimedOut }
+    }
 }
 
 /// Tells the user how the effects were counted. In these notes, a "write" is a database write, such as an `INSERT`.

@@ -15,6 +15,7 @@ use crate::evidence::{self, Fingerprint, Source};
 
 #[derive(Clone, Debug)]
 pub(super) struct Task {
+    // Where it was logged.
     pub format: LogFormat,
     /// The index of the file that has the first call.
     pub file_index: usize,
@@ -22,6 +23,8 @@ pub(super) struct Task {
     pub trace_or_session_id: Option<Arc<str>>,
     /// Tells apart the conversations of one session, such as an agent's and its subagent's. `None` without a session.
     pub conversation: Option<Fingerprint>,
+
+    // What the client did.
     /// `POST /charges`, or the name of a tool.
     pub operation: Arc<str>,
     /// Whether the operation reads or writes.
@@ -32,6 +35,8 @@ pub(super) struct Task {
     pub report: Option<TimedReport>,
     /// The agent's last message to the user in the turn of the last call.
     pub last_message: Option<Box<str>>,
+
+    // Its effects.
     /// Whether the log shows enough of the task's effects for a verdict. It may not, even with an `effect_source`: one
     /// `INSERT` may be logged, while a second effect remains possible.
     pub effect_visibility: EffectVisibility,
@@ -41,6 +46,8 @@ pub(super) struct Task {
     /// How many effects the task may have had beyond the counted ones. For example, a call that timed out may have
     /// taken effect without that being logged. This total includes the uncertain effects of its deliveries.
     pub uncertain_effects: usize,
+
+    // For describing it to the user.
     /// Whether the times are real timestamps. Otherwise they only give the order.
     pub has_timestamps: bool,
     /// Whether an agent made its calls through a tool.

@@ -121,11 +121,7 @@ impl Event {
             EventKind::Reported => object.take_text("call")?,
             _ => object.take_required_text("call", "an id that all events of one call share")?,
         };
-        let status = match object.take_integer("status")? {
-            None => None,
-            Some(status @ 100..=599) => u16::try_from(status).ok(),
-            Some(other) => return Err(invalid_member("status", &other.into(), "100 to 599")),
-        };
+        let status = take_status(&mut object)?;
         let replayed = object.take("replayed").unwrap_or(false.into());
         let is_replay = replayed.as_bool().ok_or_else(|| invalid_member("replayed", &replayed, "true or false"))?;
 
@@ -142,6 +138,14 @@ impl Event {
     fn describes_call(&self) -> bool {
         let has_payload = self.payload.arguments.is_some() || self.payload.key.text().is_some();
         matches!(self.kind, EventKind::Sent | EventKind::Received) || has_payload || !self.task_name.is_empty()
+    }
+}
+
+fn take_status(object: &mut JsonObject) -> Result<Option<u16>, Error> {
+    match object.take_integer("status")? {
+        None => Ok(None),
+        Some(status @ 100..=599) => Ok(u16::try_from(status).ok()),
+        Some(other) => Err(invalid_member("status", &other.into(), "100 to 599")),
     }
 }
 

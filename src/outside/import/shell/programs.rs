@@ -1,7 +1,7 @@
 //! Decides whether one command writes to another system. [`write_of`] is the entry point.
 //!
 //! A program has the first kind that fits, so `./bin/gh` is a service client, and not a script. The last row is a
-//! fallback, for a command in which its own row finds no write.
+//! fallback for a runner, script or unknown program whose own row finds no write.
 //!
 //! | Kind of program | Judged by | Writes | Does not write |
 //! |---|---|---|---|
@@ -148,11 +148,8 @@ fn script_write(path: &str, arguments: &[String]) -> Option<ProgramWrite> {
         arguments.first().is_some_and(|word| words::list_contains(OUTWARD_VERBS, word.trim_start_matches("--")));
     // `cli.py` and `bin/cli` are files, but in `npm run cli`, `path` is only the name of a task.
     let looks_like_file = path.contains(['.', '/']);
-    let access = match access::of_script(base_name(path)) {
-        Some(access) => access,
-        None if looks_like_file && has_outward_verb => Access::MayWrite,
-        None => return None,
-    };
+    let access_by_verb = if looks_like_file && has_outward_verb { Some(Access::MayWrite) } else { None };
+    let access = access::of_script(base_name(path)).or(access_by_verb)?;
     Some(ProgramWrite {
         program_kind: ProgramKind::Script,
         ..ProgramWrite::new(base_name(path), access, ComparedArguments::of_arguments(arguments))
@@ -169,20 +166,24 @@ fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramW
         return database_write(program, arguments, None);
     }
 
-    let subcommand_length = match arguments {
-        // `acme send hello`
-        [verb, _, ..] if words::list_contains(OUTWARD_VERBS, verb) => 1,
-        // `acme message send hello`
-        [noun, verb, _, ..] if words::list_contains(OUTWARD_VERBS, verb) && !noun.starts_with('-') => 2,
-        // `acme ticket create --title Bug`
-        [_, verb, option, ..] if verb == "create" && option.starts_with("--") => 2,
-        _ => return None,
-    };
-    let (subcommand, options) = arguments.split_at(subcommand_length);
+    let (subcommand, options) = arguments.split_at(writing_subcommand_length(arguments)?);
     Some(ProgramWrite {
         subcommand: unified_subcommand(subcommand),
         ..ProgramWrite::new(program, Access::MayWrite, ComparedArguments::of_arguments(options))
     })
+}
+
+/// The number of words in the subcommand, if the arguments start with a subcommand that writes.
+fn writing_subcommand_length(arguments: &[String]) -> Option<usize> {
+    match arguments {
+        // `acme send hello`
+        [verb, _, ..] if words::list_contains(OUTWARD_VERBS, verb) => Some(1),
+        // `acme message send hello`
+        [noun, verb, _, ..] if words::list_contains(OUTWARD_VERBS, verb) && !noun.starts_with('-') => Some(2),
+        // `acme ticket create --title Bug`
+        [_, verb, option, ..] if verb == "create" && option.starts_with("--") => Some(2),
+        _ => None,
+    }
 }
 
 /// The write of a program that sends its standard input. Its verb may be the last argument, as in

@@ -79,16 +79,22 @@ impl PrintedFile {
 /// How much of its input a command prints. `None` if that is unknown.
 fn visibility_through(command: &Command) -> Option<OutputVisibility> {
     let words: Vec<&str> = command.words.iter().map(String::as_str).collect();
-    let lines = match words[..] {
-        ["cat" | "tail", ..] => return Some(OutputVisibility::PrintedToEnd),
+    match words[..] {
+        ["cat" | "tail", ..] => Some(OutputVisibility::PrintedToEnd),
+        ["head", ref arguments @ ..] => lines_printed_by_head(arguments).map(OutputVisibility::FirstLines),
+        _ => None,
+    }
+}
+
+fn lines_printed_by_head(arguments: &[&str]) -> Option<usize> {
+    match arguments {
         // A second option, such as `-c 29`, may cut the output sooner.
-        ["head", _, ref rest @ ..] if rest.iter().any(|word| word.starts_with('-')) => return None,
-        ["head", "-n", lines, ..] => lines.parse().ok()?,
-        ["head", option, ..] if option.starts_with('-') => option[1..].trim_start_matches('n').parse().ok()?,
-        ["head"] | ["head", _] => HEAD_DEFAULT_LINES,
-        _ => return None,
-    };
-    Some(OutputVisibility::FirstLines(lines))
+        [_, rest @ ..] if rest.iter().any(|word| word.starts_with('-')) => None,
+        ["-n", lines, ..] => lines.parse().ok(),
+        [option, ..] if option.starts_with('-') => option[1..].trim_start_matches('n').parse().ok(),
+        [] | [_] => Some(HEAD_DEFAULT_LINES),
+        _ => None,
+    }
 }
 
 /// The last argument, unless it is an option or an option's value.

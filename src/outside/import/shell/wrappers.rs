@@ -153,11 +153,11 @@ fn after_exec_or_run(arguments: &[String]) -> Option<&[String]> {
 pub(super) fn known_program_in_arguments(command: &Command) -> Result<Option<InnerSource>, Limit> {
     let Some((program, arguments)) = command.words.split_first() else { return Ok(None) };
     // `find . -exec curl ...` runs the client, but `grep curl ...` only searches for its name.
-    let start = match arguments.iter().position(|word| word == "-exec") {
-        Some(option) => option + 1,
-        None if programs::has_free_text_operands(programs::base_name(program)) => return Ok(None),
-        None => 0,
-    };
+    let exec_option = arguments.iter().position(|word| word == "-exec");
+    if exec_option.is_none() && programs::has_free_text_operands(programs::base_name(program)) {
+        return Ok(None);
+    }
+    let start = exec_option.map_or(0, |option| option + 1);
 
     let mut clients_tried = 0;
     for (index, word) in arguments.iter().enumerate().skip(start) {

@@ -52,6 +52,7 @@ pub(super) enum Inclusion {
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct Request {
+    // What was called.
     pub protocol: Protocol,
     pub tool_kind: ToolKind,
     /// The name for display: `POST /orders/{id}`, or a tool.
@@ -67,10 +68,14 @@ pub(super) struct Request {
     pub access: Access,
     /// False if it is [`Inclusion::Excluded`].
     pub is_selected: bool,
+
+    // What it carried.
     pub key: LoggedKey,
     pub arguments: Option<Arc<Arguments>>,
     pub task_field_hash: Option<Fingerprint>,
     pub message_id: Option<Fingerprint>,
+
+    // How it ended.
     /// How it ended for the client. For a server span, this is the status that the server sent.
     pub outcome: Option<CallOutcome>,
     pub response: Option<Box<evidence::Response>>,
@@ -78,6 +83,8 @@ pub(super) struct Request {
     pub result_excerpt: Option<Box<str>>,
     /// Whether the response says that the service recognised a repeat.
     pub is_replay: bool,
+
+    // How it was sent and read.
     /// Whether an HTTP library sent it again by itself.
     pub is_transport_retry: bool,
     pub is_shell_or_code: bool,

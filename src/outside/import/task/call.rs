@@ -20,6 +20,7 @@ use crate::import::write_kind::WriteKind;
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(in crate::import) struct Call {
+    // When it started and ended.
     /// When the client sent the call, or when it arrived if the client's side was not logged.
     pub sent_at: u64,
     /// Whether the log shows the client sending the call.
@@ -28,20 +29,28 @@ pub(in crate::import) struct Call {
     pub end: Option<TimedOutcome>,
     /// A response that arrived after the client had timed out.
     pub late_response: Option<TimedOutcome>,
+
+    // The request, and its arrivals at the service.
     pub key: LoggedKey,
     pub arguments: Option<Arc<Arguments>>,
     /// Whether an HTTP library or a proxy sent it again, unknown to the caller.
     pub is_transport_retry: bool,
     pub deliveries: Vec<Delivery>,
+
+    // The result.
     /// The response, if its body was logged.
     pub response: Option<Box<evidence::Response>>,
     /// The start of the result or error message.
     pub result_excerpt: Option<Box<str>>,
+
+    // Its place in the log.
     /// The call's line in the log, or 0 if that is unknown.
     pub line: usize,
     /// Whether the import's totals already include this call: from a copy in another file, or from another write in the
     /// same shell command, as in `curl -d a=1 URL; curl -d b=2 URL`.
     pub is_counted_elsewhere: bool,
+
+    // Its place in its task.
     /// Why it belongs to the task. `None` for the first call.
     pub link_reason: Option<LinkReason>,
     /// Calls with the same number certainly belong together, like a call and its exact retry. A reworded retry gets a
@@ -308,7 +317,7 @@ impl Call {
             _ => (self.ended_at(), self.client_view().outcome.looks_successful()),
         };
 
-        // The client, the conversation (`scope`) and the user's prompt (`repeat_scope`) are unknown. So all calls of a
+        // The client, and the stretches of the log in which to seek a retry or a repeat, are unknown. So all calls of a
         // route get the same placeholder for them.
         let placeholder = route;
         LoggedCall {

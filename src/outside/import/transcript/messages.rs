@@ -27,6 +27,20 @@ enum Speaker {
     Tool,
 }
 
+impl Speaker {
+    /// `role_or_type` is the message's `role`, or else its `type`, in lower case.
+    fn of(role_or_type: &str, message: &Value) -> Option<Self> {
+        match role_or_type {
+            "user" | "human" => Some(Self::User),
+            "assistant" | "ai" | "model" | "gemini" => Some(Self::Assistant),
+            "tool" | "function" => Some(Self::Tool),
+            // Frameworks with several agents use their names as roles.
+            _ if message.get("role").is_some() => Some(Self::Assistant),
+            _ => None,
+        }
+    }
+}
+
 /// Claude Code may log a subagent's lines inside `progress` lines. Returns the inner line, or else the record itself.
 ///
 /// ```text
@@ -83,15 +97,10 @@ fn parse_message(message: &Value) -> Option<ParsedRecord> {
         return None;
     }
 
-    let speaker = match role.as_str() {
-        "user" | "human" => Speaker::User,
-        "assistant" | "ai" | "model" | "gemini" => Speaker::Assistant,
-        "tool" | "function" => Speaker::Tool,
-        "system" | "developer" => return Some(parsed),
-        // Frameworks with several agents use their names as roles.
-        _ if message.get("role").is_some() => Speaker::Assistant,
-        _ => return None,
-    };
+    if matches!(role.as_str(), "system" | "developer") {
+        return Some(parsed);
+    }
+    let speaker = Speaker::of(&role, message)?;
 
     for block in content.as_array().into_iter().flatten() {
         add_block(block, &mut parsed);

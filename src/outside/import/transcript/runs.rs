@@ -72,16 +72,7 @@ pub(super) struct TracedSteps {
 impl TracedSteps {
     /// Adds a step and its children. Returns the memory that they take, or `None` if it is not a step.
     pub(super) fn add(&mut self, mut record: Value, line: usize, options: &TrackedOptions) -> Option<MemoryUsage> {
-        let langfuse_type = record["type"].as_str().map(|kind| trim_punctuation(kind).to_uppercase());
-        let (format, run_type) = match (record["run_type"].as_str(), langfuse_type.as_deref()) {
-            (Some(kind), _) => (LogFormat::LangSmith, Some(kind)),
-            (None, Some(kind)) if LANGFUSE_TYPES.contains(&kind) => (LogFormat::Langfuse, Some(kind)),
-            (None, Some(_)) => return None,
-            // A record without any type is a patch.
-            (None, None) => (LogFormat::LangSmith, None),
-        };
-        let kind = run_type.map_or(StepKind::Unknown, |run_type| StepKind::of(run_type, &record, options));
-
+        let (format, kind) = format_and_kind(&record, options)?;
         let index = self.find_or_insert(record["id"].as_str(), format, line);
         let step = &mut self.all[index];
         if step.kind == StepKind::Unknown {
@@ -198,6 +189,23 @@ impl TracedSteps {
     }
 }
 
+/// `None` if the record is not a step.
+fn format_and_kind(record: &Value, options: &TrackedOptions) -> Option<(LogFormat, StepKind)> {
+    if let Some(run_type) = record["run_type"].as_str() {
+        return Some((LogFormat::LangSmith, StepKind::of(run_type, record, options)));
+    }
+    let Some(logged_type) = record["type"].as_str() else {
+        // A record without any type is a patch.
+        return Some((LogFormat::LangSmith, StepKind::Unknown));
+    };
+
+    let langfuse_type = trim_punctuation(logged_type).to_uppercase();
+    if !LANGFUSE_TYPES.contains(&langfuse_type.as_str()) {
+        return None;
+    }
+    Some((LogFormat::Langfuse, StepKind::of(&langfuse_type, record, options)))
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum EntryKind {
     Call,
@@ -259,8 +267,8 @@ impl TracedStep {
         }
     }
 
-    /// How much the step counts towards the import's memory limit: its text, and a fixed `weight` in units of about
-    /// 512 bytes.
+    /// How much the step counts towards the import's memory limit: its text, and a fixed `base_weight` in units of
+    /// about 512 bytes.
     fn memory_usage(&self, id: &Value) -> MemoryUsage {
         let names = [id, &self.name, &self.trace].into_iter().filter_map(Value::as_str);
         let error_bytes = self.status_message.to_string().len();

@@ -14,8 +14,7 @@
 //! the others by their payloads and order. This file collects the facts for that from the tree, including two scopes:
 //!
 //! - A *failed* call's retry is first sought in its *retry scope*, which `LoggedCall` names `scope`.
-//! - A *successful* call is linked to an equal one only within its *repeat scope*, which `LoggedCall` names
-//!   `repeat_scope`.
+//! - A *successful* call is linked to an equal one only within its *repeat scope*.
 
 use super::{Level, TaskBuilder, TopTaskId};
 use crate::evidence::Fingerprint;

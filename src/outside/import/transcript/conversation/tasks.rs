@@ -1,10 +1,19 @@
 //! Groups the writes of a finished conversation into tasks: a write and its retries.
 //!
-//! A resumed session starts with copies of earlier tool calls, so one call may be in several conversations. The longest
-//! of those conversations *owns* the call. To avoid reporting anything twice, a conversation drops a task if another
-//! conversation owns all its calls.
+//! A *tool call* is what the model asked for. It may hold several *writes*, as the shell line
+//! `curl -d a=1 URL; curl -d b=2 URL` does. Each write is one request to a service, which `Write::call` describes.
 //!
-//! The import also prints a summary, such as "Read 40 tool calls: 6 may write". Only a call's owner counts it there.
+//! A resumed session starts with copies of earlier tool calls, so one tool call may be in several conversations. The
+//! longest of those conversations *owns* it.
+//!
+//! [`Conversation::emit_tasks`] has five stages:
+//!
+//! 1. Revise the outcomes. An error such as "something went wrong" was at first assumed to mean an invalid request,
+//!    and so no effect. If the agent sent the same request again without fixing anything, an effect is possible.
+//! 2. Group the writes by task.
+//! 3. Drop a task if another conversation owns all its tool calls, and so reports that task.
+//! 4. Make each tool call count only once in the import's summary, such as "Read 40 tool calls: 6 may write".
+//! 5. Build and emit the tasks.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -12,13 +21,13 @@ use std::sync::Arc;
 use serde_json::Map;
 
 use super::overlaps::{self, TaskOrigin};
-use super::{Conversation, ToolCallIndex, Write, repeats};
+use super::{Conversation, Read, ToolCallIndex, Write, repeats};
 use crate::evidence::Fingerprint;
 use crate::evidence::arguments::Arguments;
 use crate::evidence::history::{self, LoggedCall};
 use crate::import::access::Access;
 use crate::import::count::{self, LogCoverage};
-use crate::import::task::{CallOutcome, Lookup, Task, TimedOutcome, split_into_tasks};
+use crate::import::task::{Call, CallOutcome, Lookup, Task, TimedOutcome, split_into_tasks};
 use crate::import::transcript::copies::{CallOwners, ConversationId};
 
 impl Conversation {
@@ -31,15 +40,12 @@ impl Conversation {
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
-        // An error such as "something went wrong" normally counts as no effect. But if the agent repeated the call
-        // without fixing anything, nothing shows that the call was invalid. It then counts as a possible effect.
         repeats::revise_outcomes(&mut writes, &self.changes);
         let mut writes_by_task = group_by_task(writes);
 
-        // Returns the other conversation that owns a call, if there is one.
-        let other_owner = |call: ToolCallIndex| owners.other_owner(self.call_identities[call], conversation_id);
+        let other_owner = |index: ToolCallIndex| owners.other_owner(self.call_identities[index], conversation_id);
         writes_by_task.retain(|writes| !is_copied_task(writes, other_owner));
-        mark_calls_counted_elsewhere(&mut writes_by_task, other_owner);
+        mark_writes_counted_elsewhere(&mut writes_by_task, other_owner);
 
         // Running `curl -d a=1 URL; curl -d b=2 URL` twice gives a task for `a` and a task for `b`, but is one mistake.
         // Both tasks have the same *origin*, their list of tool calls, so `emit_distinct` reports the mistake once.
@@ -49,10 +55,10 @@ impl Conversation {
         });
         overlaps::emit_distinct(tasks, emit);
 
-        (0..self.tool_call_count()).filter(|&call| other_owner(call).is_none()).count()
+        (0..self.tool_call_count()).filter(|&index| other_owner(index).is_none()).count()
     }
 
-    fn build_task(&self, mut writes: Vec<Write>, conversation_id: ConversationId) -> Task {
+    fn build_task(&self, writes: Vec<Write>, conversation_id: ConversationId) -> Task {
         let first = &writes[0];
         let last = &writes[writes.len() - 1];
         let mut task = Task {
@@ -68,21 +74,11 @@ impl Conversation {
         };
 
         let reads = self.reads_between(first, last);
-
-        // Many logs have no timestamps, so `at` and `sent_at` start as *steps*: positions in the conversation. Switch
-        // to timestamps only if every write and read has one, because a step cannot be compared with a timestamp.
         task.has_timestamps = has_usable_timestamps(&writes) && reads.iter().all(|read| read.start_timestamp.is_some());
-        let time =
-            |timestamp: Option<u64>, step: u64| if task.has_timestamps { timestamp.unwrap_or(step) } else { step };
-        let lookups =
-            reads.iter().map(|read| Lookup { at: time(read.start_timestamp, read.lookup.at), ..read.lookup.clone() });
-        task.lookups = lookups.collect();
-        for write in &mut writes {
-            write.call.sent_at = time(write.start_timestamp, write.call.sent_at);
-            write.call.end = write.call.end.map(|end| TimedOutcome { at: time(write.end_timestamp, end.at), ..end });
-        }
+        let clock = if task.has_timestamps { Clock::Timestamps } else { Clock::Steps };
+        task.lookups = reads.iter().map(|read| clock.timed_lookup(read)).collect();
+        task.calls = writes.into_iter().map(|write| clock.timed_call(write)).collect();
 
-        task.calls = writes.into_iter().map(|write| write.call).collect();
         // A transcript has only the client's side, so the effects are inferred from the responses.
         count::count_effects_unless_read_only(&mut task, LogCoverage::TRANSCRIPT);
         task
@@ -93,30 +89,29 @@ impl Conversation {
 /// is linked to the next equal one.
 fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
     let empty_arguments = Arguments::from_payload(Map::new());
-    let mut calls = Vec::with_capacity(writes.len());
-    for write in &writes {
-        let facts = write.call.grouping_facts(Fingerprint::of(&write.tool_name));
-        let mut call = LoggedCall {
-            // With `--task-field order_id`, the user declares that the value of that argument names the task.
-            operation_id: write.task_field_hash,
-            // This field holds the repeat scope, which can be shorter than the user's turn in `write.turn`.
-            repeat_scope: repeat_scope(write),
-            ..facts
-        };
-
-        // `None` means that the arguments are unknown, so a call with any arguments could be this call's retry. But if
-        // `pay()` is rejected with "amount is required", its arguments are taken to have been really empty. A later
-        // `pay(5)` is then a new task.
-        let was_rejected = write.call.outcome() == Some(CallOutcome::ApparentRejection);
-        if call.arguments.is_none() && was_rejected {
-            call.arguments = Some(&empty_arguments);
-        }
-        calls.push(call);
-    }
+    let facts: Vec<_> = writes.iter().map(|write| grouping_facts(write, &empty_arguments)).collect();
 
     // A membership says to which task a write belongs, and why. `split_into_tasks` stores that reason in `write.call`.
-    let memberships = history::group_into_tasks(&calls);
+    let memberships = history::group_into_tasks(&facts);
     split_into_tasks(writes, &memberships, |write| &mut write.call)
+}
+
+fn grouping_facts<'a>(write: &'a Write, empty_arguments: &'a Arguments) -> LoggedCall<'a> {
+    let facts = write.call.grouping_facts(Fingerprint::of(&write.tool_name));
+
+    // If the log shows no arguments, either they were not logged, or the model gave none. The first is normally
+    // assumed, so that a write with any arguments can be the retry. A rejection suggests the second: after `pay()` gets
+    // "amount is required", `pay(5)` is a new task.
+    let was_rejected = write.call.outcome() == Some(CallOutcome::ApparentRejection);
+    let model_gave_no_arguments = facts.arguments.is_none() && was_rejected;
+
+    LoggedCall {
+        arguments: if model_gave_no_arguments { Some(empty_arguments) } else { facts.arguments },
+        // With `--task-field order_id`, the user declares that the value of that argument names the task.
+        operation_id: write.task_field_hash,
+        repeat_scope: repeat_scope(write),
+        ..facts
+    }
 }
 
 /// Two equal, successful writes are taken for one task if they have the same *repeat scope*, which is a stretch of the
@@ -131,16 +126,16 @@ fn repeat_scope(write: &Write) -> Option<Fingerprint> {
     Some(Fingerprint::of((write.turn, write.earlier_undo_count)))
 }
 
-/// Whether a single other conversation owns every call of the task, and so reports the task itself.
+/// Whether a single other conversation owns every tool call of the task, and so reports the task itself.
 fn is_copied_task(writes: &[Write], other_owner: impl Fn(ToolCallIndex) -> Option<ConversationId>) -> bool {
     let Some(first_owner) = other_owner(writes[0].tool_call_index) else { return false };
-    // One owner must have them all. If A owns a call and B owns its retry, perhaps neither shows the two together.
+    // One owner must have them all. If A owns a tool call and B owns its retry, perhaps neither shows both.
     writes.iter().all(|write| other_owner(write.tool_call_index) == Some(first_owner))
 }
 
 /// Marks the writes that must not add to the summary's "6 may write". Either another conversation owns their tool call,
 /// or another write of the same shell line has already been counted.
-fn mark_calls_counted_elsewhere(
+fn mark_writes_counted_elsewhere(
     writes_by_task: &mut [Vec<Write>],
     other_owner: impl Fn(ToolCallIndex) -> Option<ConversationId>,
 ) {
@@ -152,7 +147,38 @@ fn mark_calls_counted_elsewhere(
     }
 }
 
-/// Whether the timestamps give each finished call a duration and keep the calls in order.
+/// The source of a task's times. All its writes and reads need the same source, so that their times can be compared.
+#[derive(Clone, Copy)]
+enum Clock {
+    Timestamps,
+    /// Positions in the conversation. Many logs have no timestamps, but every write and read has a step.
+    Steps,
+}
+
+impl Clock {
+    fn time(self, step: u64, timestamp: Option<u64>) -> u64 {
+        match self {
+            Self::Timestamps => timestamp.unwrap_or(step),
+            Self::Steps => step,
+        }
+    }
+
+    fn timed_lookup(self, read: &Read) -> Lookup {
+        let step = read.lookup.at;
+        Lookup { at: self.time(step, read.start_timestamp), ..read.lookup.clone() }
+    }
+
+    fn timed_call(self, write: Write) -> Call {
+        let Write { call: in_steps, start_timestamp, end_timestamp, .. } = write;
+        Call {
+            sent_at: self.time(in_steps.sent_at, start_timestamp),
+            end: in_steps.end.map(|end| TimedOutcome { at: self.time(end.at, end_timestamp), ..end }),
+            ..in_steps
+        }
+    }
+}
+
+/// Whether the timestamps give each finished write a duration and keep the writes in order.
 fn has_usable_timestamps(writes: &[Write]) -> bool {
     let is_timed = |write: &Write| {
         let Some(start) = write.start_timestamp else { return false };
