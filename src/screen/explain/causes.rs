@@ -42,7 +42,7 @@ pub(crate) struct Explanation {
 #[derive(Clone, Debug)]
 pub(crate) struct Cause {
     pub(crate) at: Time,
-    pub(crate) place: StageAnchor,
+    pub(crate) anchor: StageAnchor,
     pub(crate) sentence: String,
 }
 
@@ -201,8 +201,8 @@ impl Explanation {
 }
 
 impl Cause {
-    fn new(at: Time, place: StageAnchor, clause: &str) -> Self {
-        Self { at, place, sentence: clause_to_sentence(clause) }
+    fn new(at: Time, anchor: StageAnchor, clause: &str) -> Self {
+        Self { at, anchor, sentence: clause_to_sentence(clause) }
     }
 
     fn of_agent(event: &Event, clause: &str) -> Self {

@@ -61,7 +61,7 @@ struct Statement<LineId> {
     id: LineId,
     text: String,
     flaw: Option<&'static str>,
-    is_detail: bool,
+    is_hidden_first: bool,
 }
 
 impl<LineId: Copy + PartialEq> Statement<LineId> {
@@ -74,7 +74,7 @@ impl<LineId: Copy + PartialEq> Statement<LineId> {
             is_current: !is_removed && current == Some(self.id),
             is_marked: false,
             flaw: if is_removed { None } else { self.flaw },
-            is_hidden_first: self.is_detail,
+            is_hidden_first: self.is_hidden_first,
         }
     }
 }

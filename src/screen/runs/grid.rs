@@ -75,6 +75,7 @@ impl Default for Sets {
 /// The public fields are released, and cannot be renamed. Accessors such as `cursor()` give them clearer names.
 #[derive(Clone, Debug)]
 pub struct Grid {
+    // ── The parts of each cell's run ──
     /// The settings that all cells share: the user's scenario, with the contract that is now selected.
     pub base: Scenario,
     /// The columns: first the presets, and then the user's strategies.
@@ -87,14 +88,14 @@ pub struct Grid {
     /// Tells each cell how any further agents, such as a second worker, make their keys. Nothing else in it is used.
     other_agents_keys: RunSpec,
 
-    // No cell reads the next three fields. They record which strategies, faults and contracts the user can select, so
-    // that a rebuilt grid offers the same ones.
+    // ── What the user can select, so that a rebuilt grid offers the same. No cell reads these. ──
     pub sets: Sets,
     /// The user's own scenario, `[as opened, as last edited]`. Selecting another contract does not change it.
     pub own: [Scenario; 2],
     /// The two scenarios of `own`, together with their keys and circumstances.
     user_specs: UserSpecs,
 
+    // ── The selection ──
     /// The cell whose run the user has opened.
     pub chosen: Cell,
     /// The cursor on the Summary screen. Moving the cursor opens no run.
@@ -104,11 +105,13 @@ pub struct Grid {
     /// Whether the current run is the recorded one, `seen`.
     pub shows_seen: bool,
 
+    // ── Settings that the columns share ──
     /// What happens in every cell besides its fault, such as a restart of the agent.
     circumstances: GridCircumstances,
     /// If set, the preset strategies use this timeout in place of their default.
     preset_timeout: Option<SimDuration>,
 
+    // ── The results ──
     /// One entry for each cell, row by row. `None` if the run exceeds the event limit.
     outcomes: Vec<Option<(Tally, OutcomeKind)>>,
     /// The full traces in the same order as `outcomes`, simulated on first use.
@@ -117,6 +120,7 @@ pub struct Grid {
     /// These are the outcomes of those two runs, which belong to no cell. They are simulated on first use.
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
 
+    // ── Playback ──
     /// The times `[requested, shown]` at the last switch of cell. They differ if, for example, the new run ends
     /// earlier. `select_cell` has an example.
     pub clock: [Time; 2],

@@ -15,7 +15,7 @@ use crate::explain::wording::{agent_name, message_name};
 /// What stood between a request and a successful response.
 pub(super) struct RequestObstacle {
     at: Time,
-    place: StageAnchor,
+    anchor: StageAnchor,
     pub(super) kind: ObstacleKind,
     /// Such as `response 1 was lost`.
     pub(super) clause: String,
@@ -55,14 +55,14 @@ pub(super) enum MessageLeg {
 }
 
 impl RequestObstacle {
-    const fn new(at: Time, place: StageAnchor, kind: ObstacleKind, clause: String) -> Self {
-        Self { at, place, kind, clause, who_timed_out: None }
+    const fn new(at: Time, anchor: StageAnchor, kind: ObstacleKind, clause: String) -> Self {
+        Self { at, anchor, kind, clause, who_timed_out: None }
     }
 
     pub(super) fn cause(&self) -> Cause {
         match &self.who_timed_out {
-            Some(who) => Cause::new(self.at, self.place, &format!("{}, so {who} timed out", self.clause)),
-            None => Cause::new(self.at, self.place, &self.clause),
+            Some(who) => Cause::new(self.at, self.anchor, &format!("{}, so {who} timed out", self.clause)),
+            None => Cause::new(self.at, self.anchor, &self.clause),
         }
     }
 }
@@ -133,12 +133,12 @@ impl<'a> RunHistory<'a> {
         // response, point at the response's arrow.
         let has_service_event =
             events_about_request.any(|what| matches!(what, EventKind::Failed { .. } | EventKind::Refused { .. }));
-        let (at, place) = if has_service_event {
+        let (at, anchor) = if has_service_event {
             (response.sent_at, StageAnchor::Service(request_id))
         } else {
             (arrived_at, StageAnchor::Arrow(response.id))
         };
-        Some(RequestObstacle::new(at, place, kind, clause))
+        Some(RequestObstacle::new(at, anchor, kind, clause))
     }
 
     /// Why no response to a request had arrived when `who` timed out.

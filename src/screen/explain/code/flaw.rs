@@ -68,23 +68,34 @@ fn flaw_in_keys(
     original: &Charge,
     duplicate: &Charge,
 ) -> Option<Flaw<HarnessLineId>> {
+    let note = note_on_keys(history, policy, original, duplicate)?;
+    // If no line makes a key, the note goes beside `send(args)`.
+    let id = if policy == KeyPolicy::None { HarnessLineId::Call } else { harness::key_line_id(history.trace.spec()) };
+    Some(Flaw { id, note })
+}
+
+/// Why two effects had no common key. `None` if the policy is not to blame.
+fn note_on_keys(
+    history: RunHistory<'_>,
+    policy: KeyPolicy,
+    original: &Charge,
+    duplicate: &Charge,
+) -> Option<&'static str> {
     let lacks_a_key = original.key.is_none() || duplicate.key.is_none();
-    let note = match policy {
-        // No line makes a key, so the note goes beside `send(args)`.
-        KeyPolicy::None => return Some(Flaw { id: HarnessLineId::Call, note: "no key" }),
+    match policy {
+        KeyPolicy::None => Some("no key"),
         // This policy sends a key only with retries.
-        KeyPolicy::AfterFirst if lacks_a_key => "none at first",
+        KeyPolicy::AfterFirst if lacks_a_key => Some("none at first"),
         // The pseudocode sends a key with every attempt, so it is not to blame. An SDK may have retried without the
         // key.
-        _ if lacks_a_key => return None,
-        KeyPolicy::PerAttempt => "new every time",
+        _ if lacks_a_key => None,
+        KeyPolicy::PerAttempt => Some("new every time"),
         // A `PerRun` key lasts until the agent starts over. In this name and note, a "run" is one start of the agent.
-        KeyPolicy::PerRun if history.has_lost_key_in_crash(original, duplicate) => "lost in a crash",
-        KeyPolicy::PerRun => "new in each run",
-        KeyPolicy::PerIntent if history.trace.spec().key_source().is_hashed() => "new if reworded",
-        KeyPolicy::PerIntent | KeyPolicy::AfterFirst => return None,
-    };
-    Some(Flaw { id: harness::key_line_id(history.trace.spec()), note })
+        KeyPolicy::PerRun if history.has_lost_key_in_crash(original, duplicate) => Some("lost in a crash"),
+        KeyPolicy::PerRun => Some("new in each run"),
+        KeyPolicy::PerIntent if history.trace.spec().key_source().is_hashed() => Some("new if reworded"),
+        KeyPolicy::PerIntent | KeyPolicy::AfterFirst => None,
+    }
 }
 
 /// The line of the service that repeated an effect under one key, or saved a key without its effect.

@@ -147,8 +147,8 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<HarnessLineId
 
 fn indented_statement(run: &RunSpec, id: HarnessLineId, text: String) -> Statement<HarnessLineId> {
     let text = if id.is_in_loop() { format!("  {text}") } else { text };
-    let is_detail = run.key_source().pin_options().is_some_and(|pin| record::is_hidden_first(id, pin));
-    Statement { id, text, flaw: None, is_detail }
+    let is_hidden_first = run.key_source().pin_options().is_some_and(|pin| record::is_hidden_first(id, pin));
+    Statement { id, text, flaw: None, is_hidden_first }
 }
 
 /// The lines that end the task without a success.

@@ -60,7 +60,7 @@ pub(super) fn listing(contract: &Contract) -> Vec<Statement<ServiceLineId>> {
 }
 
 fn line(id: ServiceLineId, text: &str) -> Statement<ServiceLineId> {
-    Statement { id, text: text.to_owned(), flaw: None, is_detail: false }
+    Statement { id, text: text.to_owned(), flaw: None, is_hidden_first: false }
 }
 
 /// An optional argument, such as `, ttl=24h`.

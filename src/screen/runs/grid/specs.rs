@@ -73,8 +73,8 @@ impl Grid {
         }
         spec.edited(|parts| {
             circumstances.add_to(parts);
-            // List the material arguments again, because the circumstances can change them. For example, `description`
-            // is no longer material once the model rewords it.
+            // List the material arguments again, because the circumstances can change them. The task's free text is
+            // never material, and another text stops being material if the model only rewords it.
             if self.column_keys.get(cell.strategy) == Some(&ColumnKey::PinnedKeyPreset) {
                 parts.pin_key();
             }

@@ -49,6 +49,7 @@ pub(crate) enum Page {
 
 #[derive(Debug)]
 pub struct AdviceState {
+    // ── Navigation ──
     /// The questions that the answers so far have left relevant.
     pub questions: Vec<Question>,
     /// The index of the current question.
@@ -58,6 +59,7 @@ pub struct AdviceState {
     /// pushed here. So the stack is `[]` on the first screenful, and for example `[5, 9]` on the third.
     details_scroll_stack: Vec<usize>,
 
+    // ── The answers ──
     /// The client and the service that the answers describe. Each changed answer changes this run.
     run_from_answers: RunSpec,
     /// If the screen is reopened on any other run than this, the answers are reset. At first, this is the run that
@@ -74,6 +76,7 @@ pub struct AdviceState {
     /// The message that says why an answer was not accepted.
     pub refused: Option<String>,
 
+    // ── The search and the fix ──
     /// The number of runs that the background search has simulated.
     simulated_runs: Arc<AtomicU64>,
     /// The user can preview the fix by applying it to their answers. During that preview, this is the advice on the

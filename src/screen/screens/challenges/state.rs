@@ -55,6 +55,7 @@ const PROGRESS_KEYS: &[(&str, &str)] = &[
 /// The public fields here and in [`OpenChallenge`] are released, so they keep their names.
 #[derive(Debug)]
 pub struct Challenges {
+    // ── The list, and the player's progress ──
     all: Vec<ChallengeSpec>,
     /// The key under which the progress of each challenge is saved.
     progress_keys: Vec<String>,
@@ -64,6 +65,8 @@ pub struct Challenges {
     pub progress: Progress,
     /// Whether progress is saved to disk.
     pub is_kept: bool,
+
+    // ── The open challenge, and unfinished work ──
     pub open: Option<OpenChallenge>,
     /// An index into the settings that the open fix-it challenge offers.
     pub(crate) selected_setting_index: usize,
@@ -347,11 +350,10 @@ impl Challenges {
     }
 
     /// Records a grade. Returns whether progress improved and needs saving.
-    pub fn record_grade(&mut self, judged: Option<Grade>) -> bool {
+    pub fn record_grade(&mut self, grade: Option<Grade>) -> bool {
         let Some(open) = &mut self.open else { return false };
-        open.judged = judged;
-        // Only a working solution has a score.
-        let Some(Grade { score: Some(_), at_par, .. }) = open.judged else { return false };
+        open.judged = grade;
+        let Some(&Grade { at_par, .. }) = open.winning_grade() else { return false };
 
         // A later, worse solution does not replace an optimal one.
         let key = &self.progress_keys[self.selected_index()];
@@ -362,7 +364,8 @@ impl Challenges {
         if has_improved {
             self.progress.insert(key.clone(), at_par);
         }
-        has_improved && self.is_kept
+        let saves_to_disk = self.is_kept;
+        has_improved && saves_to_disk
     }
 }
 

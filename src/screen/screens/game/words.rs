@@ -103,20 +103,19 @@ fn news_of_deadline(trace: &Trace, kind: DeadlineKind) -> Option<String> {
 
 /// What will happen at a deadline, such as "the agent times out".
 pub(super) fn deadline_clause(trace: &Trace, kind: DeadlineKind) -> String {
-    let (agent, predicate) = match kind {
-        DeadlineKind::Timeout(agent) => (agent, "times out"),
-        DeadlineKind::BackoffEnds(agent) => (agent, "wakes up"),
-        DeadlineKind::WaitEnds(agent) => (agent, "stops waiting"),
-        DeadlineKind::Start(agent) => (agent, "starts"),
-        DeadlineKind::Crash(agent) => (agent, "crashes"),
-        DeadlineKind::Restart(agent) => (agent, "restarts"),
-        DeadlineKind::SdkTimeout(_) => return "the SDK times out".to_owned(),
-        DeadlineKind::PersonChecksLedger => return "the person looks".to_owned(),
-        DeadlineKind::ProcessingEnds => return "the work ends".to_owned(),
-        DeadlineKind::LockExpires => return "the lock expires".to_owned(),
-        DeadlineKind::KeyExpires => return "the key expires".to_owned(),
-    };
-    format!("{} {predicate}", agent_name(trace, agent))
+    match kind {
+        DeadlineKind::Timeout(agent) => format!("{} times out", agent_name(trace, agent)),
+        DeadlineKind::BackoffEnds(agent) => format!("{} wakes up", agent_name(trace, agent)),
+        DeadlineKind::WaitEnds(agent) => format!("{} stops waiting", agent_name(trace, agent)),
+        DeadlineKind::Start(agent) => format!("{} starts", agent_name(trace, agent)),
+        DeadlineKind::Crash(agent) => format!("{} crashes", agent_name(trace, agent)),
+        DeadlineKind::Restart(agent) => format!("{} restarts", agent_name(trace, agent)),
+        DeadlineKind::SdkTimeout(_) => "the SDK times out".to_owned(),
+        DeadlineKind::PersonChecksLedger => "the person looks".to_owned(),
+        DeadlineKind::ProcessingEnds => "the work ends".to_owned(),
+        DeadlineKind::LockExpires => "the lock expires".to_owned(),
+        DeadlineKind::KeyExpires => "the key expires".to_owned(),
+    }
 }
 
 /// Explains a trick that the player meets for the first time. `None` for a trick whose mention would give the solution

@@ -186,8 +186,8 @@ impl Why {
         let causes = self.explanation(trace, &Snapshot::at(trace, self.explained_until())).causes;
         let links = causes.into_iter().zip(1..).map(|(cause, number)| Link {
             at: cause.at,
-            // `place` is where the stage marks the cause. `Agent`, `Step` and `Sender` are lines in the Agent column.
-            kind: match cause.place {
+            // `Agent`, `Step` and `Sender` are lines in the Agent column.
+            kind: match cause.anchor {
                 StageAnchor::Arrow(_) | StageAnchor::Service(_) => LinkKind::Fault,
                 StageAnchor::Agent(_) | StageAnchor::Step(_) | StageAnchor::Sender(_) => LinkKind::Decision,
                 StageAnchor::Duplicate(_) => LinkKind::Charge,

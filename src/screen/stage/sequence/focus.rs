@@ -90,7 +90,7 @@ impl Stage<'_> {
             return Focus::Everything;
         }
 
-        let locations = causes.iter().filter_map(|cause| self.locate_anchor(cause.place));
+        let locations = causes.iter().filter_map(|cause| self.locate_anchor(cause.anchor));
         let mut focused_times: Vec<_> = locations.map(|(index, _)| self.diagram.rows[index].at).collect();
         focused_times.extend(self.rows_in_view().filter(|(_, row)| row.ledger.is_some()).map(|(_, row)| row.at));
         self.focus_on(self.event_rows(|_, row| focused_times.contains(&row.at)))

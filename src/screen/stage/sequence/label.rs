@@ -125,7 +125,8 @@ impl Label {
         self
     }
 
-    /// Lowers each rank by one, so that no field is required. A field that does not fit is left out, and not cut.
+    /// Lowers each rank above `Low` by one, so that no field is required. A field that does not fit is left out, and
+    /// not cut.
     pub(super) fn with_all_fields_optional(mut self) -> Self {
         for field in &mut self.fields {
             field.rank = field.rank.demoted();

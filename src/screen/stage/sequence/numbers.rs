@@ -73,7 +73,7 @@ impl Stage<'_> {
     fn numbers_in(&self, row_index: usize, pane: Pane) -> impl Iterator<Item = usize> {
         let causes = self.scene.causes.iter().zip(1..);
         causes
-            .filter(move |(cause, _)| self.locate_anchor(cause.place) == Some((row_index, pane)))
+            .filter(move |(cause, _)| self.locate_anchor(cause.anchor) == Some((row_index, pane)))
             .map(|(_, number)| number)
     }
 

@@ -216,25 +216,27 @@ impl Stage<'_> {
 
     /// What an agent is waiting for, with a time that changes as the clock moves.
     fn wait_status(&self, agent: AgentId, columns: u16) -> Option<LineBuilder> {
+        let label = self.label_with_agent_name(agent);
+        if let Some(attempt) = self.pending_attempt(agent) {
+            // The countdown moves here once its attempt's row has scrolled out of view.
+            let is_already_shown = self.row_of_countdown(agent).is_some();
+            return if is_already_shown { None } else { Some(self.countdown(label, attempt, columns)) };
+        }
+        Some(label.with_required(StyleRole::Text, self.forms_without_countdown(agent)?).fit_to_width(columns))
+    }
+
+    /// The alternative texts of a status that has no gauge. `None` if the agent is not waiting.
+    fn forms_without_countdown(&self, agent: AgentId) -> Option<Vec<String>> {
         let snapshot = &self.scene.snapshot;
         let now = snapshot.at;
-        let label = self.label_with_agent_name(agent);
-
-        let forms = match snapshot.doing_of(agent) {
-            Activity::Nothing | Activity::Reported => return None,
-            Activity::Pausing { until } => time_left_forms("backs off", until.since(now)),
-            Activity::Down { until } => time_left_forms("down", until.since(now)),
-            Activity::LookingUp(id) => time_waited_forms(now.since(self.scene.trace.message(id).sent_at)),
-            // The attempt's own row already has the countdown.
-            Activity::Attempting(_) if self.row_of_countdown(agent).is_some() => return None,
-            Activity::Attempting(_) => match self.pending_attempt(agent) {
-                // The attempt's row has scrolled out of view, so its countdown moves here.
-                Some(attempt) => return Some(self.countdown(label, attempt, columns)),
-                // This attempt has no known deadline.
-                None => time_waited_forms(now.since(snapshot.last_attempt_of(agent)?.started_at)),
-            },
-        };
-        Some(label.with_required(StyleRole::Text, forms).fit_to_width(columns))
+        match snapshot.doing_of(agent) {
+            Activity::Nothing | Activity::Reported => None,
+            Activity::Pausing { until } => Some(time_left_forms("backs off", until.since(now))),
+            Activity::Down { until } => Some(time_left_forms("down", until.since(now))),
+            Activity::LookingUp(id) => Some(time_waited_forms(now.since(self.scene.trace.message(id).sent_at))),
+            // This attempt has no known deadline.
+            Activity::Attempting(_) => Some(time_waited_forms(now.since(snapshot.last_attempt_of(agent)?.started_at))),
+        }
     }
 }
 

@@ -53,11 +53,10 @@ pub(super) fn rename_edited_parts(document: &mut Value, original: &Value, run: &
         let name = current["name"].as_str().unwrap_or_default();
         let base_name = name.strip_suffix(EDITED_SUFFIX).unwrap_or(name).to_owned();
         let has_original_name = original[part]["name"] == base_name.as_str();
-        let unedited = if has_original_name { original[part].clone() } else { preset_json(part, &base_name, run) };
+        let unedited =
+            if has_original_name { Some(original[part].clone()) } else { preset_json(part, &base_name, run) };
         // A name that the user has made up has no settings to compare with.
-        if !unedited.is_object() {
-            continue;
-        }
+        let Some(unedited) = unedited else { continue };
 
         // Remove the suffix first, so that only the settings can differ.
         current["name"] = base_name.as_str().into();
@@ -67,18 +66,18 @@ pub(super) fn rename_edited_parts(document: &mut Value, original: &Value, run: &
     }
 }
 
-/// The JSON that a preset has in this run, or `null` if none has that name.
-fn preset_json(part: &str, name: &str, run: &RunSpec) -> Value {
+/// The JSON that a preset has in this run, or `None` if no preset has that name.
+fn preset_json(part: &str, name: &str, run: &RunSpec) -> Option<Value> {
     match part {
-        "strategy" => match Policy::named(name) {
+        "strategy" => {
+            let preset = Policy::named(name)?;
             // A pinned key lists its material arguments, whose names come from the run. So put the strategy and its key
             // into the run, and read the JSON back.
-            Some(preset) => run.with_strategy_and_its_key(&preset.strategy).to_expanded_json()["strategy"].take(),
-            None => Value::Null,
-        },
-        "fault" => json!(Fault::named(name)),
+            Some(run.with_strategy_and_its_key(&preset.strategy).to_expanded_json()["strategy"].take())
+        }
+        "fault" => Some(json!(Fault::named(name)?)),
         // Of `NAMED_PARTS`, only "contract" remains.
-        _ => json!(Contract::named(name)),
+        _ => Some(json!(Contract::named(name)?)),
     }
 }
 

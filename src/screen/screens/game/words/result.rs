@@ -44,7 +44,7 @@ pub(crate) fn cause(trace: &Trace) -> String {
 
     // Each cause points at a place on the stage: an event in the agent's column, or a message's arrow, for example.
     let mentions_crash = explanation.causes.iter().any(|cause| {
-        matches!(cause.place, StageAnchor::Agent(Event { what: any_event!(HarnessCrashed | HarnessResumed), .. }))
+        matches!(cause.anchor, StageAnchor::Agent(Event { what: any_event!(HarnessCrashed | HarnessResumed), .. }))
     });
     if !mentions_crash {
         sentences.extend(describe_first_crash(trace));
@@ -55,7 +55,7 @@ pub(crate) fn cause(trace: &Trace) -> String {
     if let Some(request) = last_duplicate.and_then(|charge| charge.request).map(|id| trace.message(id))
         && let Some(arrival) = request.arrives_at()
         && !trace.is_on_time(request)
-        && !explanation.causes.iter().any(|cause| cause.place == StageAnchor::Arrow(request.id))
+        && !explanation.causes.iter().any(|cause| cause.anchor == StageAnchor::Arrow(request.id))
     {
         let took = arrival.since(request.sent_at).human();
         sentences.push(format!("{} took {took} to arrive.", capital(&message_name(trace, request))));

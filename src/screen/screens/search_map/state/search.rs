@@ -99,7 +99,7 @@ pub struct Search {
 struct Inputs {
     spec: RunSpec,
     bounds: Bounds,
-    forbidden: usize,
+    forbidden_set_index: usize,
 }
 
 impl Search {
@@ -110,7 +110,7 @@ impl Search {
 
     /// Starts a search, unless its result is cached.
     pub(crate) fn start_unless_cached(&mut self, spec: &RunSpec, spawner: &Spawner) {
-        let inputs = Inputs { spec: spec.clone(), bounds: self.bounds.clone(), forbidden: self.forbidden };
+        let inputs = Inputs { spec: spec.clone(), bounds: self.bounds.clone(), forbidden_set_index: self.forbidden };
         // The same search starts again if, for example, the user left the tab before it was finished.
         let needs_restart = self.task.is_due();
         if self.cached_inputs.as_ref() == Some(&inputs) && !needs_restart {

@@ -40,8 +40,7 @@ impl SentRequest {
 /// if the call is already shown, and the model's row is then left out.
 #[derive(Clone, Copy)]
 enum CallLayout {
-    /// The attempt's row stands alone.
-    None,
+    AttemptOnly,
     /// The model asks for an effect, without a quote: `model wants a charge`.
     ModelWantsEffect,
     /// What the model does, with its words below:
@@ -51,7 +50,10 @@ enum CallLayout {
     /// description: "Bill for March"
     /// harness sends it                 <- the attempt's row
     /// ```
-    UsualQuote { call: ModelCall, previous: Option<ArgsId> },
+    UsualQuote {
+        call: ModelCall,
+        previous: Option<ArgsId>,
+    },
     /// For a run that draws the record of a pinned key as a box. The first call saves the record:
     ///
     /// ```text
@@ -61,14 +63,18 @@ enum CallLayout {
     /// ┗━ under invoice-7 ━━━━━━━━━━┛
     /// harness then sends it            <- the attempt's row
     /// ```
-    SavesRecord { quote: Option<ModelCall> },
+    SavesRecord {
+        quote: Option<ModelCall>,
+    },
     /// A retry in such a run, which does not repeat the box:
     ///
     /// ```text
     /// model "Bill for March" ignored
     /// harness resends the saved call   <- the attempt's row
     /// ```
-    ResendsRecord { quote: Option<ModelCall> },
+    ResendsRecord {
+        quote: Option<ModelCall>,
+    },
     /// Two short rows, for runs that are drawn side by side:
     ///
     /// ```text
@@ -76,7 +82,10 @@ enum CallLayout {
     /// sends new words
     /// key 77e0                         <- the attempt's row
     /// ```
-    SideBySideQuote { call: ModelCall, previous: Option<ArgsId> },
+    SideBySideQuote {
+        call: ModelCall,
+        previous: Option<ArgsId>,
+    },
 }
 
 impl DiagramBuilder<'_> {
@@ -84,7 +93,7 @@ impl DiagramBuilder<'_> {
     pub(super) fn add_rows_above_attempt(&mut self, quote_need: QuoteNeed, request: SentRequest) -> AttemptText {
         let layout = self.choose_call_layout(quote_need, request);
         match layout {
-            CallLayout::None => {}
+            CallLayout::AttemptOnly => {}
             CallLayout::ModelWantsEffect => {
                 self.rows.start_exchange(request.cell(AgentEntry::UnquotedCall { is_repeat: false }));
             }
@@ -116,13 +125,13 @@ impl DiagramBuilder<'_> {
 
     /// Runs side by side have room to quote only a simulated model's retry or rewording.
     fn choose_side_by_side_layout(&self, quote_need: QuoteNeed, agent: AgentId) -> CallLayout {
-        let QuoteNeed::Needed { call, previous } = quote_need else { return CallLayout::None };
+        let QuoteNeed::Needed { call, previous } = quote_need else { return CallLayout::AttemptOnly };
         let is_simulated = self.trace.observed().is_none();
         let is_retry_or_reworded = call.attempt > 1 || *self.trace.args(call.args) != self.trace.task_of(agent).args;
         if is_simulated && is_retry_or_reworded {
             CallLayout::SideBySideQuote { call, previous }
         } else {
-            CallLayout::None
+            CallLayout::AttemptOnly
         }
     }
 
@@ -143,7 +152,11 @@ impl DiagramBuilder<'_> {
         // `model asks again` is not drawn if there are several agents, or if a person decides unknown outcomes.
         let shows_second_call = self.trace.agents().len() == 1 && !self.input.options.has_deciding_person;
         let is_first_call = request.is_record_new;
-        if is_first_call && sends_once && shows_second_call { CallLayout::ModelWantsEffect } else { CallLayout::None }
+        if is_first_call && sends_once && shows_second_call {
+            CallLayout::ModelWantsEffect
+        } else {
+            CallLayout::AttemptOnly
+        }
     }
 
     fn add_usual_quote(&mut self, call: ModelCall, previous: Option<ArgsId>, request: SentRequest) {
