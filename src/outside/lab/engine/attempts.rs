@@ -61,7 +61,7 @@ impl RecentAttempts {
         let Some(entry) = self.entries.last_mut() else { return };
         // Link only a write that has just arrived. An MCP call has no entry, so in that case the last entry is an older
         // HTTP request.
-        let is_new_write = entry.is_write && !entry.is_resolved && entry.ending.is_none() && entry.call.is_none();
+        let is_new_write = entry.is_write && !entry.is_resolved && entry.awaits_response() && entry.call.is_none();
         if is_new_write {
             entry.call = Some(call);
             self.suspicions.assign_call(entry.id, call);
@@ -146,7 +146,7 @@ impl RecentAttempts {
         // Include the unanswered writes, because the client may already have timed out on one of them.
         self.entries
             .iter()
-            .filter(|entry| entry.awaits_retry() || (entry.is_write && entry.ending.is_none()))
+            .filter(|entry| entry.awaits_retry() || (entry.is_write && entry.awaits_response()))
             .filter_map(|entry| entry.request.retry_outside_tested_routes(head, hints))
             // A request that lacks the key of a write may only be a lookup. If several writes fit, prefer one for which
             // there is no such doubt.

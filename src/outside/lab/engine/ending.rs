@@ -27,6 +27,9 @@ use crate::count::settle_limit;
 const INTERRUPT_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
+/// A reset has replaced the run that the lab was waiting for.
+struct AnotherRunStarted;
+
 impl Engine {
     /// Ends a run, if it is the current one. New calls are refused at once, and the run is judged once the service has
     /// handled the requests in flight.
@@ -109,7 +112,7 @@ impl Engine {
         // The `lab` command sets `real_time`, so it skips ahead only with a mock. A library's caller may leave it
         // unset.
         let is_real_time = self.options().real_time && self.lock().upstream.is_some();
-        self.deliver_and_await_responses(run_number, deadline, is_real_time)?;
+        self.deliver_and_await_responses(run_number, deadline, is_real_time).ok()?;
         self.count_upstream();
         self.update_if_current_run(run_number, |state| {
             state.record_connection_and_count_errors();
@@ -123,42 +126,42 @@ impl Engine {
         })
     }
 
-    /// Delivers the delayed requests, and waits for their responses. Returns `None` if another run has started.
-    fn deliver_and_await_responses(&self, run_number: u32, deadline: Time, is_real_time: bool) -> Option<()> {
+    /// Delivers the delayed requests, and waits for their responses.
+    fn deliver_and_await_responses(
+        &self,
+        run_number: u32,
+        deadline: Time,
+        is_real_time: bool,
+    ) -> Result<(), AnotherRunStarted> {
         loop {
             if is_real_time {
-                self.await_delayed_requests(run_number, deadline)?;
+                while self.poll_for_pending_request(run_number, deadline)? {
+                    std::thread::sleep(POLL_INTERVAL);
+                }
             } else {
-                self.update_if_current_run(run_number, |state| state.fast_forward(deadline))?;
+                self.update_if_current_run(run_number, |state| state.fast_forward(deadline))
+                    .ok_or(AnotherRunStarted)?;
             }
 
             let has_responded = self.await_responses(run_number);
             if !has_responded {
-                return Some(());
+                return Ok(());
             }
             // Some faults redeliver a request if the service is slow to respond, so a new request may now be in flight.
-            let needs_another_round = self.update_if_current_run(run_number, |state| {
-                state.update_countdown(deadline);
-                state.has_request_to_wait_for(deadline)
-            })?;
+            let needs_another_round = self.poll_for_pending_request(run_number, deadline)?;
             if !needs_another_round {
-                return Some(());
+                return Ok(());
             }
         }
     }
 
-    /// Sleeps while the simulator delivers the delayed requests. Returns `None` if another run has started.
-    fn await_delayed_requests(&self, run_number: u32, deadline: Time) -> Option<()> {
-        loop {
-            let must_wait = self.update_if_current_run(run_number, |state| {
-                state.update_countdown(deadline);
-                state.has_request_to_wait_for(deadline)
-            })?;
-            if !must_wait {
-                return Some(());
-            }
-            std::thread::sleep(POLL_INTERVAL);
-        }
+    /// Delivers the requests that are due, updates the countdown, and returns whether to wait for a further request.
+    fn poll_for_pending_request(&self, run_number: u32, deadline: Time) -> Result<bool, AnotherRunStarted> {
+        self.update_if_current_run(run_number, |state| {
+            state.update_countdown(deadline);
+            state.has_request_to_wait_for(deadline)
+        })
+        .ok_or(AnotherRunStarted)
     }
 
     /// Returns whether the upstream responded to everything in time.

@@ -85,7 +85,7 @@ impl EngineState {
 
     /// Checks whether the client may have failed before it reached its write.
     ///
-    /// If the client sent a request and did not report "completed", the first matching row applies:
+    /// If the client sent a request and reported a status other than "completed", the first matching row applies:
     ///
     /// | Cause | Condition | Shortfall |
     /// |---|---|---|

@@ -36,21 +36,24 @@ use crate::evidence::{Counting, Fingerprint, Ledger};
 use crate::lab::config::faults::{LostResponseSubstitute, lost_response_substitute, with_overlapping_copies};
 use crate::lab::config::options::{MatchOption, Options};
 
-/// `simulator`, `ledger_state` and `current_run` hold the current run. The other fields outlast it.
+/// The state behind the engine's lock.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct EngineState {
-    pub setup: Arc<Setup>,
+    // The current run, which a reset replaces. The other groups outlast it.
     /// Injects the faults and records the trace.
     pub simulator: Live,
     /// Holds the `Ledger`, which decides the verdict. `None` only under the deprecated `Engine::work_elsewhere`.
     pub ledger_state: Option<LedgerState>,
     pub current_run: RunState,
+
+    // The clock.
     /// Replaces the wall clock if set.
     pub manual_time: Option<Time>,
     /// When `Engine::run_clock` wakes next. `None` while no event is scheduled.
     pub clock_wakes_at: Option<Time>,
-    pub run_number: u32,
-    pub request_ids_issued: u64,
+
+    // The user's settings and commands.
+    pub setup: Arc<Setup>,
     /// The real service behind the proxy. `None` if a mock responds.
     pub upstream: Option<UpstreamLink>,
     /// Whether the user has asked the program to exit.
@@ -64,6 +67,10 @@ pub(super) struct EngineState {
     pub is_any_path: bool,
     /// Whether the user left out `--match`, the option that selects which requests are writes.
     pub is_match_option_omitted: bool,
+
+    // The history of all runs.
+    pub run_number: u32,
+    pub request_ids_issued: u64,
     /// Whether any earlier run had a write request.
     pub has_write_in_earlier_run: bool,
     pub streaming: Streaming,

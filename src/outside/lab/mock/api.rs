@@ -80,6 +80,10 @@ fn lookup_result(count: usize, mut charges: Vec<Charge>, limit: Option<usize>) -
 }
 
 impl ApiResponse {
+    pub(super) const fn has_created_or_replayed_charge(&self) -> bool {
+        matches!(self, Self::Made(Some(_), _))
+    }
+
     pub(super) const fn is_replay(&self) -> bool {
         matches!(self, Self::Made(_, replayed) if *replayed)
     }

@@ -71,11 +71,11 @@ fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest
     let found_key = take_key(contract, request, &mut fields)?;
     let key = found_key.as_ref().and_then(FoundKey::value_if_service_reads_it).map(str::to_owned);
 
+    // The report advises moving a misplaced key, such as one in a header if the API reads the body.
+    let api_takes_keys = !matches!(contract.keys, Keys::Ignored | Keys::Refused);
     if let Some(found_key) = found_key {
-        // A key is misplaced if, for example, it is in a header and the API reads the body. Recording such a key makes
-        // the lab advise where it belongs, which helps only if the API takes keys.
-        let takes_keys = !matches!(contract.keys, Keys::Ignored | Keys::Refused);
-        if takes_keys || !found_key.is_misplaced() {
+        let would_advise_useless_move = found_key.is_misplaced() && !api_takes_keys;
+        if !would_advise_useless_move {
             engine.record_key(found_key);
         }
     }
@@ -125,8 +125,7 @@ fn parse_report(body: &[u8]) -> Result<ApiRequest, ApiError> {
 }
 
 fn success(result: &ApiResponse) -> BufferedResponse {
-    // `Made` has no charge if a crash stored the key without its effect. Nothing was created in that case.
-    let status = if let ApiResponse::Made(Some(_charge), _) = result { StatusCode::CREATED } else { StatusCode::OK };
+    let status = if result.has_created_or_replayed_charge() { StatusCode::CREATED } else { StatusCode::OK };
     let mut response = http::json(status, &api::response_body(result));
     if result.is_replay() {
         mark_replayed(&mut response);

@@ -2,7 +2,10 @@
 //!
 //! For example, the upstream has 7 orders before a run's first delivery. That count is the *baseline*. If it has 8
 //! after the request and 9 after the retry, each had an effect. Effects can appear late, so a run ends only when the
-//! count has *settled*, which means that it has stopped changing.
+//! count is *steady*, which means that it has stopped changing.
+//!
+//! A steady count may still miss a very late effect. The ledger treats it as complete, or *settled*, if the user has
+//! promised a limit: with `--settle 2s`, no effect is more than 2 s late.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -106,7 +109,7 @@ impl EffectMeter {
         let Some(done) = self.final_count_receiver.lock().await.recv().await else { return false };
         let run = self.engine.run_number();
         if self.engine.with_ledger(run, |ledger| ledger.has_baseline()) == Some(true) {
-            self.count_until_settled(run).await;
+            self.count_until_steady(run).await;
         } else if self.can_count_before_first_write() {
             // There is no baseline, as when the client has not written yet. Count once, only to report a broken
             // counter.
@@ -141,7 +144,7 @@ impl EffectMeter {
     }
 
     /// Counts until the total has stayed unchanged for a *quiet period*, whose length the engine chooses.
-    async fn count_until_settled(&self, run: u32) {
+    async fn count_until_steady(&self, run: u32) {
         let started = Instant::now();
         let mut last_total = self.count_and_record(run).await;
         let mut last_change_at = started;
@@ -169,8 +172,8 @@ impl EffectMeter {
             }
         }
 
-        // With `--settle 2s`, the user promises that no effect is more than 2 s late. So the count is now complete.
-        if self.engine.options().settle.is_some() {
+        let has_user_ruled_out_later_effects = self.engine.options().settle.is_some();
+        if has_user_ruled_out_later_effects {
             self.engine.with_ledger(run, Ledger::mark_settled);
         }
     }

@@ -384,7 +384,10 @@ impl Problem {
                 ("A named fault applies only to the first write.", Fix::other(&[context.reach_other_tasks_hint()]))
             }
             Self::Shortfall(shortfall) => shortfall_advice(shortfall, context),
-            Self::Unknown(doubt) => doubt_advice(doubt, context),
+            Self::Inconclusive(doubt) => doubt_advice(doubt, context),
+            Self::PartlyObserved => {
+                ("The lab could not observe the whole run.", Fix::other(&["Resolve the warning above."]))
+            }
         }
     }
 }
@@ -441,7 +444,7 @@ fn refused_key_fix(refusal: Refusal, context: &AdviceContext<'_>) -> Fix {
 /// The cause and fix for a run that breaks a rule of `--at-most-once`.
 fn violation_advice(violation: AtMostOnceViolation, context: &AdviceContext<'_>) -> (&'static str, Fix) {
     match violation {
-        AtMostOnceViolation::EffectsNotCounted => doubt_advice(Some(Doubt::Uncounted), context),
+        AtMostOnceViolation::EffectsNotCounted => doubt_advice(Doubt::Uncounted, context),
         AtMostOnceViolation::NonWriteMayBeCounted => {
             (READS_COUNT_AS_EFFECTS, Fix::other(&[context.narrow_match_hint()]))
         }
@@ -469,69 +472,65 @@ fn violation_advice(violation: AtMostOnceViolation, context: &AdviceContext<'_>)
 
 /// The cause and fix for a run that tested less than its fault promises, as when the fault only hit a login.
 fn shortfall_advice(shortfall: TestShortfall, context: &AdviceContext<'_>) -> (&'static str, Fix) {
-    let (cause, fix) = match shortfall {
-        TestShortfall::FailsWithoutFault | TestShortfall::FailsAfterSuccess => {
-            ("The client has an error of its own, or the service rejects its request.", context.check_client_hint())
-        }
+    match shortfall {
+        TestShortfall::FailsWithoutFault | TestShortfall::FailsAfterSuccess => (
+            "The client has an error of its own, or the service rejects its request.",
+            Fix::other(&[context.check_client_hint()]),
+        ),
         TestShortfall::WriteNotIdentified => (
             "The client gave up, so this run alone does not show which of its requests is the write.",
-            context.identify_write_hint(),
+            Fix::other(&[context.identify_write_hint()]),
         ),
         TestShortfall::FaultNotInjected => {
-            ("The client sent fewer requests than the fault waits for.", context.inject_sooner_hint())
+            ("The client sent fewer requests than the fault waits for.", Fix::other(&[context.inject_sooner_hint()]))
         }
-        TestShortfall::FaultMissedWrite { .. } => {
-            ("The fault hit a request that did not change the count, such as a login.", context.identify_write_hint())
-        }
-        TestShortfall::ClientOutlastedDelay(_) => {
-            return (DELAY_TOO_SHORT, Fix::other(&[&context.lengthen_delay_hint()]));
-        }
-    };
-    (cause, Fix::other(&[fix]))
+        TestShortfall::FaultMissedWrite { .. } => (
+            "The fault hit a request that did not change the count, such as a login.",
+            Fix::other(&[context.identify_write_hint()]),
+        ),
+        TestShortfall::ClientOutlastedDelay(_) => (DELAY_TOO_SHORT, Fix::other(&[&context.lengthen_delay_hint()])),
+    }
 }
 
 /// The cause and fix for a run whose verdict is unknown. `doubt` says why, for example that no effects were counted.
-fn doubt_advice(doubt: Option<Doubt>, context: &AdviceContext<'_>) -> (&'static str, Fix) {
+fn doubt_advice(doubt: Doubt, context: &AdviceContext<'_>) -> (&'static str, Fix) {
     let (cause, fix) = match doubt {
-        Some(Doubt::Uncounted) => {
+        Doubt::Uncounted => {
             ("Responses alone do not show how many effects there were.", context.missing_count_option_hint())
         }
-        Some(Doubt::SlowCount) => (
+        Doubt::SlowCount => (
             "The lab counts before and after each write, and that delay made the client time out.",
             "Use a faster count, or raise the client's timeout for the test.",
         ),
-        Some(Doubt::HostRewritten) => {
+        Doubt::HostRewritten => {
             ("The lab replaces the Host header, which breaks the signature of a request.", "Pass --keep-host.")
         }
-        Some(Doubt::Unsettled) => ("The service writes in the background.", context.settle_hint()),
-        Some(Doubt::CountFell) => {
+        Doubt::Unsettled => ("The service writes in the background.", context.settle_hint()),
+        Doubt::CountFell => {
             ("The count decreased during the run.", "Use a count that only grows, and stop other writers.")
         }
-        Some(Doubt::CountIncomplete | Doubt::UncountedWrite) => (
+        Doubt::CountIncomplete | Doubt::UncountedWrite => (
             "The count does not cover every write, or the service writes in the background.",
             context.complete_count_hint(),
         ),
-        Some(Doubt::IdenticalTasks) => {
-            ("A repeated request may be a retry or an identical task.", context.name_tasks_hint())
-        }
-        Some(Doubt::HiddenLoss) => (
+        Doubt::IdenticalTasks => ("A repeated request may be a retry or an identical task.", context.name_tasks_hint()),
+        Doubt::HiddenLoss => (
             "The service may have dropped one write and repeated another, which a total cannot show.",
             "Let the client carry out one task per run, and lower --expect to match.",
         ),
-        Some(Doubt::StaleKey) => (
+        Doubt::StaleKey => (
             "The service remembers the request from an earlier run.",
             "Include the value of RETRYSCOPE_RUN in keys and ids.",
         ),
-        Some(
-            Doubt::PossibleRetry
-            | Doubt::PossibleRepeat
-            | Doubt::ChangedPayload
-            | Doubt::Attribution
-            | Doubt::SeveralEffects
-            | Doubt::Refused
-            | Doubt::CountDiffers,
-        ) => ("The requests do not show how many effects the client intends.", context.unknown_expectation_hint()),
-        None => ("The lab could not observe the whole run.", "Resolve the warning above."),
+        Doubt::PossibleRetry
+        | Doubt::PossibleRepeat
+        | Doubt::ChangedPayload
+        | Doubt::Attribution
+        | Doubt::SeveralEffects
+        | Doubt::Refused
+        | Doubt::CountDiffers => {
+            ("The requests do not show how many effects the client intends.", context.unknown_expectation_hint())
+        }
     };
     (cause, Fix::other(&[fix]))
 }

@@ -125,9 +125,10 @@ pub(super) enum Problem {
     /// No fault touched one of the tasks.
     UntestedTask,
     Shortfall(TestShortfall),
-    /// The evidence allows more than one verdict, and the `Doubt` says why. `None` means that the lab missed a part of
-    /// the run.
-    Unknown(Option<Doubt>),
+    /// The evidence allows more than one verdict, and the `Doubt` says why.
+    Inconclusive(Doubt),
+    /// There is no verdict, because the lab missed a part of the run.
+    PartlyObserved,
 }
 
 impl Problem {
@@ -142,10 +143,10 @@ impl Problem {
         // Step 1. The proxy holds up each write while it counts the effects, which can cause a timeout. It also
         // replaces the Host header, which can break a signature.
         if judgement.harmful_count_delay.is_some() {
-            return Some(Self::Unknown(Some(Doubt::SlowCount)));
+            return Some(Self::Inconclusive(Doubt::SlowCount));
         }
         if summary.doubts.contains(&Doubt::HostRewritten) {
-            return Some(Self::Unknown(Some(Doubt::HostRewritten)));
+            return Some(Self::Inconclusive(Doubt::HostRewritten));
         }
 
         // Step 2.
@@ -227,7 +228,7 @@ impl Problem {
     /// Step 5: finds a problem in the verdict or the client's report. Duplicates have already been ruled out.
     fn of_outcome(summary: &RunSummary, judgement: &Judgement, simulator: &Live, options: &Options) -> Option<Self> {
         if summary.result.verdict.is_none() {
-            return Some(Self::Unknown(summary.doubts.first().copied()));
+            return Some(summary.doubts.first().copied().map_or(Self::PartlyObserved, Self::Inconclusive));
         }
 
         // Blame the client for ignoring a success only if no error came after that success.

@@ -262,11 +262,12 @@ impl Runner<'_> {
 
     /// Reads the count into `last_count`, without attributing the change to a request.
     pub(in crate::probe) async fn refresh_last_count(&mut self) -> Result<(), CountError> {
+        let Some(source) = &self.target.count_source else { return Ok(()) };
+
         let start = Instant::now();
-        let count = match &self.target.count_source {
-            None => return Ok(()),
-            Some(CountSource::HttpOrCommand(counter)) => counter.count().await,
-            Some(CountSource::Tool(tool)) => {
+        let count = match source {
+            CountSource::HttpOrCommand(counter) => counter.count().await,
+            CountSource::Tool(tool) => {
                 let pointer = self.target.options.pointer.as_deref().unwrap_or_default();
                 match self.transport.count(&self.target.template.new_request(), tool).await {
                     Ok(response) => CountTool::read_count(&response, pointer)

@@ -56,6 +56,10 @@ impl AttemptEntry {
         [AUTHORIZATION, PROXY_AUTHORIZATION].iter().any(|name| self.request.headers().contains_key(name))
     }
 
+    pub(super) const fn awaits_response(&self) -> bool {
+        self.ending.is_none()
+    }
+
     pub(super) fn awaits_retry(&self) -> bool {
         if !self.is_write || self.is_resolved {
             return false;
@@ -75,13 +79,13 @@ pub(super) fn prune(entries: &mut Vec<AttemptEntry>) {
     // unanswered request may yet fail, and any later request may be its retry.
     let mut follows_waiting = false;
     entries.retain(|entry| {
-        follows_waiting |= entry.ending.is_none();
+        follows_waiting |= entry.awaits_response();
         follows_waiting || entry.awaits_retry()
     });
 
     while is_over_limit(entries) {
         // Drop the oldest request that needs no retry, or else the oldest of all.
-        let finished = entries.iter().position(|entry| entry.ending.is_some() && !entry.awaits_retry());
+        let finished = entries.iter().position(|entry| !entry.awaits_response() && !entry.awaits_retry());
         entries.remove(finished.unwrap_or(0));
     }
 }

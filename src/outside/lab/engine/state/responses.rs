@@ -70,19 +70,9 @@ impl EngineState {
         let Some(waiter) = self.current_run.waiters.remove(&call) else { return };
         self.record_seen_by_client(call, simulated, waiter.sent_at);
 
-        // If the simulated connection broke, the waiter says how to show that to the real client.
-        let response = match simulated {
-            Response::Broken { .. } => match waiter.on_connection_break {
-                // Dropping the waiter without a response resets the client's connection.
-                OnConnectionBreak::Reset => return,
-                // The lab's HTTP server will cut this response off in the middle of its body.
-                OnConnectionBreak::SendTruncated(whole_response) => whole_response,
-                // The real service broke off its own response. Pass `Broken` on instead of resetting the connection, so
-                // that the proxy relays the part that arrived. The service did accept the connection, so `refused` is
-                // false.
-                OnConnectionBreak::RelayUpstreamBytes => Response::Broken { refused: false },
-            },
-            intact => intact,
+        let Some(response) = response_for_client(simulated, &waiter.on_connection_break) else {
+            // Dropping the waiter without a response resets the client's connection.
+            return;
         };
 
         // This is kept for the report, which checks whether the last call ended in an error.
@@ -134,5 +124,20 @@ impl EngineState {
 
     pub(super) fn hooks(&mut self, call: u32) -> Option<&mut CallHooks> {
         self.current_run.waiters.get_mut(&call).map(|waiter| &mut waiter.hooks)
+    }
+}
+
+/// The response that the real client gets, if any. It differs from `simulated` only if the simulated connection broke.
+const fn response_for_client(simulated: Response, on_break: &OnConnectionBreak) -> Option<Response> {
+    if !matches!(simulated, Response::Broken { .. }) {
+        return Some(simulated);
+    }
+    match *on_break {
+        OnConnectionBreak::Reset => None,
+        // The lab's HTTP server will cut this response off in the middle of its body.
+        OnConnectionBreak::SendTruncated(whole_response) => Some(whole_response),
+        // The real service accepted the connection, and then broke off its own response. `Broken` makes the proxy relay
+        // the part that arrived.
+        OnConnectionBreak::RelayUpstreamBytes => Some(Response::Broken { refused: false }),
     }
 }

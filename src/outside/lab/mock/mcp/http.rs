@@ -305,10 +305,10 @@ fn end_session(server: &McpServer, headers: &HeaderMap) -> Result<Reply, Rejecti
 fn resume(server: &McpServer, headers: &HeaderMap) -> Result<Reply, Rejection> {
     let session = find_session(server, headers)?;
     let (client, body) = sse::channel();
-    match header(headers, LAST_EVENT_HEADER).and_then(|id| session.resume(id, client, &server.engine)) {
-        Some(()) => Ok(body.into_reply()),
-        None => Err(Rejection::new(StatusCode::NOT_FOUND, "Last-Event-ID names an unknown or expired stream")),
-    }
+    let not_found = || Rejection::new(StatusCode::NOT_FOUND, "Last-Event-ID names an unknown or expired stream");
+    let last_event_id = header(headers, LAST_EVENT_HEADER).ok_or_else(not_found)?;
+    session.resume(last_event_id, client, &server.engine).map_err(|_| not_found())?;
+    Ok(body.into_reply())
 }
 
 /// Guards against DNS rebinding, as the specification requires. Only browsers send `Origin`.

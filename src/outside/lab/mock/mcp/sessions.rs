@@ -23,6 +23,9 @@ const SESSIONS_MAX: usize = 1_000;
 /// Beyond this, a session's oldest resumable stream is forgotten.
 const STREAMS_MAX: usize = CALLS_MAX;
 
+/// An event id is malformed, or names a stream that the session does not have.
+pub(super) struct UnknownStream;
+
 /// The HTTP sessions, oldest first.
 #[derive(Debug, Default)]
 pub(super) struct Sessions(VecDeque<Arc<Session>>);
@@ -121,12 +124,23 @@ impl Session {
         stream
     }
 
-    /// Replays the events after `last_event_id`, then delivers a lost response. `None` if the stream is unknown.
-    pub(super) fn resume(&self, last_event_id: &str, client: EventSender, engine: &Engine) -> Option<()> {
-        let (number, last_index) = last_event_id.split_once('-')?;
+    /// The stream that an event id such as `2-0` names, and the event's index in that stream.
+    fn locate_event(&self, event_id: &str) -> Option<(Arc<ResponseStream>, usize)> {
+        let (number, index) = event_id.split_once('-')?;
         let number = number.parse().ok()?;
-        let last_index = last_index.parse::<usize>().ok()?;
+        let index = index.parse::<usize>().ok()?;
         let stream = self.streams.lock().iter().find(|stream| stream.number == Some(number)).cloned()?;
+        Some((stream, index))
+    }
+
+    /// Replays the events after `last_event_id`, then delivers a lost response.
+    pub(super) fn resume(
+        &self,
+        last_event_id: &str,
+        client: EventSender,
+        engine: &Engine,
+    ) -> Result<(), UnknownStream> {
+        let (stream, last_index) = self.locate_event(last_event_id).ok_or(UnknownStream)?;
 
         let mut state = stream.state.lock();
         for event in state.history.iter().skip(last_index.saturating_add(1)) {
@@ -142,7 +156,7 @@ impl Session {
         if let Some(engine_call_id) = call.and_then(|call| call.engine_call_id.get().copied()) {
             engine.resend_response(engine_call_id);
         }
-        Some(())
+        Ok(())
     }
 
     pub(super) fn end(&self) {

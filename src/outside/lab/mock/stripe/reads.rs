@@ -67,26 +67,32 @@ impl<'a> Paging<'a> {
 /// Charge IDs serve as the clock. An intent that was paid on creation sorts by its own charge. A stored intent sorts
 /// just before the next charge that was made. For example, from oldest to newest:
 ///
-/// | Intent | `charge` | `index` |
+/// | Intent | `charge` | `kind` |
 /// |---|---|---|
-/// | Paid on creation, by `ch_2` | `ch_2` | `MAX` |
-/// | Stored, created between `ch_2` and `ch_3` | `ch_3` | 0 |
-/// | Stored, also created between `ch_2` and `ch_3` | `ch_3` | 1 |
-/// | Paid on creation, by `ch_3` | `ch_3` | `MAX` |
+/// | Paid on creation, by `ch_2` | `ch_2` | `PaidOnCreation` |
+/// | Stored, created between `ch_2` and `ch_3` | `ch_3` | `Stored { row: 0 }` |
+/// | Stored, also created between `ch_2` and `ch_3` | `ch_3` | `Stored { row: 1 }` |
+/// | Paid on creation, by `ch_3` | `ch_3` | `PaidOnCreation` |
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct CreationOrder {
     charge: ChargeId,
-    /// Breaks ties. For a stored intent, this is its row in the account's table.
-    index: usize,
+    kind: IntentKind,
+}
+
+/// The order of the variants breaks ties in [`CreationOrder`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum IntentKind {
+    Stored { row: usize },
+    PaidOnCreation,
 }
 
 impl CreationOrder {
-    const fn stored(intent: &Intent, index: usize) -> Self {
-        Self { charge: intent.next_charge_id_at_creation, index }
+    const fn stored(intent: &Intent, row: usize) -> Self {
+        Self { charge: intent.next_charge_id_at_creation, kind: IntentKind::Stored { row } }
     }
 
     const fn paid_on_creation(charge: ChargeId) -> Self {
-        Self { charge, index: usize::MAX }
+        Self { charge, kind: IntentKind::PaidOnCreation }
     }
 }
 
