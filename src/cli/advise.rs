@@ -131,19 +131,25 @@ fn render(advice: &SpecAdvice, options: &AdviseArgs, is_default_client: bool) ->
         Some(file) => input::shown(file).to_string(),
         None => DEFAULT_FILE_NAME.to_owned(),
     };
-    let (report, separator) = match options.format.unwrap_or(SummaryFormat::Text) {
-        SummaryFormat::Json => return advice_report::json(advice, &out_name, is_default_client),
-        SummaryFormat::Markdown => (advice_report::markdown(advice, &out_name), "\n\n"),
+    let note = is_default_client.then_some(DEFAULT_CLIENT_NOTE);
+    match options.format.unwrap_or(SummaryFormat::Text) {
+        SummaryFormat::Json => advice_report::json(advice, &out_name, is_default_client),
+        SummaryFormat::Markdown => with_note_after_verdict(advice_report::markdown(advice, &out_name), note, "\n\n"),
         SummaryFormat::Text => {
             // A short report has a line limit, and must leave space for the note.
-            let lines_reserved_for_note = if is_default_client { DEFAULT_CLIENT_NOTE.lines().count() } else { 0 };
+            let lines_reserved_for_note = note.map_or(0, |note| note.lines().count());
             let length = ReportLength::from_details_flag(options.details, lines_reserved_for_note);
-            (advice_report::text(advice, &out_name, length), "\n")
+            with_note_after_verdict(advice_report::text(advice, &out_name, length), note, "\n")
         }
-    };
+    }
+}
 
-    if is_default_client && let Some((verdict, below_verdict)) = report.split_once(separator) {
-        return [verdict, DEFAULT_CLIENT_NOTE, below_verdict].join(separator);
+/// A report starts with its verdict, which ends at the first `separator`.
+fn with_note_after_verdict(report: String, note: Option<&str>, separator: &str) -> String {
+    if let Some(note) = note
+        && let Some((verdict, below_verdict)) = report.split_once(separator)
+    {
+        return [verdict, note, below_verdict].join(separator);
     }
     report
 }

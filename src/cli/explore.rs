@@ -62,10 +62,10 @@ pub(super) struct ExploreArgs {
     #[arg(long, value_name = "N", help_heading = "Search bounds",
           value_parser = clap::value_parser!(u32).range(0..=i64::from(Bounds::FAULTS_MAX)))]
     pub(super) faults: Option<u32>,
-    // Despite its name, this option takes faults. The outcomes of runs belong to `--forbid`.
     /// Fault kinds to inject, comma-separated, or all
-    #[arg(long, value_name = "NAMES", value_delimiter = ',', long_help = outcomes_help(), help_heading = "Search bounds")]
-    pub(super) outcomes: Vec<FaultSelector>,
+    #[arg(id = "outcomes", long = "outcomes", value_name = "NAMES", value_delimiter = ',')]
+    #[arg(long_help = outcomes_help(), help_heading = "Search bounds")]
+    pub(super) selected_faults: Vec<FaultSelector>,
     // With this option, the extra runs still happen. The help calls them "the rest of the check".
     /// Leave out requests that the network copies
     ///
@@ -221,7 +221,7 @@ impl ExploreArgs {
     }
 
     fn requested_bounds(&self) -> Bounds {
-        let kinds: Vec<FaultKind> = if self.outcomes.is_empty() {
+        let kinds: Vec<FaultKind> = if self.selected_faults.is_empty() {
             FaultKind::USUAL.to_vec()
         } else {
             FaultKind::ALL.into_iter().filter(|kind| self.selects(FaultSelector::One(*kind))).collect()
@@ -251,13 +251,13 @@ impl ExploreArgs {
 
     /// Whether `--outcomes` includes this fault, by name or through `all`.
     fn selects(&self, fault: FaultSelector) -> bool {
-        self.outcomes.contains(&FaultSelector::All) || self.outcomes.contains(&fault)
+        self.selected_faults.contains(&FaultSelector::All) || self.selected_faults.contains(&fault)
     }
 
     /// Whether the user has set a bound, or has chosen a report with the search's statistics.
     fn needs_full_search(&self) -> bool {
         let has_limit = self.calls.is_some() || self.faults.is_some() || self.pauses.is_some();
-        let selects_faults = !self.outcomes.is_empty() || !self.delays.is_empty() || self.no_copies;
+        let selects_faults = !self.selected_faults.is_empty() || !self.delays.is_empty() || self.no_copies;
         has_limit || selects_faults || self.details || self.format != CiFormat::Text
     }
 

@@ -92,7 +92,7 @@ pub fn explore(options: &Explore) -> Result<u8, Failure> {
         scenario: options.scenario.clone(),
         calls: Some(options.calls),
         faults: Some(options.faults),
-        outcomes: options.outcomes.clone(),
+        selected_faults: options.outcomes.clone(),
         delays: options.delays.clone(),
         pauses: Some(options.pauses),
         forbid: options.forbid.clone(),

@@ -75,6 +75,11 @@ impl Trick {
 }
 
 impl ChallengeRules {
+    /// The most tricks in one game. Delivering or releasing a message is free.
+    pub(super) const fn trick_limit(&self) -> usize {
+        self.move_limit as usize
+    }
+
     /// Whether the player may use this trick while the run goes on.
     ///
     /// A level lists its tricks. Any other challenge offers the faults that it does not forbid. It can forbid all

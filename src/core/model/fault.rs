@@ -148,6 +148,20 @@ impl LookupFault {
     }
 }
 
+/// An optional index into [`FaultPlan::calls`], packed into four bytes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FaultIndex(u32);
+
+impl FaultIndex {
+    /// Beyond the end of every plan.
+    const NO_FAULT: Self = Self(u32::MAX);
+
+    #[inline]
+    pub(crate) fn new(index: Option<usize>) -> Self {
+        index.and_then(|index| u32::try_from(index).ok()).map_or(Self::NO_FAULT, Self)
+    }
+}
+
 impl FaultPlan {
     /// The entry for call number `call`, if any.
     #[inline]
@@ -156,15 +170,13 @@ impl FaultPlan {
     }
 
     /// Like [`Self::call`], but gives an index that the simulator keeps, so as not to search again for each message.
-    /// If there is no entry, the index is `u32::MAX`, at which [`Self::call_at_index`] finds nothing.
     #[inline]
-    pub(crate) fn index_of_call(&self, call: u32) -> u32 {
-        let index = self.calls.iter().position(|fault| fault.call.get() == call);
-        index.and_then(|index| u32::try_from(index).ok()).unwrap_or(u32::MAX)
+    pub(crate) fn index_of_call(&self, call: u32) -> FaultIndex {
+        FaultIndex::new(self.calls.iter().position(|fault| fault.call.get() == call))
     }
 
     #[inline]
-    pub(crate) fn call_at_index(&self, index: u32) -> Option<&CallFault> {
+    pub(crate) fn call_at_index(&self, FaultIndex(index): FaultIndex) -> Option<&CallFault> {
         self.calls.get(index as usize)
     }
 

@@ -11,6 +11,8 @@ pub(super) struct Agent {
     pub(super) wakes_at: Time,
     /// [`Agent::NEVER`] if no crash is pending.
     pub(super) crashes_at: Time,
+
+    // Its attempts.
     /// The current attempt, from 1. Zero before the first.
     pub(super) attempt: u32,
     /// The number of attempts that it no longer remembers. If a crash loses attempts 1 and 2, the agent takes attempt 3
@@ -24,10 +26,13 @@ pub(super) struct Agent {
     pub(super) attempt_started_at: Time,
     /// The start of the first attempt that it remembers.
     pub(super) first_attempt_at: Time,
+
+    // Waits that continue after a crash.
     /// The end of the current attempt's backoff, once that has started.
     pub(super) backoff_ends_at: Option<Time>,
     /// The time of the transport's next resend.
     pub(super) resends_at: Time,
+
     /// Which key it has under the key policy `per-run`: 1 at first, and one more after each restart that loses the key.
     pub(super) key_generation: u8,
 }
@@ -79,6 +84,11 @@ impl Agent {
     #[inline]
     pub(super) fn is_inactive(&self) -> bool {
         self.wakes_at == Self::NEVER
+    }
+
+    #[inline]
+    pub(super) fn has_crash_ahead(&self) -> bool {
+        self.crashes_at != Self::NEVER
     }
 
     /// Makes the agent take its next attempt for its first.

@@ -344,7 +344,7 @@ impl<R: Recorder> Run<'_, R> {
             starts_again_at = self.time_of_repeated_turn().unwrap_or(Agent::NEVER);
         }
 
-        if self.agent.crashes_at != Agent::NEVER {
+        if self.agent.has_crash_ahead() {
             // A later crash is harmless if the agent will still remember that it has finished.
             self.skip_harmless_crashes();
         }

@@ -26,20 +26,20 @@ impl<R: Recorder> Run<'_, R> {
         match what {
             // The service looks at a request when it arrives, when an earlier request with its key has ended, and when
             // its own processing ends. One arm handles all three, so that `serve` is inlined only once.
-            ScheduledAction::Request(call)
-            | ScheduledAction::KeyWaitEnds(call)
-            | ScheduledAction::ProcessingEnds(call) => {
-                if let ScheduledAction::Request(_) = what {
+            ScheduledAction::Request { call }
+            | ScheduledAction::KeyWaitEnds { call }
+            | ScheduledAction::ProcessingEnds { call } => {
+                if let ScheduledAction::Request { .. } = what {
                     self.log_event(agent, EventKind::Arrived(message));
                 }
-                let has_finished_processing = matches!(what, ScheduledAction::ProcessingEnds(_));
+                let has_finished_processing = matches!(what, ScheduledAction::ProcessingEnds { .. });
                 self.serve(agent, message, call, has_finished_processing);
             }
             ScheduledAction::Response { call, answer } => {
                 self.acknowledge(call, answer);
                 self.on_response(message, call, answer);
             }
-            ScheduledAction::Lookup(number) => self.serve_lookup(agent, message, number),
+            ScheduledAction::Lookup { number } => self.serve_lookup(agent, message, number),
             ScheduledAction::LookupResult { to: in_reply_to, result } => {
                 self.on_lookup_result(message, in_reply_to, result);
             }
@@ -78,7 +78,7 @@ impl<R: Recorder> Run<'_, R> {
         let SentCall { attempt, call, key, args, .. } = sent;
         let request = Payload::Request { attempt, call, copy_of: None, key, args };
         let delivery = self.delivery(planned, Stream::Request, call);
-        self.send(agent, request, delivery, ScheduledAction::Request(call));
+        self.send(agent, request, delivery, ScheduledAction::Request { call });
     }
 
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
@@ -101,7 +101,8 @@ impl<R: Recorder> Run<'_, R> {
         let planned = self.faults.lookup(number).map_or(MessageDelivery::Delivered, |fault| fault.request);
         let is_reset = planned == MessageDelivery::Reset;
         let delivery = if is_reset { Delivery::Lost } else { self.delivery(planned, Stream::Lookup, number) };
-        let lookup = self.send(agent, Payload::Lookup { attempt, number }, delivery, ScheduledAction::Lookup(number));
+        let lookup =
+            self.send(agent, Payload::Lookup { attempt, number }, delivery, ScheduledAction::Lookup { number });
 
         // After a reset, the service never sees the lookup, and the client gets an error.
         if is_reset {
@@ -177,7 +178,7 @@ impl<R: Recorder> Run<'_, R> {
             RequestDelivery::Once(_) | RequestDelivery::Refused => Delivery::Lost,
             RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. } => Delivery::Arrives(on_time),
         };
-        let original = self.send(agent, request(None), first_delivery, ScheduledAction::Request(call));
+        let original = self.send(agent, request(None), first_delivery, ScheduledAction::Request { call });
 
         match planned {
             RequestDelivery::Copied { copies, apart } => {
@@ -185,7 +186,7 @@ impl<R: Recorder> Run<'_, R> {
                 for _ in 1..copies.get() {
                     delay = delay + apart;
                     let delivery = Delivery::Arrives(on_time + delay);
-                    self.send(agent, request(Some(original)), delivery, ScheduledAction::Request(call));
+                    self.send(agent, request(Some(original)), delivery, ScheduledAction::Request { call });
                 }
             }
             RequestDelivery::Leased { lease, deliveries } => {
@@ -217,7 +218,7 @@ impl<R: Recorder> Run<'_, R> {
         let SentCall { attempt, call, key, args, fault_index } = self.sent_call(call);
         let arrives = self.now + self.scenario.network.latency;
         let copy = Payload::Request { attempt, call, copy_of: Some(original), key, args };
-        self.send(agent, copy, Delivery::Arrives(arrives), ScheduledAction::Request(call));
+        self.send(agent, copy, Delivery::Arrives(arrives), ScheduledAction::Request { call });
 
         if let Some(fault) = self.faults.call_at_index(fault_index)
             && let RequestDelivery::Leased { lease, .. } = fault.request

@@ -4,6 +4,7 @@
 //!
 //! An event names its request or lookup by number. The run keeps the content as a [`SentCall`] or a [`LookupQuery`].
 
+use crate::model::fault::FaultIndex;
 use crate::model::{AgentId, ArgsId, Time};
 use crate::trace::{ChargeId, Key, MessageId, Response};
 
@@ -20,10 +21,10 @@ pub(super) struct ScheduledEvent {
 #[derive(Clone, Copy, Debug)]
 #[repr(u8)]
 pub(super) enum ScheduledAction {
-    /// The request of this call reaches the service.
-    Request(u32),
-    /// This lookup reaches the service.
-    Lookup(u32),
+    /// A request reaches the service.
+    Request { call: u32 },
+    /// A lookup reaches the service.
+    Lookup { number: u32 },
     /// A response reaches the agent.
     Response { call: u32, answer: Response },
     /// A lookup's result reaches the agent.
@@ -33,9 +34,9 @@ pub(super) enum ScheduledAction {
         result: LookupResult,
     },
     /// The service re-examines a request that had to wait for an earlier one with the same key.
-    KeyWaitEnds(u32),
+    KeyWaitEnds { call: u32 },
     /// The service finishes processing a request.
-    ProcessingEnds(u32),
+    ProcessingEnds { call: u32 },
     /// A request's lease expires.
     LeaseEnds { call: u32, deliveries_left: u32 },
     /// A person reads the ledger, and decides about the agent's operation.
@@ -50,8 +51,8 @@ pub(super) struct SentCall {
     pub(super) call: u32,
     pub(super) key: Option<Key>,
     pub(super) args: ArgsId,
-    /// The index of its entry in the fault plan, for `FaultPlan::call_at_index`. It is out of range if there is none.
-    pub(super) fault_index: u32,
+    /// Its entry in the fault plan, if it has one.
+    pub(super) fault_index: FaultIndex,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -70,7 +71,9 @@ pub(super) enum LookupQuery {
         since: Option<Time>,
     },
     Key(Key),
-    Customer(u32),
+    Customer {
+        customer_id: u32,
+    },
     Charge(ChargeId),
     All,
 }
@@ -86,7 +89,7 @@ pub(super) struct EventQueue {
 impl ScheduledEvent {
     /// Whether this is internal to the service rather than a message.
     pub(super) const fn is_service_work(&self) -> bool {
-        matches!(self.what, ScheduledAction::KeyWaitEnds(_) | ScheduledAction::ProcessingEnds(_))
+        matches!(self.what, ScheduledAction::KeyWaitEnds { .. } | ScheduledAction::ProcessingEnds { .. })
     }
 
     /// The sort key. At the same instant, work finishes first, then messages arrive, then lookups read and leases
@@ -94,13 +97,15 @@ impl ScheduledEvent {
     #[inline]
     const fn rank(&self) -> u64 {
         let order_in_instant = match self.what {
-            ScheduledAction::ProcessingEnds(_) => 0,
+            ScheduledAction::ProcessingEnds { .. } => 0,
             // A held request must see the result of the work that it waited for, so it counts as a new arrival.
-            ScheduledAction::Request(_)
-            | ScheduledAction::KeyWaitEnds(_)
+            ScheduledAction::Request { .. }
+            | ScheduledAction::KeyWaitEnds { .. }
             | ScheduledAction::Response { .. }
             | ScheduledAction::LookupResult { .. } => 1,
-            ScheduledAction::Lookup(_) | ScheduledAction::LeaseEnds { .. } | ScheduledAction::PersonChecksLedger => 2,
+            ScheduledAction::Lookup { .. }
+            | ScheduledAction::LeaseEnds { .. }
+            | ScheduledAction::PersonChecksLedger => 2,
         };
         // The order is below 4, so it fits in the two lowest bits.
         self.at.as_ms() << 2 | order_in_instant
@@ -124,14 +129,14 @@ impl EventQueue {
     pub(super) fn has_event_for_call(&self, call: u32) -> bool {
         self.latest_first.iter().any(|event| match event.what {
             // An expiring lease counts, because it redelivers the request.
-            ScheduledAction::Request(number)
-            | ScheduledAction::KeyWaitEnds(number)
-            | ScheduledAction::ProcessingEnds(number)
+            ScheduledAction::Request { call: number }
+            | ScheduledAction::KeyWaitEnds { call: number }
+            | ScheduledAction::ProcessingEnds { call: number }
             | ScheduledAction::Response { call: number, .. }
             | ScheduledAction::LeaseEnds { call: number, .. } => number == call,
-            ScheduledAction::Lookup(_) | ScheduledAction::LookupResult { .. } | ScheduledAction::PersonChecksLedger => {
-                false
-            }
+            ScheduledAction::Lookup { .. }
+            | ScheduledAction::LookupResult { .. }
+            | ScheduledAction::PersonChecksLedger => false,
         })
     }
 

@@ -89,33 +89,35 @@ impl<R: Recorder> Run<'_, R> {
 
         let fingerprint = self.args_classes.of(sent.args).fingerprint;
         match self.state.store.decide(&self.scenario.contract, self.now, sent.key, fingerprint) {
-            StoreDecision::Process if self.scenario.contract.processing == SimDuration::ZERO => {
-                return Admission::CommitNow;
-            }
+            StoreDecision::Process if self.scenario.contract.processing == SimDuration::ZERO => Admission::CommitNow,
             StoreDecision::Process => {
                 self.begin_processing(agent, request, call);
-                return Admission::Waiting;
+                Admission::Waiting
             }
             StoreDecision::Replay(charge) => {
                 self.log_event(agent, EventKind::Replayed { charge, request });
                 self.send_replay_or_error(agent, request, call, Response::Success { charge, replayed: true });
+                Admission::EndedWithoutCharge
             }
             StoreDecision::ReplayError => {
                 self.log_event(agent, EventKind::Failed { request, replayed: true });
                 self.send_replay_or_error(agent, request, call, Response::Error { replayed: true });
+                Admission::EndedWithoutCharge
             }
-            StoreDecision::Refuse(refusal) => self.refuse(agent, request, call, refusal),
+            StoreDecision::Refuse(refusal) => {
+                self.refuse(agent, request, call, refusal);
+                Admission::EndedWithoutCharge
+            }
             StoreDecision::WaitForKey(until) => {
                 // `None` if the earlier request has crashed and its lock never expires. This one then waits forever.
                 if let Some(at) = until {
-                    let what = ScheduledAction::KeyWaitEnds(call);
+                    let what = ScheduledAction::KeyWaitEnds { call };
                     self.state.queue.push(ScheduledEvent { at, agent, message: request, what });
                 }
                 self.log_event(agent, EventKind::Held { request, until });
-                return Admission::Waiting;
+                Admission::Waiting
             }
         }
-        Admission::EndedWithoutCharge
     }
 
     /// Adds a request's charge to the ledger.
@@ -168,7 +170,7 @@ impl<R: Recorder> Run<'_, R> {
         if let Some(key) = self.key_to_store(sent) {
             self.state.store.insert_key(self.key_entry(key, request, sent, KeyState::Running { until }));
         }
-        let what = ScheduledAction::ProcessingEnds(call);
+        let what = ScheduledAction::ProcessingEnds { call };
         self.state.queue.push(ScheduledEvent { at: until, agent, message: request, what });
         self.log_event(agent, EventKind::Began { request, until });
     }
@@ -272,15 +274,9 @@ impl<R: Recorder> Run<'_, R> {
             }
             return true;
         }
-        match planned {
-            ServiceOutcome::Unavailable => self.refuse(agent, request, sent.call, Refusal::Unavailable),
-            ServiceOutcome::RateLimited { retry_after } => {
-                let secs = retry_after.as_ms().div_ceil(1_000);
-                let retry_after_s = u16::try_from(secs).unwrap_or(u16::MAX);
-                self.refuse(agent, request, sent.call, Refusal::RateLimited { retry_after_s });
-            }
-            _ => return false,
-        }
+
+        let Some(refusal) = injected_refusal(planned) else { return false };
+        self.refuse(agent, request, sent.call, refusal);
         true
     }
 
@@ -326,5 +322,18 @@ impl<R: Recorder> Run<'_, R> {
             self.commit(agent, request, sent);
         }
         self.log_event(agent, EventKind::ServiceCrashed { request, key_recorded });
+    }
+}
+
+/// The 503 or 429 that the fault plan asks for, if any.
+#[inline]
+fn injected_refusal(planned: ServiceOutcome) -> Option<Refusal> {
+    match planned {
+        ServiceOutcome::Unavailable => Some(Refusal::Unavailable),
+        ServiceOutcome::RateLimited { retry_after } => {
+            let secs = retry_after.as_ms().div_ceil(1_000);
+            Some(Refusal::RateLimited { retry_after_s: u16::try_from(secs).unwrap_or(u16::MAX) })
+        }
+        _ => None,
     }
 }

@@ -230,8 +230,8 @@ impl ServiceStore {
                     row.look_alike_id == Some(look_alike_id) && since.is_none_or(|since| row.is_committed_since(since))
                 }
                 LookupQuery::Key(key) => row.key == Some(key),
-                LookupQuery::Customer(customer) => {
-                    row.look_alike_id.and_then(|look_alike_id| classes.customer(look_alike_id)) == Some(customer)
+                LookupQuery::Customer { customer_id } => {
+                    row.look_alike_id.and_then(|look_alike_id| classes.customer(look_alike_id)) == Some(customer_id)
                 }
                 LookupQuery::Charge(charge) => *id == charge,
                 LookupQuery::All => true,

@@ -27,19 +27,24 @@ use crate::trace::{EventKind, Message, steps};
 impl Game {
     /// The moves at this stop. [`Move::Proceed`] comes first, if it is allowed.
     pub fn legal_moves(&self) -> Vec<Move> {
-        let mut moves = match self.stop_reason {
-            StopReason::End => return Vec::new(),
-            // Before the run, the player can toggle circumstances.
-            StopReason::Opening => return [Move::Proceed].into_iter().chain(self.toggles()).collect(),
-            StopReason::BeforeSecondCall(_) => return vec![Move::Proceed, Move::Trick(Trick::Reword)],
+        let proceed = std::iter::once(Move::Proceed);
+        match self.stop_reason {
+            StopReason::MessageInFlight(_) | StopReason::BetweenMessages => {
+                proceed.chain(self.tricks_and_releases()).collect()
+            }
             // Nothing else happens until a held message is released, so the player cannot just proceed.
-            StopReason::Idle => Vec::new(),
-            StopReason::MessageInFlight(_) | StopReason::BetweenMessages => vec![Move::Proceed],
-        };
-        moves.extend(self.possible_tricks(&[Trick::Lose, Trick::Hold]));
-        moves.extend((0..HANDS).filter(|hand| self.may_release(*hand)).map(Move::Release));
-        moves.extend(self.possible_tricks(&[Trick::Copy, Trick::Crash, Trick::SecondWorker, Trick::SecondOperation]));
-        moves
+            StopReason::Idle => self.tricks_and_releases().collect(),
+            StopReason::Opening => proceed.chain(self.toggles()).collect(),
+            StopReason::BeforeSecondCall(_) => vec![Move::Proceed, Move::Trick(Trick::Reword)],
+            StopReason::End => Vec::new(),
+        }
+    }
+
+    fn tricks_and_releases(&self) -> impl Iterator<Item = Move> {
+        let releases = (0..HANDS).filter(|hand| self.may_release(*hand)).map(Move::Release);
+        let other_tricks =
+            self.possible_tricks(&[Trick::Copy, Trick::Crash, Trick::SecondWorker, Trick::SecondOperation]);
+        self.possible_tricks(&[Trick::Lose, Trick::Hold]).chain(releases).chain(other_tricks)
     }
 
     /// The game at its next stop, after the player has made one of [`Game::legal_moves`].
@@ -80,7 +85,7 @@ impl Game {
     /// The moves that turn a circumstance on or off before the run. Once no trick is left, they can only turn one off.
     fn toggles(&self) -> impl Iterator<Item = Move> {
         let rules = self.challenge.rules();
-        let can_turn_on = self.trick_count() < rules.move_limit as usize;
+        let can_turn_on = self.trick_count() < rules.trick_limit();
         (0..rules.offered_circumstances.len())
             .map(Move::ToggleCircumstance)
             .filter(move |toggle| can_turn_on || self.has_played(*toggle))
@@ -89,7 +94,7 @@ impl Game {
     /// Whether the rules offer a trick, and the player has one left.
     fn has_trick_left(&self, trick: Trick) -> bool {
         let rules = self.challenge.rules();
-        if !rules.offers_trick(trick) || self.trick_count() >= rules.move_limit as usize {
+        if !rules.offers_trick(trick) || self.trick_count() >= rules.trick_limit() {
             return false;
         }
         // A trick that adds a circumstance, such as a crash, can be played once.

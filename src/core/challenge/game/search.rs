@@ -23,8 +23,7 @@ impl ChallengeSpec {
     /// Plays every game without a trick, then every game with up to one, and so on, until one wins.
     pub fn play_every_game(&self) -> GameSearchResult {
         let Ok(start) = Game::new(self) else { return GameSearchResult::Incomplete };
-        // The limit in the rules counts only tricks. Other moves, such as releasing a held message, are free.
-        let most_tricks = self.rules.move_limit as usize;
+        let most_tricks = self.rules.trick_limit();
         for trick_limit in 0..most_tricks {
             let result = self.play_within_limit(&start, trick_limit);
             if !matches!(result, GameSearchResult::Unwinnable { .. }) {

@@ -72,14 +72,15 @@ impl ChallengeSpec {
         // The extra runs go beyond the moves. They try an agent crash, and *exhaustion*, in which every attempt fails.
         // Only one failure is returned. Those that the client can prevent come first, and among equals, the crashes.
         let extra_runs = self.crash_and_exhaustion_runs(spec);
-        let exhaustion_failure = match find_failure(&extra_runs) {
-            Some(failure) if is_crash(&failure) => {
-                let outcome = harm(failure.counterexample.kind);
-                let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", failure.describe()));
-                return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(failure) };
-            }
-            other => other,
+        let (crash_failure, exhaustion_failure) = match find_failure(&extra_runs) {
+            Some(failure) if is_crash(&failure) => (Some(failure), None),
+            other => (None, other),
         };
+        if let Some(failure) = crash_failure {
+            let outcome = harm(failure.counterexample.kind);
+            let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", failure.describe()));
+            return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(failure) };
+        }
 
         // The fix must ask a person after the last timeout, because "failed" or "completed" would be a guess.
         if !ends_by_asking_person(&spec.settings().strategy) {

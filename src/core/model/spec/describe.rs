@@ -117,16 +117,18 @@ fn describe_left_out(circumstance: &Circumstance) -> String {
 }
 
 fn describe_service(contract: &Contract) -> String {
-    let keys = match (contract.keys, contract.retention.limit()) {
-        (Keys::Ignored, _) => return "the service ignores keys".to_owned(),
-        (Keys::Refused, _) => return "the service refuses keys".to_owned(),
-        (Keys::Stored | Keys::Required, None) => "the service honours keys".to_owned(),
-        (Keys::Stored | Keys::Required, Some(retention)) => format!("the service keeps keys for {}", retention.human()),
+    let recording = match contract.recorded {
+        KeyRecording::WithEffect => "",
+        KeyRecording::Before => ", and stores each before its effect",
+        KeyRecording::After => ", and stores each after its effect",
     };
-    match contract.recorded {
-        KeyRecording::WithEffect => keys,
-        KeyRecording::Before => keys + ", and stores each before its effect",
-        KeyRecording::After => keys + ", and stores each after its effect",
+    match (contract.keys, contract.retention.limit()) {
+        (Keys::Ignored, _) => "the service ignores keys".to_owned(),
+        (Keys::Refused, _) => "the service refuses keys".to_owned(),
+        (Keys::Stored | Keys::Required, None) => format!("the service honours keys{recording}"),
+        (Keys::Stored | Keys::Required, Some(retention)) => {
+            format!("the service keeps keys for {}{recording}", retention.human())
+        }
     }
 }
 

@@ -94,11 +94,11 @@ impl Live {
         self.now = self.now.max(due.at);
 
         match due.what {
-            ScheduledAction::Request(call) => self.on_request(call, due),
+            ScheduledAction::Request { call } => self.on_request(call, due),
             // The mock service continues a request that had to wait for another, or that took time to process.
-            ScheduledAction::KeyWaitEnds(call) | ScheduledAction::ProcessingEnds(call) => self.serve(call, due),
+            ScheduledAction::KeyWaitEnds { call } | ScheduledAction::ProcessingEnds { call } => self.serve(call, due),
             ScheduledAction::Response { call, answer } => self.on_response(due.agent, due.message, call, answer),
-            ScheduledAction::Lookup(number) => self.on_lookup(number, due),
+            ScheduledAction::Lookup { number } => self.on_lookup(number, due),
             ScheduledAction::LookupResult { to, result } => self.on_lookup_result(due.agent, due.message, to, result),
             // A redelivery involves no client, so the simulator handles it alone.
             ScheduledAction::LeaseEnds { call, .. } => self.run_step(call, |simulator| simulator.dispatch(due)),

@@ -12,12 +12,9 @@
 
 use super::Live;
 use crate::model::draw::{self, Stream};
-use crate::model::fault::{Call, CallFault, Outage};
+use crate::model::fault::{Call, CallFault, FaultIndex, Outage};
 use crate::model::number::find_or_push;
 use crate::model::{Fault, FaultPlan, Scenario, SimDuration, Text, Time};
-
-/// The index that a call stores if no entry applies to it. It is beyond the end of every plan.
-const NO_FAULT: u32 = u32::MAX;
 
 /// Selects the calls that get a fault.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -64,8 +61,8 @@ pub(super) struct LiveFaults {
 }
 
 impl Live {
-    /// Decides which entry of `simulator_plan` applies to a call. Returns its index, or [`NO_FAULT`].
-    pub(super) fn choose_fault(&mut self, call: u32) -> u32 {
+    /// Decides which entry of `simulator_plan` applies to a call, if any.
+    pub(super) fn choose_fault(&mut self, call: u32) -> FaultIndex {
         let index = self.faults.choose_for_call(call, self.scenario.seed);
         // Choosing a fault may have added this call to `shown_in_trace`.
         if let Some(shown_in_trace) = self.faults.take_update_for_trace() {
@@ -171,13 +168,12 @@ impl LiveFaults {
         Some(self.shown_in_trace.clone())
     }
 
-    /// Chooses a call's fault, and returns the index of its entry in `simulator_plan`, or [`NO_FAULT`].
-    fn choose_for_call(&mut self, call: u32, seed: u32) -> u32 {
+    fn choose_for_call(&mut self, call: u32, seed: u32) -> FaultIndex {
         let index = match self.armed.take() {
             Some(fault) => self.inject_armed(&fault, call),
             None => self.inject_scheduled(call, seed),
         };
-        index.and_then(|index| u32::try_from(index).ok()).unwrap_or(NO_FAULT)
+        FaultIndex::new(index)
     }
 
     /// Gives a call the scenario's entry that the schedule selects, if any. Returns its index in `simulator_plan`.

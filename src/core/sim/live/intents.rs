@@ -57,7 +57,8 @@ impl Live {
         let args_fingerprint = self.interner.args_classes.of(request.args).fingerprint;
         let decision = self.simulator.store.decide(&self.scenario.contract, self.now, request.key, args_fingerprint);
         // A request that finishes processing has passed the key check earlier, and would commit now.
-        let would_charge = matches!(due.what, ScheduledAction::ProcessingEnds(_)) || decision == StoreDecision::Process;
+        let would_charge =
+            matches!(due.what, ScheduledAction::ProcessingEnds { .. }) || decision == StoreDecision::Process;
         if !would_charge {
             // The service's usual key check will replay, refuse or hold this request.
             return self.run_step(call, |simulator| simulator.dispatch(due));
@@ -66,9 +67,9 @@ impl Live {
         self.run_step(call, |simulator| {
             match due.what {
                 // Release the key that the request reserved when its processing began.
-                ScheduledAction::ProcessingEnds(_) => simulator.state.store.release_key(request.key, due.message),
+                ScheduledAction::ProcessingEnds { .. } => simulator.state.store.release_key(request.key, due.message),
                 // This path skips `dispatch`, which normally logs the arrival.
-                ScheduledAction::Request(_) => simulator.log_event(due.agent, EventKind::Arrived(due.message)),
+                ScheduledAction::Request { .. } => simulator.log_event(due.agent, EventKind::Arrived(due.message)),
                 _ => {}
             }
             simulator.refuse(due.agent, due.message, call, Refusal::Status { status: 400 });

@@ -150,7 +150,7 @@ impl Interner {
             Query::Customer(name) | Query::Newest(Newest { customer: Some(name), .. }) => {
                 // Charges without a customer are interned under the empty name, and a query must not find them by it.
                 let known = if name.is_empty() { None } else { self.customers.get(name) };
-                LookupQuery::Customer(known.copied().unwrap_or(UNKNOWN_ID))
+                LookupQuery::Customer { customer_id: known.copied().unwrap_or(UNKNOWN_ID) }
             }
             Query::Like(args, since) => {
                 let fields = self.canonical_lookup_fields(args);

@@ -34,7 +34,7 @@ enum Effects {
     /// The caller counts effects, but could not this time. A later count can still show them.
     CountFailed,
     /// The caller never counts, and the response does not tell.
-    InDoubt,
+    InDoubt { reason: &'static str },
 }
 
 impl Live {
@@ -51,14 +51,19 @@ impl Live {
         let effects = match counted_effects {
             Some(count) => Effects::Known(count),
             None if caller_counts_effects => Effects::CountFailed,
-            None => self.infer_effects_or_mark_unknown(call, outcome),
+            None => self.infer_effects(call, outcome),
         };
 
-        if let Effects::Known(count) = effects {
-            for _ in 0..count {
-                self.commit_new_effect(request, call);
+        match effects {
+            Effects::Known(count) => {
+                for _ in 0..count {
+                    self.commit_new_effect(request, call);
+                }
             }
+            Effects::InDoubt { reason } => self.mark_unknown_because(reason),
+            Effects::CountFailed => {}
         }
+
         let has_new_effect = matches!(effects, Effects::Known(1..));
         // If the service replays its response to a request from before this run, the ledger lacks the original effect.
         if !has_new_effect && outcome == UpstreamOutcome::Replayed && self.original_predates_run(call) {
@@ -79,25 +84,23 @@ impl Live {
         self.send_upstream_response(request, call, outcome.response(charge, is_shown_as_replay))
     }
 
-    /// The number of new effects, judged by the response alone. If that is in doubt, the verdict becomes unknown.
-    fn infer_effects_or_mark_unknown(&mut self, call: u32, outcome: UpstreamOutcome) -> Effects {
-        let doubt = match outcome {
+    /// The number of new effects, judged by the response alone.
+    fn infer_effects(&self, call: u32, outcome: UpstreamOutcome) -> Effects {
+        match outcome {
             // An error may hide an effect. A rejection or a replay normally adds none, but this API was released with
             // the same cautious verdict and warning for all three.
             UpstreamOutcome::Refused(_) | UpstreamOutcome::Failed | UpstreamOutcome::Replayed => {
-                FAILURE_MAY_HAVE_EFFECT
+                Effects::InDoubt { reason: FAILURE_MAY_HAVE_EFFECT }
             }
             // A second success under one key may be a second effect, or a replay that the service has not marked.
             UpstreamOutcome::Done | UpstreamOutcome::New | UpstreamOutcome::Unclear if self.has_charged_key(call) => {
-                KEY_REPEATED
+                Effects::InDoubt { reason: KEY_REPEATED }
             }
             // A success such as a redirect may have had no effect.
-            UpstreamOutcome::Unclear => UNCLEAR,
+            UpstreamOutcome::Unclear => Effects::InDoubt { reason: UNCLEAR },
             // No earlier charge has this request's key, so the success counts as one new effect.
-            UpstreamOutcome::Done | UpstreamOutcome::New => return Effects::Known(1),
-        };
-        self.mark_unknown_because(doubt);
-        Effects::InDoubt
+            UpstreamOutcome::Done | UpstreamOutcome::New => Effects::Known(1),
+        }
     }
 
     /// Why a request may still have a late effect. `None` if no such effect is expected.
@@ -129,7 +132,7 @@ impl Live {
     /// The charge that the response names in the trace.
     fn charge_for_response(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<ChargeId> {
         match effects {
-            Effects::InDoubt => None,
+            Effects::InDoubt { .. } => None,
             // A `New` response cannot mean an earlier charge, and its own effect has not been counted yet.
             Effects::CountFailed | Effects::Known(0) if outcome == UpstreamOutcome::New => None,
             _ => self.own_or_replayed_charge(call, outcome),
