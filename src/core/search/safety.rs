@@ -21,6 +21,14 @@
 //! | `LateRequests` | Every request arrives before a person looks in the ledger. |
 //! | `Witness` | Any other assumption, such as that two requests never overlap |
 //!
+//! A witness with any of these triggers fails the check if it ends in a forbidden duplicate or false report. But the
+//! check skips these witnesses, so they cannot fail it:
+//!
+//! - An *illustration*: a far-fetched run that only shows why an assumption is needed.
+//! - A witness that needs a copied request, if the bounds exclude copies.
+//! - A witness with a reworded retry, if its scenario is invalid.
+//! - A witness with too many events. Of these four cases, only this one sets [`ExtraRuns::is_partial`].
+//!
 //! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
 
 pub(crate) mod assumed;
@@ -238,6 +246,9 @@ impl ExtraRuns {
                 match witness.run_within(bounds, spec) {
                     Ok(run) => self.runs.push(ExtraRun { trigger, run, assumption_index: Some(index) }),
                     Err(WitnessError::TooManyEvents) => self.is_partial = true,
+                    // `OutsideCheck` is an illustration or needs a copy that the bounds exclude, so it must not count.
+                    // `InvalidScenario` has no valid run to judge, as when a rewording makes the arguments too large.
+                    // Any failure that only this witness exposes is then missed, and the check is not marked partial.
                     Err(WitnessError::OutsideCheck | WitnessError::InvalidScenario) => {}
                 }
             }

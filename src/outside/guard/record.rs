@@ -18,7 +18,7 @@
 //! if all of these hold:
 //!
 //! 1. The repeat has the call's directory and environment, and no conflicting answer to a question such as "Confirm?".
-//! 2. The client has not seen the result, either as a reply or quoted in a warning.
+//! 2. The client had not seen the result when the repeat arrived, and no warning has quoted the result.
 //! 3. The call started within the [`REPLAY_PERIOD`].
 //! 4. The result is not *outdated*. It becomes outdated whenever another write starts or ends, because that write may
 //!    undo this one, as "light off" undoes "light on".
@@ -190,7 +190,7 @@ pub(super) struct Record {
     pub(super) warning_period_ends_at: Option<Timestamp>,
 
     // Limits on replaying the result.
-    /// The end of the [`REPLAY_PERIOD`]. It is cleared by [`Self::mark_result_outdated`].
+    /// The end of the [`REPLAY_PERIOD`]. `None` once the result is outdated, as after another write.
     pub(super) replay_until: Option<Timestamp>,
     /// Whether a warning has quoted the result. A client that calls again after reading it wants a new write.
     pub(super) was_result_quoted_in_warning: bool,

@@ -37,20 +37,24 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
         return vec![Preconditions::default(); commands.len()];
     }
 
-    // A *chain* is a series of commands joined by `&&`. In `echo a; make && echo b && x; y`, the marker "b" is a
-    // precondition only of `x`, the rest of its chain. "a" is always printed, so it is a precondition even of `y`.
+    // A *chain* is a series of commands joined by `&&`. In `echo start; make && echo built && curl ...; git push`, the
+    // marker "built" is a precondition only of curl, the rest of its chain. "start" is always printed, so it is a
+    // precondition even of `git push`.
     let mut for_rest_of_chain = Preconditions::default();
     let mut for_rest_of_line = Preconditions::default();
     let mut chain_follows_or = false;
     let mut by_command = Vec::new();
 
     for (index, command) in commands.iter().enumerate() {
+        // Phase 1: record this command's preconditions, which come from earlier commands.
+
         // A command inside `$(...)` is not treated as part of the chain, and its output is not printed.
         if command.is_substituted {
             by_command.push(for_rest_of_line.clone());
             continue;
         }
-        // An assignment is not a command, so in `A=1 && curl ...`, curl starts the chain.
+        // `SequenceButMayNotRun` is the `; A=1 &&` in `make; A=1 && curl ...`. An assignment is not listed as a
+        // command, so curl starts the chain.
         let starts_chain =
             matches!(command.separator_before, Separator::Sequence | Separator::SequenceButMayNotRun | Separator::Or);
         if starts_chain {
@@ -58,6 +62,8 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
             chain_follows_or = command.separator_before == Separator::Or;
         }
         by_command.push(for_rest_of_chain.clone());
+
+        // Phase 2: if this command is an `echo` or `cd`, make it a precondition of later commands.
 
         // In `make || echo failed && curl ...`, curl may run although `echo` did not.
         if chain_follows_or {

@@ -4,11 +4,20 @@
 //! selected tool is *intercepted* instead: the engine decides when and how often the server gets it, and what the
 //! client gets back. The engine does that by passing the call through a simulated network.
 //!
-//! The client is disconnected if it closes its output, if the server exits, or if a fault breaks the connection. That
-//! ends the run. The proxy keeps the server's input open until the final count of effects, and then closes it.
-//!
 //! The proxy also makes calls of its own. With `--count-tool list_orders`, it calls that tool to count the effects, and
 //! keeps the response from the client.
+//!
+//! # Shutdown
+//!
+//! 1. The proxy disconnects the client if the client closes its output (`relay_client`, after a wait for responses), if
+//!    the server's output ends (`relay_server`), or if a fault breaks the connection (`intercept`).
+//! 2. `StdioLab`, which runs the proxy, notices that and tells the engine to finish the run. A signal or the lab's time
+//!    limit starts the shutdown at this step.
+//! 3. The engine delivers delayed requests, waits for the server's responses, and asks for the final count of effects.
+//! 4. The proxy's `EffectMeter` takes that count. The server's input is still open, because `--count-tool` needs it.
+//! 5. The future from `StdioProxy::start` disconnects the client if it is still connected, stops both relay tasks, and
+//!    closes the server's input.
+//! 6. That future gives the server up to [`SHUTDOWN_TIMEOUT`] to exit, and then kills it by dropping its `Process`.
 
 use std::ffi::OsString;
 use std::sync::atomic::AtomicBool;
@@ -70,7 +79,7 @@ pub(in crate::lab) struct StdioProxy {
     interceptor: Interceptor,
     tool_patterns: Vec<String>,
     /// `None` once the server's input is closed.
-    server: Mutex<Option<LineSender>>,
+    server_input: Mutex<Option<LineSender>>,
     /// `None` once the client has gone.
     client: watch::Sender<Option<LineSender>>,
     pending: PendingRequests,
@@ -81,15 +90,16 @@ pub(in crate::lab) struct StdioProxy {
 impl StdioProxy {
     /// Attaches to the engine. The future relays messages until the run ends, and then shuts the server down.
     pub(in crate::lab) fn start(client: Pipes, server: ServerProcess, engine: Engine) -> impl Future<Output = ()> {
-        let ServerProcess { mut process, pipes: server, tool_patterns } = server;
+        let ServerProcess { mut process, pipes: server_pipes, tool_patterns } = server;
         // The proxy owns the meter, which counts the server's effects by calling `--count-tool` through that same
         // proxy.
         let proxy = Arc::new_cyclic(|proxy| {
+            // The meter only passes the timeout to the engine, which waits that long for responses in shutdown step 3.
             let meter = EffectMeter::new(engine.clone(), effect_counter(&engine, proxy.clone()), SHUTDOWN_TIMEOUT);
             Self {
                 interceptor: Interceptor::new(engine, meter),
                 tool_patterns,
-                server: Mutex::new(Some(server.outgoing)),
+                server_input: Mutex::new(Some(server_pipes.outgoing)),
                 client: watch::Sender::new(Some(client.outgoing)),
                 pending: PendingRequests::default(),
                 count_session: Mutex::default(),
@@ -98,7 +108,7 @@ impl StdioProxy {
         async move {
             let mut relays = JoinSet::new();
             relays.spawn(Arc::clone(&proxy).relay_client(client.incoming));
-            relays.spawn(Arc::clone(&proxy).relay_server(server.incoming));
+            relays.spawn(Arc::clone(&proxy).relay_server(server_pipes.incoming));
 
             // Take each count that the engine asks for, up to the one that ends the run. The loop also ends if the
             // engine can never ask again.
@@ -111,7 +121,7 @@ impl StdioProxy {
             proxy.disconnect_client();
             relays.shutdown().await;
             // The end of its input tells the server to exit.
-            *proxy.server.lock() = None;
+            *proxy.server_input.lock() = None;
             let never_interrupted = AtomicBool::new(false);
             _ = spawn_blocking(move || process.wait_for_exit(SHUTDOWN_TIMEOUT, &never_interrupted)).await;
         }
@@ -135,6 +145,8 @@ impl StdioProxy {
     }
 
     fn is_client_waiting_for_server(&self) -> bool {
+        // `waiting()` counts the intercepted calls that the client still waits for, even if a fault has lost them.
+        // `upstream_in_flight()` counts the deliveries that the server is handling.
         self.interceptor.engine.inspect(|simulator, _| simulator.waiting() > 0 && simulator.upstream_in_flight() > 0)
     }
 
@@ -168,6 +180,8 @@ impl StdioProxy {
         let no_headers = HeaderMap::new();
         let mut client = self.client.subscribe();
         let result = tokio::select! {
+            // Poll in order, so that the engine gets the call even if the client has already gone. In random order, the
+            // second branch could win before the call is submitted.
             biased;
             result = self.interceptor.intercept(request_id_scope(), &request, &no_headers, deliver_once) => result,
             _ = client.wait_for(Option::is_none) => Interception::Abandoned,
@@ -190,7 +204,8 @@ impl StdioProxy {
         self.send_to_server(request.with_id(&pending.id)).await;
         let Ok(response) = pending.response.await else { return DeliveryResult::unanswered() };
         // Two results that both name `order_7` may be one execution and its replay. Without such an id, a replay cannot
-        // be recognised, so every result such as "done" counts as an execution.
+        // be recognised, so `as_execution()` makes each success without an idempotency key count as an effect, even if
+        // the tool always returns the same "done".
         let evidence = response.classify_tool_response();
         let evidence =
             if object_id(&response.tool_return_value()).is_some() { evidence } else { evidence.as_execution() };
@@ -241,9 +256,9 @@ impl StdioProxy {
     }
 
     async fn send_to_server(&self, line: String) {
-        let server = self.server.lock().clone();
-        if let Some(server) = server {
-            _ = server.send(line).await;
+        let server_input = self.server_input.lock().clone();
+        if let Some(server_input) = server_input {
+            _ = server_input.send(line).await;
         }
     }
 
