@@ -247,8 +247,7 @@ impl ExtraRuns {
                     Ok(run) => self.runs.push(ExtraRun { trigger, run, assumption_index: Some(index) }),
                     Err(WitnessError::TooManyEvents) => self.is_partial = true,
                     // `OutsideCheck` is an illustration or needs a copy that the bounds exclude, so it must not count.
-                    // `InvalidScenario` has no valid run to judge, as when a rewording makes the arguments too large.
-                    // Any failure that only this witness exposes is then missed, and the check is not marked partial.
+                    // `InvalidScenario` has no valid run to judge, as when a rewording meets the key `per-intent`.
                     Err(WitnessError::OutsideCheck | WitnessError::InvalidScenario) => {}
                 }
             }

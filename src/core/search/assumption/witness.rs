@@ -89,7 +89,7 @@ pub(in crate::search) struct Witness {
 pub(in crate::search) enum WitnessError {
     /// The witness is only an illustration, or needs a copied request that the bounds exclude.
     OutsideCheck,
-    /// A rewording makes the scenario invalid, for example by adding an argument beyond the size limit.
+    /// A rewording makes the scenario invalid, as with the key `per-intent`, which does not define a reworded retry.
     InvalidScenario,
     TooManyEvents,
 }
