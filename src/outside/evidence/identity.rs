@@ -31,6 +31,8 @@ pub struct Identity {
     pub(super) route: Fingerprint,
     /// The route without its first path segment: `POST /orders` for `POST /backup/orders`.
     pub(super) route_without_prefix: Option<Fingerprint>,
+    /// The route without its API version: `POST /api/orders` for `POST /api/v2/orders`.
+    pub(super) route_without_version: Fingerprint,
     /// The route without its ids, so `PUT /orders/1` and `PUT /orders/2` have the same endpoint.
     pub(super) endpoint: Fingerprint,
     /// The idempotency key.
@@ -66,6 +68,7 @@ impl Identity {
             caller: None,
             route: Fingerprint::of(route),
             route_without_prefix: route_without_prefix(route),
+            route_without_version: route_without_version(route),
             endpoint: endpoint(route, payload),
             key: payload::find_key(payload).map(Fingerprint::of),
             operation_id: None,
@@ -85,6 +88,7 @@ impl Identity {
         Self {
             route: Fingerprint::of((self.route, action)),
             route_without_prefix: self.route_without_prefix.map(|route| Fingerprint::of((route, action))),
+            route_without_version: Fingerprint::of((self.route_without_version, action)),
             endpoint: Fingerprint::of((self.endpoint, action)),
             ..self
         }
@@ -201,6 +205,21 @@ fn route_without_prefix(route: &str) -> Option<Fingerprint> {
     let (prefix, rest) = path.split_once('/')?;
     let is_slash_in_query = prefix.contains('?');
     (!is_slash_in_query).then(|| Fingerprint::of(format!("{method}/{rest}")))
+}
+
+/// Only the first version is removed, because a later one is probably an id, as in `/v1/vans/v7`.
+fn route_without_version(route: &str) -> Fingerprint {
+    let (path, query) = route.split_once('?').unwrap_or((route, ""));
+    let mut segments: Vec<&str> = path.split('/').collect();
+    if let Some(version) = segments.iter().position(|segment| is_api_version(segment)) {
+        segments.remove(version);
+    }
+    Fingerprint::of((segments, query))
+}
+
+/// True for `v2`, `V1.1` and `v2beta1`.
+fn is_api_version(segment: &str) -> bool {
+    matches!(segment.as_bytes(), [b'v' | b'V', b'0'..=b'9', ..])
 }
 
 fn endpoint(route: &str, payload: &Value) -> Fingerprint {

@@ -427,10 +427,16 @@ fn a_deduplicated_rewording_does_not_excuse_a_retry_on_a_backup_route() {
 }
 
 #[test]
-fn a_new_key_between_attempts_is_doubted_if_the_paths_differ_by_a_prefix() {
+fn a_new_key_between_attempts_is_doubted_if_the_paths_differ_by_a_prefix_or_version() {
     for (first, second, passes) in [
         ("/orders", "/backup/orders", false),
         ("/primary/orders", "/orders", false),
+        ("/v1/orders", "/v2/orders", false),
+        ("/api/v2beta1/orders", "/api/V1.1/orders", false),
+        ("/api/orders", "/api/v2/orders", false),
+        ("/v1/orders", "/v2/invoices", true),
+        ("/v1/shops/1/orders", "/v1/shops/2/orders", true),
+        ("/v1/vans/v1/orders", "/v1/vans/v2/orders", true),
         ("/orders", "/invoices", true),
         ("/eu/orders", "/us/orders", true),
     ] {
