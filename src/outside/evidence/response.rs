@@ -110,10 +110,41 @@ struct BodyFingerprints {
     candidate_ids: Fingerprint,
     has_several_ids: bool,
     /// The candidates without the tracing ids. `None` if fewer than two remain, so that there is no further id.
-    non_tracing_ids: Option<Fingerprint>,
-    /// How many candidates are `null`, as in `"paymentId": null`.
-    null_id_count: usize,
+    non_tracing_ids: Option<IdList>,
     field_names: Option<Fingerprint>,
+}
+
+/// A hash of each id, in order. It has a fixed size, because a `Response` is `Copy`, and one is kept for every call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct IdList {
+    /// Padded with the hash of `null`.
+    first: [u32; Self::SEPARATE_IDS_MAX],
+    /// All remaining ids together.
+    rest: Fingerprint,
+    length: usize,
+}
+
+impl IdList {
+    const SEPARATE_IDS_MAX: usize = 16;
+
+    fn of(ids: &[String]) -> Self {
+        Self {
+            first: std::array::from_fn(|index| Self::short_hash(ids.get(index).map_or("null", String::as_str))),
+            rest: Fingerprint::of(ids.get(Self::SEPARATE_IDS_MAX..)),
+            length: ids.len(),
+        }
+    }
+
+    fn short_hash(id: &str) -> u32 {
+        (Fingerprint::of(id).bits() >> 32) as u32
+    }
+
+    /// Whether `later` differs only at the positions at which this list has `null`.
+    fn is_completed_by(&self, later: &Self) -> bool {
+        let null = Self::short_hash("null");
+        let keeps_set_ids = self.first.into_iter().zip(later.first).all(|(id, later)| id == null || id == later);
+        keeps_set_ids && self.rest == later.rest && self.length == later.length
+    }
 }
 
 impl Response {
@@ -222,9 +253,10 @@ impl Response {
         self.differs_only_in_further_id(other) && ids != other_ids
     }
 
-    /// Whether `later` has fewer null ids, as when an order's `paymentId` has been set since.
-    pub(crate) fn has_id_filled_in_by(&self, later: &Self) -> bool {
-        self.body.zip(later.body).is_some_and(|(body, later)| later.null_id_count < body.null_id_count)
+    /// Whether `later` changes only ids that were null, as when an order's `paymentId` has been set since.
+    pub(crate) fn has_only_null_ids_changed_by(&self, later: &Self) -> bool {
+        let ids = |response: &Self| response.body?.non_tracing_ids;
+        ids(self).zip(ids(later)).is_some_and(|(ids, later_ids)| ids.is_completed_by(&later_ids))
     }
 
     /// Whether the bodies are equal apart from volatile fields and timestamps.
@@ -295,8 +327,7 @@ impl BodyFingerprints {
             wording: Fingerprint::of(()),
             candidate_ids: Fingerprint::of(&ids),
             has_several_ids: ids.len() > 1,
-            non_tracing_ids: (non_tracing_ids.len() > 1).then(|| Fingerprint::of(&non_tracing_ids)),
-            null_id_count: ids.iter().filter(|id| *id == "null").count(),
+            non_tracing_ids: (non_tracing_ids.len() > 1).then(|| IdList::of(&non_tracing_ids)),
             field_names: outline::field_names_fingerprint(value),
         };
         body.add(value);

@@ -192,8 +192,8 @@ fn responses_suggest_two_objects(task: &Task) -> bool {
         task.calls.iter().map(Call::client_view).filter(|view| view.outcome == ClientOutcome::Success).collect();
     successes.windows(2).any(|pair| {
         let (earlier, later) = (&pair[0], &pair[1]);
-        // There is one exception. If an id was null and is now set, the later call only updated the same object.
-        earlier.suggests_second_object(later) && !earlier.has_id_filled_in_by(later)
+        // There is one exception. If only null ids have been set, the later call just updated the same object.
+        earlier.suggests_second_object(later) && !earlier.has_only_null_ids_changed_by(later)
     })
 }
 
