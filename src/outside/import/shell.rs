@@ -11,6 +11,7 @@ mod arguments;
 mod budget;
 mod code;
 mod finder;
+mod hashtable;
 mod http;
 mod preconditions;
 mod programs;

@@ -323,6 +323,29 @@ fn each_http_client_has_its_own_options() {
 }
 
 #[test]
+fn a_key_in_powershells_headers_protects_a_retry_if_it_is_the_same_literal() {
+    for (headers, is_literal_key) in [
+        (r#"-Headers @{"Idempotency-Key"="KEY"}"#, true),
+        ("-headers @{ Accept = 'a/b; q=1'; 'Idempotency-Key' = 'KEY' }", true),
+        ("-Header @{\n  Authorization = \"Bearer $token\"\n  'Idempotency-Key' = KEY\n}", true),
+        ("`\n  -Headers @{'Idempotency-Key'='KEY'} `\r\n", true),
+        ("-Headers @{'Idempotency-Key'=[guid]::NewGuid()}", false),
+        ("-Headers @{'Idempotency-Key'='a' + (New-Guid) + 'b'}", false),
+        (r#"-Headers @{'Idempotency-Key'="$key"}"#, false),
+        ("-Headers @{Cookie='a=1; Idempotency-Key=KEY; b=2'}", false),
+        ("-Headers $headers", false),
+    ] {
+        for program in ["Invoke-RestMethod", "curl"] {
+            let line = format!("{program} {headers} -Method Post shop.test/orders -Body @{{a=1; b=2}}");
+            let [first, with_new_key] = ["1", "2"].map(|key| line.replace("KEY", key));
+            assert_eq!(repeated(&first, TIMEOUT), usize::from(!is_literal_key), "{line}");
+            assert_eq!(findings(&[bash(&first, TIMEOUT), bash(&with_new_key, "done")]), 1, "{line}");
+            assert_eq!(repeated(&format!("{program} {headers} -Uri shop.test/orders"), TIMEOUT), 0, "{line}");
+        }
+    }
+}
+
+#[test]
 fn only_standard_input_and_output_make_a_script() {
     for (redirections, expected) in [("> a.sh 2>/dev/null", 1), ("1>a.sh 3<other", 1), ("2>a.sh", 0)] {
         let line = format!("cat <<E {redirections}\n{POST}\nE\nsh a.sh");

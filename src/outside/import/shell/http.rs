@@ -11,6 +11,7 @@ use serde_json::{Map, Value};
 
 use super::ProgramKind;
 use super::arguments::{ComparedArguments, json_or_text};
+use super::hashtable;
 use super::programs::ProgramWrite;
 use super::syntax::StandardInput;
 use crate::evidence::{fields, payload, words};
@@ -73,6 +74,8 @@ enum RequestPart {
     Method,
     Url,
     Header,
+    /// A PowerShell hashtable of headers.
+    HeaderTable,
     /// JSON, a form or text.
     Body,
     /// One `name=value`.
@@ -103,15 +106,14 @@ impl RequestPart {
         }
     }
 
-    /// The long options of all clients share one list. Those with a single dash are PowerShell's.
+    /// The long options of all clients share one list. Those with a single dash are PowerShell's, in any case.
     fn set_by_long_option(option: &str) -> Option<Self> {
-        Some(match option {
-            "--request" | "--method" | "-Method" | "-method" => Self::Method,
-            "--url" | "-Uri" | "-uri" => Self::Url,
+        Some(match option.to_lowercase().as_str() {
+            "--request" | "--method" | "-method" => Self::Method,
+            "--url" | "-uri" => Self::Url,
             "--header" => Self::Header,
-            "--json" | "--post-data" | "--post-file" | "--body-data" | "--input" | "--raw" | "-Body" | "-body" => {
-                Self::Body
-            }
+            "-headers" | "-header" => Self::HeaderTable,
+            "--json" | "--post-data" | "--post-file" | "--body-data" | "--input" | "--raw" | "-body" => Self::Body,
             "--form" | "--form-string" | "--data-urlencode" | "--field" | "--raw-field" => Self::Field,
             "--output" | "--user" | "--cookie" | "--cacert" | "--proxy" | "--auth" | "--timeout" => Self::Other,
             _ if option.starts_with("--data") => Self::Body,
@@ -199,6 +201,9 @@ impl HttpRequest {
             RequestPart::Method => self.method = Some(value.to_uppercase()),
             RequestPart::Url => self.url_candidates.push_front(value.to_owned()),
             RequestPart::Header => self.headers.push(value.to_owned()),
+            RequestPart::HeaderTable => {
+                self.headers.extend(hashtable::entries(value).iter().map(|(name, value)| format!("{name}: {value}")));
+            }
             RequestPart::Body => match json_or_text(value) {
                 Value::Object(members) => self.body.extend(members),
                 Value::String(_) if is_form(value) => {

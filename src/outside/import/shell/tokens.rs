@@ -4,7 +4,8 @@
 //! `hi ` and the parameter `$USER`.
 //!
 //! The tokenizer never backtracks, so its time is linear in the length of the line. Of Bash's additions, it knows
-//! `$'...'`, `<<<`, `&>` and `|&`.
+//! `$'...'`, `<<<`, `&>` and `|&`. Of PowerShell, it knows a hashtable after an option, and a continued line
+//! before one.
 
 use crate::import::limit::{Limit, SHELL_DEPTH_MAX, TOKENS_MAX};
 
@@ -41,6 +42,13 @@ pub(super) enum WordPiece<'a> {
     Parameter(&'a str),
     /// `$(...)` or its older form in backquotes.
     Substitution { source: &'a str, tokens: Vec<Token<'a>> },
+}
+
+impl Token<'_> {
+    fn is_option(&self) -> bool {
+        let Self::Word(word) = self else { return false };
+        word.literal_text().is_some_and(|text| text.starts_with('-'))
+    }
 }
 
 impl Word<'_> {
@@ -136,6 +144,9 @@ impl<'a> Tokenizer<'a> {
             }
 
             match self.read_operator() {
+                None if self.rest.starts_with("@{") && tokens.last().is_some_and(Token::is_option) => {
+                    tokens.push(Token::Word(self.read_hashtable()?));
+                }
                 None => tokens.push(Token::Word(self.read_word()?)),
                 Some("<<" | "<<-") => {
                     self.skip_blanks();
@@ -160,7 +171,12 @@ impl<'a> Tokenizer<'a> {
 
     /// Skips spaces, continued lines and a comment.
     fn skip_blanks(&mut self) {
-        while self.eat(" ") || self.eat("\t") || self.eat("\r") || self.eat_continuation() {}
+        while self.eat(" ")
+            || self.eat("\t")
+            || self.eat("\r")
+            || self.eat_continuation()
+            || self.eat_powershell_continuation()
+        {}
         if self.rest.starts_with('#') {
             self.take_while(|character| character != '\n');
         }
@@ -221,6 +237,14 @@ impl<'a> Tokenizer<'a> {
             }
         }
         Ok(word)
+    }
+
+    /// Reads PowerShell's `@{ a = 'b'; c = 1 }` as one word, with its quotes.
+    fn read_hashtable(&mut self) -> Result<Word<'a>, TokenizeError> {
+        let start = self.rest;
+        self.eat("@");
+        self.skip_brackets()?;
+        Ok(Word { pieces: vec![WordPiece::Text(self.consumed_since(start).to_owned())] })
     }
 
     fn read_char_or_expansion(&mut self, word: &mut Word<'a>, quoting: Quoting) -> Result<(), TokenizeError> {
@@ -318,6 +342,14 @@ impl<'a> Tokenizer<'a> {
 
     fn eat_continuation(&mut self) -> bool {
         self.eat("\\\n") || self.eat("\\\r\n")
+    }
+
+    /// PowerShell continues a line with a backquote. If an option follows, that backquote starts no substitution.
+    fn eat_powershell_continuation(&mut self) -> bool {
+        let next_line = self.rest.strip_prefix("`\n").or_else(|| self.rest.strip_prefix("`\r\n"));
+        let Some(options) = next_line.filter(|line| line.trim_start().starts_with('-')) else { return false };
+        self.rest = options;
+        true
     }
 
     fn take_while(&mut self, is_taken: impl Fn(char) -> bool) -> &'a str {
