@@ -66,10 +66,10 @@ pub(super) struct ExploreArgs {
     #[arg(id = "outcomes", long = "outcomes", value_name = "NAMES", value_delimiter = ',')]
     #[arg(long_help = outcomes_help(), help_heading = "Search bounds")]
     pub(super) selected_faults: Vec<FaultSelector>,
-    // With this option, the extra runs still happen. The help calls them "the rest of the check".
     /// Leave out requests that the network copies
     ///
-    /// If the service takes no keys, no client survives a copy. Unlike --outcomes, this keeps the rest of the check.
+    /// If the service takes no keys, no client survives a copy. Unlike --outcomes, this option still tries
+    /// the extra runs, such as those with a slow service or a crash.
     #[arg(long, help_heading = "Search bounds")]
     pub(super) no_copies: bool,
     /// Try only these delays, such as 90s,5m
@@ -77,11 +77,10 @@ pub(super) struct ExploreArgs {
     /// By default, every delay that changes the order of events is tried.
     #[arg(long, value_name = "TIMES", help_heading = "Search bounds", value_delimiter = ',')]
     pub(super) delays: Vec<SimDuration>,
-    // This counts the agent's random waits between retries, whereas `--delays` is about late messages. The length of a
-    // wait is "significant" if it changes the order of events.
     /// Jittered backoff delays to search [default: 4]
     ///
-    /// The first N are tried at every significant length, and later ones use the scenario's seed. 0 to 16.
+    /// With jitter, the agent waits for a random time before each retry. The first N waits are tried at every length
+    /// that changes the order of events. Later waits use the scenario's seed. N is 0 to 16.
     #[arg(long, value_name = "N", help_heading = "Search bounds",
           value_parser = clap::value_parser!(u32).range(0..=i64::from(Bounds::PAUSES_MAX)))]
     pub(super) pauses: Option<u32>,

@@ -56,11 +56,10 @@ pub struct LabOptions {
     faults: Vec<String>,
     /// Number of effects that the client intends
     ///
-    /// This gives the most reliable verdict: with the mock or a count, the lab infers nothing about tasks. Each row is
-    /// one effect, so a bulk request for three rows counts as 3.
+    /// This gives the most reliable verdict: with the mock or a count, the lab infers nothing about tasks. A bulk
+    /// request that creates three orders counts as three effects.
     ///
-    /// With this option, the verdict sets the exit status even if there is no client command. The same holds under
-    /// --mcp-stdio.
+    /// With this option, the verdict sets the exit status even without a client command, as under --mcp-stdio.
     #[arg(long, value_name = "N", value_parser = parse_effects, help_heading = MAIN)]
     expect: Option<NonZeroU32>,
     /// Forward to your service instead of the mock
@@ -143,18 +142,14 @@ pub struct LabOptions {
     #[arg(long, value_name = "FILE", requires = "upstream", help_heading = SERVICE)]
     ca_cert: Option<PathBuf>,
 
-    // `--key` names the task field. With `--any-path`, the mock may also deduplicate by that field:
-    //
-    // - It deduplicates by a name like `request_id`, which sounds like an idempotency key.
-    // - It does not deduplicate by a name like `order`, which sounds like a business record. Every retry repeats its
-    //   order, so even a client without keys would pass. If the real service does deduplicate by the order, the user
-    //   says so by adding `--contract keyed`.
     /// Header or field that identifies a task
     ///
     /// Its value must be the same in every attempt at a task, and differ between tasks: webhook-id, order,
-    /// metadata.order. With --any-path, the mock also reads the idempotency key there. If NAME identifies a caller or
-    /// a record, such as an order, the mock does so only if you pass --contract keyed explicitly. A vendor's contract
-    /// keeps its own place for the key.
+    /// metadata.order.
+    ///
+    /// With --any-path, the mock also deduplicates by a field like request_id. It deduplicates by a business field,
+    /// such as order, only if you pass --contract keyed explicitly. Otherwise a client without keys would pass, because
+    /// every retry repeats its order. With a vendor's contract, the mock reads the key where that vendor does.
     #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     #[arg(help_heading = VERDICT)]
     key: Option<String>,
@@ -180,8 +175,7 @@ pub struct LabOptions {
     /// Exit 1 if no fault touched a task, if a delay provoked no retry, or if the client reported a failure although
     /// the task took effect.
     ///
-    /// With this option, the verdict sets the exit status even if there is no client command. The same holds under
-    /// --mcp-stdio.
+    /// With this option, the verdict sets the exit status even without a client command, as under --mcp-stdio.
     #[arg(long, help_heading = VERDICT)]
     strict: bool,
     /// For APIs without keys: require at most one effect and a true report

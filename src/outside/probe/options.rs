@@ -110,11 +110,10 @@ pub struct Options {
     /// It must stop the old process before it exits. The probe then waits for the service to accept connections.
     #[arg(long, value_name = "COMMAND", help_heading = CHECKS)]
     pub restart_command: Option<String>,
-    // For example, with the default of 2 s and a response time of 100 ms, a key may stay locked for 2.3 s. The longest
-    // `Retry-After` that the probe waits for is then 2.3 s or `--timeout`, whichever is longer.
     /// How long a key may stay locked [default: 2s]
     ///
-    /// Three times the service's response time is added. A Retry-After is honoured up to this or --timeout.
+    /// The probe adds three times the service's response time, so 2s becomes 2.3 s if a response takes 100 ms. It
+    /// honours a Retry-After up to that sum or --timeout, whichever is longer.
     #[arg(long, value_name = "TIME", help_heading = CHECKS)]
     pub lock_wait: Option<SimDuration>,
     /// Random seed, for history [default: 1]
