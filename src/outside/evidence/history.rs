@@ -295,21 +295,14 @@ impl History<'_> {
 
     fn link_by_content_within_scope(&mut self) {
         let mut latest = HashMap::new();
-        let mut latest_in_repeat_scope = HashMap::new();
         for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.operation_id.is_none()) {
             let Some(content) = call.content_hash() else { continue };
             let match_hash = Fingerprint::of((call.route, call.client, call.scope, content));
-            // Repeat scopes may alternate. If a command runs on the pods A, B and A, the third call repeats the first.
-            let candidates = [
-                latest.insert(match_hash, index),
-                latest_in_repeat_scope.insert(Fingerprint::of((match_hash, call.repeat_scope)), index),
-            ];
-            for earlier in candidates.into_iter().flatten() {
-                if self.links[index].is_none()
-                    && let Some(link) = link_for_same_content(&self.calls[earlier], call)
-                {
-                    self.link(earlier, index, link);
-                }
+            if let Some(earlier) = latest.insert(match_hash, index)
+                && self.links[index].is_none()
+                && let Some(link) = link_for_same_content(&self.calls[earlier], call)
+            {
+                self.link(earlier, index, link);
             }
         }
     }

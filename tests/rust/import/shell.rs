@@ -218,21 +218,11 @@ fn a_retry_is_compared_by_its_request_and_not_by_its_spelling() {
 }
 
 #[test]
-fn a_write_on_another_pod_is_a_repeat_only_after_a_failure() {
-    let send = |exec: &str, result| bash(&format!("kubectl {exec} -- sh -c ./send.sh"), result);
-    let ids = [r#"{"id":1}"#, r#"{"id":2}"#, r#"{"id":3}"#];
-    for (first, second, after_success) in [
-        ("exec a", "exec b", 0),
-        ("exec -c app a", "exec -c app b", 0),
-        ("-n eu exec a", "-n us exec a", 0),
-        ("exec a --context=eu", "exec a --context=us", 0),
-        ("exec a", "exec -it --request-timeout 60 pod/a", 1),
-        ("-n eu exec a", "exec a --namespace=eu", 1),
-    ] {
-        assert_eq!(findings(&[send(first, ids[0]), send(second, ids[1])]), after_success, "{second}");
-        assert_eq!(findings(&[send(first, TIMEOUT), send(second, ids[1])]), 1, "{second}");
+fn a_write_on_another_pod_is_a_repeat() {
+    let charge = |pod: &str, result| bash(&format!("kubectl exec {pod} -- ./charge.sh 7"), result);
+    for first_result in [TIMEOUT, r#"{"id":1}"#] {
+        assert_eq!(findings(&[charge("a", first_result), charge("b", r#"{"id":2}"#)]), 1, "{first_result}");
     }
-    assert_eq!(findings(&[send("exec a", ids[0]), send("exec b", ids[1]), send("exec a", ids[2])]), 1);
 }
 
 #[test]

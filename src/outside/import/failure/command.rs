@@ -18,7 +18,6 @@ use super::error_lines::{
     ambiguous_network_or_http_error_in, has_output_before_error, network_or_http_error_in, says_program_did_not_start,
 };
 use super::{classify_error, outcome_of_error, outcome_of_unflagged_result};
-use crate::evidence::Fingerprint;
 use crate::evidence::reader::Reason;
 use crate::import::shell::{OutputVisibility, Preconditions, ProgramKind};
 use crate::import::task::CallOutcome;
@@ -29,8 +28,6 @@ pub(in crate::import) struct PlaceInCommand {
     /// What must happen before the write can run, such as `cd app` in `cd app && curl ...`.
     pub preconditions: Preconditions,
     pub program_kind: ProgramKind,
-    /// The pod in which `kubectl exec` runs it.
-    pub pod: Option<Fingerprint>,
     /// Whether the shell left it running, with `&`.
     pub is_detached: bool,
     /// How much of its standard output the line prints. `curl URL > out` prints none, unless `cat out` follows.
@@ -47,7 +44,6 @@ impl PlaceInCommand {
         Self {
             preconditions: Preconditions::default(),
             program_kind,
-            pod: None,
             is_detached: false,
             visibility: OutputVisibility::PrintedToEnd,
             is_last_fallible_step: true,

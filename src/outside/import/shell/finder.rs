@@ -16,7 +16,7 @@ use super::syntax::{Command, Parser, StandardInput};
 use super::visibility::{OutputVisibility, PrintedFile};
 use super::wrappers::{self, InnerSource, WrappedCommand};
 use super::{SourceText, WriteList, code};
-use crate::evidence::{Fingerprint, words};
+use crate::evidence::words;
 use crate::import::failure::command::PlaceInCommand;
 use crate::import::limit::{Limit, SHELL_DEPTH_MAX};
 
@@ -48,8 +48,6 @@ pub(super) fn find_writes(source: &SourceText) -> WriteList {
 struct Scope {
     /// The hosts and containers that its wrappers name, concatenated from the outside in. Empty if they name none.
     target: Rc<str>,
-    /// The pod of the nearest `kubectl exec` around the command.
-    pod: Option<Fingerprint>,
     /// The number of wrappers and scripts around the command.
     depth: usize,
     /// Whether the command runs in the background, and the shell does not wait for it.
@@ -132,8 +130,7 @@ impl Finder {
         }
 
         if let Some(WrappedCommand { target, inner }) = wrappers::wrapped_command(&command) {
-            let pod = wrappers::pod(&command).or(scope.pod);
-            self.search_inner(inner, command.input, &Scope { pod, ..scope.nested_on(&target) });
+            self.search_inner(inner, command.input, &scope.nested_on(&target));
         } else if let Some(code) = programs::inline_code(&command) {
             self.search_code(code, programs::without_version(programs::base_name(program)), scope);
         } else if let Some(write) = programs::write_of(&command) {
@@ -206,7 +203,6 @@ impl Finder {
 
     fn add_write(&mut self, write: ProgramWrite, scope: &Scope) {
         let place = PlaceInCommand {
-            pod: scope.pod,
             is_detached: scope.is_detached,
             visibility: scope.visibility,
             preconditions: scope.preconditions.clone(),

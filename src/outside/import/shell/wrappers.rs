@@ -5,7 +5,7 @@
 
 use super::programs;
 use super::syntax::{Command, assignment};
-use crate::evidence::{Fingerprint, words};
+use crate::evidence::words;
 use crate::import::limit::{CLIENTS_MAX, Limit};
 
 const SHELLS: &str = "sh bash zsh dash ksh ash fish su pwsh powershell cmd";
@@ -46,9 +46,6 @@ const WRAPPERS: [Wrapper; 8] = [
     Wrapper { subcommands: "exec dlx x", ..wrapper("npm pnpm yarn bun", "-p -w --package") },
 ];
 const SSH_VALUE_OPTIONS: &str = "-b -c -D -E -e -F -i -J -L -l -m -O -o -p -R -S -W";
-const KUBECTL_PROGRAMS: &str = "kubectl oc";
-/// The options of `kubectl exec` that take no value.
-const KUBECTL_FLAGS: &str = "-i -t -it -ti -q --stdin --tty --quiet";
 /// How many arguments are searched for a wrapper's subcommand, such as `ssh` in `gcloud compute ssh`.
 const SUBCOMMAND_WORDS_MAX: usize = 3;
 
@@ -119,30 +116,6 @@ pub(super) fn wrapped_command(command: &Command) -> Option<WrappedCommand> {
     }
     let separator = after_verb.iter().position(|word| word == "--")?;
     Some(WrappedCommand::without_target(InnerSource::Command(after_verb[separator + 1..].to_vec())))
-}
-
-/// Identifies the pod in `kubectl exec POD -- COMMAND`, by its context, namespace and name.
-///
-/// A pod is not a target, because replicas share their database. After a failure, a write on another pod may be a retry.
-pub(super) fn pod(command: &Command) -> Option<Fingerprint> {
-    let (program, arguments) = command.words.split_first()?;
-    if !words::list_contains(KUBECTL_PROGRAMS, programs::base_name(program)) {
-        return None;
-    }
-    let own_arguments = arguments.split(|word| word == "--").next()?;
-    let exec = words::first_listed("exec", own_arguments)?;
-    let takes_value = |option: &str| !option.contains('=') && !words::list_contains(KUBECTL_FLAGS, option);
-    let name = skip_options(&own_arguments[exec + 1..], takes_value).first()?;
-
-    let context = option_value("--context", own_arguments);
-    let namespace = option_value("-n --namespace", own_arguments);
-    Some(Fingerprint::of((context, namespace, name.trim_start_matches("pod/"))))
-}
-
-/// The value in `NAME VALUE` or `NAME=VALUE`. `names` is space-separated.
-fn option_value<'a>(names: &str, arguments: &'a [String]) -> Option<&'a str> {
-    let parts = arguments.iter().flat_map(|word| word.splitn(2, '='));
-    parts.skip_while(|part| !words::list_contains(names, part)).nth(1)
 }
 
 /// The host and the command in `ssh HOST COMMAND`.

@@ -121,11 +121,9 @@ fn repeat_scope(write: &Write) -> Option<Fingerprint> {
     if write.access != Access::Create {
         return None;
     }
-    // An agent may run one command on each pod, so every pod has its own scope.
-    let pod = write.place_in_command.as_ref().and_then(|place| place.pod);
     // Two equal calls of `create_order` are one task. But each turn of the user starts a new scope, because the user
     // may have asked for a second order. So does an undo, as in "order, cancel, order".
-    Some(Fingerprint::of((write.turn, write.earlier_undo_count, pod)))
+    Some(Fingerprint::of((write.turn, write.earlier_undo_count)))
 }
 
 /// Whether a single other conversation owns every tool call of the task, and so reports the task itself.
