@@ -226,6 +226,17 @@ fn a_write_on_another_pod_is_a_repeat() {
 }
 
 #[test]
+fn a_request_is_a_retry_from_any_container_or_host() {
+    let first = |result| bash(&format!("docker exec a {POST}"), result);
+    for wrapper in ["docker exec b", "docker compose exec -T b", "podman run --rm image", "ssh b", ""] {
+        let again = format!("{wrapper} {POST}");
+        assert_eq!(findings(&[first(TIMEOUT), bash(&again, "done")]), 1, "{again}");
+        assert_eq!(findings(&[first("done"), bash(&again, "done")]), 0, "{again}");
+        assert_eq!(findings(&[first(TIMEOUT), bash(&again.replace("orders", "returns"), "done")]), 0, "{again}");
+    }
+}
+
+#[test]
 fn a_tool_that_runs_code_is_judged_by_the_code() {
     let keyed = |key: &str| json!({"code": format!("requests.post(url, headers={{'Idempotency-Key': {key}}})")});
     for (tool, input, expected) in [

@@ -13,6 +13,7 @@ use super::preconditions::Preconditions;
 use super::programs::ProgramWrite;
 use crate::import::failure::command::PlaceInCommand;
 use crate::import::limit::{Limit, WRITES_MAX};
+use crate::import::tool_kind::ToolKind;
 
 #[derive(Debug, Default)]
 pub(in crate::import) struct WriteList {
@@ -30,6 +31,8 @@ impl WriteList {
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
         // For example, `gh issue create` or `curl POST shop.test/orders`.
         let operation = format!("{program} {subcommand} {}", url.unwrap_or_default());
+        // A request may reach the same service from anywhere. Even `localhost` may be another replica of it.
+        let target = if tool_kind == ToolKind::Http { "" } else { target };
         let compared_json = json_for_comparison(target, &subcommand, &fields);
 
         // Equal writes in one line become one entry. They share one result, which does not show how many of them ran.
