@@ -237,6 +237,22 @@ fn a_request_is_a_retry_from_any_container_or_host() {
 }
 
 #[test]
+fn a_hashtable_body_is_compared_by_its_entries() {
+    let post = |body: &str, result| bash(&format!("irm shop.test/orders -Method Post -Body {body}"), result);
+    for (first, second, expected) in [
+        ("@{a=1;b=2}", "@{a=1; b=2}", 1),
+        ("@{a=1;b=2}", "@{ a = 1; b = 3 }", 0),
+        ("@{idempotency_key='k1'}", "@{idempotency_key='k1'}", 0),
+        ("@{idempotency_key=New-Guid}", "@{idempotency_key=New-Guid}", 1),
+    ] {
+        assert_eq!(findings(&[post(first, TIMEOUT), post(second, "done")]), expected, "{second}");
+    }
+
+    let upload = |path: &str, result| bash(&format!("xargs -I{{}} curl -d @{{}}.json shop.test/{path}"), result);
+    assert_eq!(findings(&[upload("orders", TIMEOUT), upload("returns", "done")]), 0);
+}
+
+#[test]
 fn a_tool_that_runs_code_is_judged_by_the_code() {
     let keyed = |key: &str| json!({"code": format!("requests.post(url, headers={{'Idempotency-Key': {key}}})")});
     for (tool, input, expected) in [
@@ -353,6 +369,9 @@ fn a_key_in_powershells_headers_protects_a_retry_if_it_is_the_same_literal() {
         (r#"-Headers @{'Idempotency-Key'="$key"}"#, false),
         ("-Headers @{Cookie='a=1; Idempotency-Key=KEY; b=2'}", false),
         ("-Headers $headers", false),
+        ("-Headers @{\n # 'Idempotency-Key'='KEY'\n}", false),
+        ("-Headers @{ <#\n'Idempotency-Key'='KEY'\n#> }", false),
+        ("-Headers @{\n # Don't change\n'Idempotency-Key'='KEY' # this\n}", true),
     ] {
         for program in ["Invoke-RestMethod", "curl"] {
             let line = format!("{program} {headers} -Method Post shop.test/orders -Body @{{a=1; b=2}}");

@@ -2,6 +2,11 @@
 
 const QUOTES: [char; 2] = ['\'', '"'];
 
+/// `@{}` does not count, because it names a file in `xargs -I{} curl -d @{}.json`.
+pub(super) fn is_at_start_of(text: &str) -> bool {
+    text.starts_with("@{") && !text.starts_with("@{}")
+}
+
 /// The names and values, without their quotes. Empty if `text` is not a hashtable.
 pub(super) fn entries(text: &str) -> Vec<(&str, String)> {
     let Some(contents) = text.strip_prefix("@{").and_then(|rest| rest.strip_suffix('}')) else { return Vec::new() };
@@ -9,24 +14,39 @@ pub(super) fn entries(text: &str) -> Vec<(&str, String)> {
     pairs.map(|(name, value)| (name.trim().trim_matches(QUOTES), value_text(value.trim()))).collect()
 }
 
-/// Splits at each `;` and line break outside quotes.
-fn split_entries(contents: &str) -> Vec<&str> {
+/// Splits at each `;` and line break outside quotes and brackets, and drops comments.
+fn split_entries(mut contents: &str) -> Vec<&str> {
     let mut entries = Vec::new();
-    let mut start = 0;
+    while let Some(end) = end_of_entry(contents) {
+        let (entry, rest) = contents.split_at(end);
+        entries.push(entry);
+        contents = if rest.starts_with("<#") {
+            rest.split_once("#>").map_or("", |(_comment, after)| after)
+        } else if rest.starts_with('#') {
+            rest.split_once('\n').map_or("", |(_comment, after)| after)
+        } else {
+            &rest[1..]
+        };
+    }
+    entries.push(contents);
+    entries
+}
+
+/// The position of the first separator or comment.
+fn end_of_entry(text: &str) -> Option<usize> {
     let mut open_quote = None;
-    for (at, character) in contents.char_indices() {
+    let mut open_brackets = 0_usize;
+    for (at, character) in text.char_indices() {
         match (open_quote, character) {
             (None, '\'' | '"') => open_quote = Some(character),
-            (None, ';' | '\n') => {
-                entries.push(&contents[start..at]);
-                start = at + 1;
-            }
+            (None, '{' | '(') => open_brackets += 1,
+            (None, '}' | ')') => open_brackets = open_brackets.saturating_sub(1),
+            (None, ';' | '\n' | '#' | '<') if open_brackets == 0 => return Some(at),
             (Some(quote), _) if quote == character => open_quote = None,
             _ => {}
         }
     }
-    entries.push(&contents[start..]);
-    entries
+    None
 }
 
 /// An expression such as `[guid]::NewGuid()` is put in `$(...)`, so that it is not taken for a constant key.

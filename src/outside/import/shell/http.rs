@@ -204,6 +204,11 @@ impl HttpRequest {
             RequestPart::HeaderTable => {
                 self.headers.extend(hashtable::entries(value).iter().map(|(name, value)| format!("{name}: {value}")));
             }
+            RequestPart::Body if hashtable::is_at_start_of(value) => {
+                for (name, value) in hashtable::entries(value) {
+                    self.body.insert(name.to_owned(), value.into());
+                }
+            }
             RequestPart::Body => match json_or_text(value) {
                 Value::Object(members) => self.body.extend(members),
                 Value::String(_) if is_form(value) => {

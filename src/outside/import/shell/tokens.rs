@@ -7,6 +7,7 @@
 //! `$'...'`, `<<<`, `&>` and `|&`. Of PowerShell, it knows a hashtable after an option, and a continued line
 //! before one.
 
+use super::hashtable;
 use crate::import::limit::{Limit, SHELL_DEPTH_MAX, TOKENS_MAX};
 
 /// The longer of two operators that start alike comes first.
@@ -144,7 +145,7 @@ impl<'a> Tokenizer<'a> {
             }
 
             match self.read_operator() {
-                None if self.rest.starts_with("@{") && tokens.last().is_some_and(Token::is_option) => {
+                None if hashtable::is_at_start_of(self.rest) && tokens.last().is_some_and(Token::is_option) => {
                     tokens.push(Token::Word(self.read_hashtable()?));
                 }
                 None => tokens.push(Token::Word(self.read_word()?)),
