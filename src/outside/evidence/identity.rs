@@ -31,8 +31,8 @@ pub struct Identity {
     pub(super) route: Fingerprint,
     /// The route without its first path segment: `POST /orders` for `POST /backup/orders`.
     pub(super) route_without_prefix: Option<Fingerprint>,
-    /// The route without its API version: `POST /api/orders` for `POST /api/v2/orders`.
-    pub(super) route_without_version: Fingerprint,
+    /// The route without its API version and failover role: `POST /api/orders` for `POST /api/v2/backup/orders`.
+    pub(super) route_without_variant: Fingerprint,
     /// The route without its ids, so `PUT /orders/1` and `PUT /orders/2` have the same endpoint.
     pub(super) endpoint: Fingerprint,
     /// The idempotency key.
@@ -68,7 +68,7 @@ impl Identity {
             caller: None,
             route: Fingerprint::of(route),
             route_without_prefix: route_without_prefix(route),
-            route_without_version: route_without_version(route),
+            route_without_variant: route_without_variant(route),
             endpoint: endpoint(route, payload),
             key: payload::find_key(payload).map(Fingerprint::of),
             operation_id: None,
@@ -88,7 +88,7 @@ impl Identity {
         Self {
             route: Fingerprint::of((self.route, action)),
             route_without_prefix: self.route_without_prefix.map(|route| Fingerprint::of((route, action))),
-            route_without_version: Fingerprint::of((self.route_without_version, action)),
+            route_without_variant: Fingerprint::of((self.route_without_variant, action)),
             endpoint: Fingerprint::of((self.endpoint, action)),
             ..self
         }
@@ -207,14 +207,19 @@ fn route_without_prefix(route: &str) -> Option<Fingerprint> {
     (!is_slash_in_query).then(|| Fingerprint::of(format!("{method}/{rest}")))
 }
 
+const FAILOVER_ROLES: [&str; 7] = ["primary", "secondary", "backup", "fallback", "failover", "standby", "legacy"];
+
 /// Only the first version is removed, because a later one is probably an id, as in `/v1/vans/v7`.
-fn route_without_version(route: &str) -> Fingerprint {
+fn route_without_variant(route: &str) -> Fingerprint {
     let (path, query) = route.split_once('?').unwrap_or((route, ""));
     let mut segments: Vec<&str> = path.split('/').collect();
     if let Some(version) = segments.iter().position(|segment| is_api_version(segment)) {
         segments.remove(version);
     }
-    Fingerprint::of((segments, query))
+    // The last segment names the operation, as in `POST /databases/backup`.
+    let operation = segments.pop();
+    segments.retain(|segment| !FAILOVER_ROLES.contains(segment));
+    Fingerprint::of((segments, operation, query))
 }
 
 /// True for `v2`, `V1.1` and `v2beta1`.

@@ -44,7 +44,7 @@ impl Judge<'_> {
     pub(in crate::evidence::ledger) fn may_have_retried_on_backup_route(&self) -> bool {
         self.has_repeat_with_same_operation_id()
             || self.has_repeat_between_attempts()
-            || self.has_repeat_on_other_api_version()
+            || self.has_repeat_on_route_variant()
     }
 
     /// Whether B also has A's operation ID, from a field that the user has chosen, as with `--key order_id`.
@@ -60,14 +60,14 @@ impl Judge<'_> {
         false
     }
 
-    /// Whether B went to `/v2/orders`, with any key, between two of A's calls to `/v1/orders`.
-    fn has_repeat_on_other_api_version(&self) -> bool {
+    /// Whether B went to `/v2/orders` or `/backup/orders`, with any key, between two of A's calls to `/v1/orders`.
+    fn has_repeat_on_route_variant(&self) -> bool {
         let mut last_to_end = HashMap::new();
         for task in self.tasks_with_effect().map(|task| &self.ledger.tasks.all[task]) {
             let request = &task.identity;
-            // Of the earlier tasks with this request on any version, the one that ends last is tried as A.
-            let on_any_version = (request.caller, request.payload.stable, request.route_without_version);
-            let earlier = last_to_end.entry(on_any_version).or_insert(task);
+            // Of the earlier tasks with this request on any variant, the one that ends last is tried as A.
+            let on_any_variant = (request.caller, request.payload.stable, request.route_without_variant);
+            let earlier = last_to_end.entry(on_any_variant).or_insert(task);
 
             let is_between_attempts = task.began_while_other_task_awaited_retry && task.first_call < earlier.last_call;
             if is_between_attempts && request.route != earlier.identity.route {
