@@ -237,6 +237,20 @@ fn a_request_is_a_retry_from_any_container_or_host() {
 }
 
 #[test]
+fn a_retry_may_change_a_transport_header() {
+    for command in [
+        "curl -H 'NAME: VALUE' -d a=1 shop.test/orders",
+        "irm shop.test/orders -Method Post -Body a=1 -Headers @{'NAME'='VALUE'}",
+    ] {
+        for (header, expected) in [("Connection", 1), ("Date", 1), ("Prefer", 1), ("X-Attempt", 1), ("X-Tenant", 0)] {
+            let line = command.replace("NAME", header);
+            let steps = [bash(&line.replace("VALUE", "1"), TIMEOUT), bash(&line.replace("VALUE", "2"), "done")];
+            assert_eq!(findings(&steps), expected, "{line}");
+        }
+    }
+}
+
+#[test]
 fn a_hashtable_body_is_compared_by_its_entries() {
     let post = |body: &str, result| bash(&format!("irm shop.test/orders -Method Post -Body {body}"), result);
     for (first, second, expected) in [

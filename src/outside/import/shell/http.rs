@@ -22,6 +22,10 @@ use crate::import::tool_kind::ToolKind;
 /// PowerShell's HTTP commands and their aliases, which include `curl` and `wget`. PowerShell ignores case.
 const POWERSHELL_CLIENTS: &str = "curl wget invoke-restmethod invoke-webrequest irm iwr";
 const METHODS: &str = "GET HEAD POST PUT PATCH DELETE OPTIONS";
+/// These headers say how to exchange a request, and not what it does, so a retry may change them.
+const TRANSPORT_HEADERS: &str = "accept accept-charset accept-encoding accept-language cache-control connection \
+    content-encoding content-length content-type date expect keep-alive origin pragma prefer priority referer te \
+    transfer-encoding user-agent";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum HttpClient {
@@ -253,7 +257,7 @@ impl HttpRequest {
             if fields::is_credential(&name) {
                 // Credentials are not compared between attempts. They are kept because one may hold the key.
                 compared.credential_headers.insert(name, value.trim().to_owned());
-            } else if !words::list_contains("content-type accept user-agent", &name) {
+            } else if !words::list_contains(TRANSPORT_HEADERS, &name) {
                 compared.add(&name, value.trim().into());
             }
         }
