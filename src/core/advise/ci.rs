@@ -24,6 +24,16 @@ pub struct CiSearch {
     bounds: Bounds,
     /// Whether the command has `--no-copies`, which takes copied requests out of `bounds`.
     skips_copies: bool,
+    /// Whether this search replaces a wider one that found no failure, but could not finish all its runs.
+    replaces_incomplete_search: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum SearchVerdict {
+    Pass,
+    Fail,
+    /// No run has failed, but some had too many events to simulate.
+    Incomplete,
 }
 
 impl SpecAdvice {
@@ -31,17 +41,23 @@ impl SpecAdvice {
     pub fn ci_search(&self) -> Option<CiSearch> {
         // If the recommended policy is safe without a change to the service, no fault has to be left out.
         if self.results().is_recommendation_safe() {
-            return Some(CiSearch { bounds: self.bounds(), skips_copies: false });
+            return Some(CiSearch { bounds: self.bounds(), skips_copies: false, replaces_incomplete_search: false });
         }
 
         let recommended_run = self.recommended_spec();
-        let widest_first = [
-            self.search_avoiding_service_weaknesses(&recommended_run),
-            // If the policy fails that search too, fall back to the mildest faults. They include no copies, so
-            // `--no-copies` is not needed.
-            CiSearch { bounds: Bounds { kinds: LOSSES.to_vec(), ..self.bounds() }, skips_copies: false },
-        ];
-        widest_first.into_iter().find(|search| search.is_passed_by(&recommended_run))
+        let wide_search = self.search_avoiding_service_weaknesses(&recommended_run);
+        let wide_verdict = wide_search.verdict_on(&recommended_run);
+        if wide_verdict == SearchVerdict::Pass {
+            return Some(wide_search);
+        }
+
+        // Fall back to the mildest faults. They include no copies, so `--no-copies` is not needed.
+        let narrow_search = CiSearch {
+            bounds: Bounds { kinds: LOSSES.to_vec(), ..self.bounds() },
+            skips_copies: false,
+            replaces_incomplete_search: wide_verdict == SearchVerdict::Incomplete,
+        };
+        (narrow_search.verdict_on(&recommended_run) == SearchVerdict::Pass).then_some(narrow_search)
     }
 
     /// The full search, minus any long delays and copies that this service cannot handle.
@@ -65,12 +81,12 @@ impl SpecAdvice {
         // - The client sends once. That is recommended if the service takes no keys, or forgets them too soon.
         // - The service runs a repeat while the original request is still running.
         let skips_copies = sends_once || runs_repeats_concurrently(&run.settings().contract);
-        CiSearch { bounds: Bounds { delays, ..self.bounds() }, skips_copies }
+        CiSearch { bounds: Bounds { delays, ..self.bounds() }, skips_copies, replaces_incomplete_search: false }
     }
 }
 
 impl CiSearch {
-    fn is_passed_by(&self, run: &RunSpec) -> bool {
+    fn verdict_on(&self, run: &RunSpec) -> SearchVerdict {
         let mut search = if self.skips_copies {
             run.exploration_without_copies(self.bounds.clone(), DUPLICATE_OR_FALSE_REPORT.to_vec())
         } else {
@@ -81,7 +97,14 @@ impl CiSearch {
         while has_more_work && search.failure().is_none() {
             has_more_work = search.advance(CHUNKS_PER_STEP, never_cancelled);
         }
-        search.failure().is_none() && !search.has_skipped_runs()
+
+        if search.failure().is_some() {
+            SearchVerdict::Fail
+        } else if search.has_skipped_runs() {
+            SearchVerdict::Incomplete
+        } else {
+            SearchVerdict::Pass
+        }
     }
 
     /// The options of the command.
@@ -102,9 +125,12 @@ impl CiSearch {
             // A full search adds runs with a crash, and runs with *ordinary events*, such as a 503. `explore` skips
             // those extra runs if it is restricted to a few kinds of fault, as it is here.
             let left_out = "late and copied requests, crashes and the ordinary events";
-            return Some(format!(
-                "The search leaves out {left_out}, because some of them need a change to the service."
-            ));
+            let reason = if self.replaces_incomplete_search {
+                "a wider search has runs with too many events to simulate. Allow fewer attempts"
+            } else {
+                "some of them need a change to the service"
+            };
+            return Some(format!("The search leaves out {left_out}, because {reason}."));
         }
         let mut left_out = Vec::new();
         if self.skips_copies {

@@ -42,6 +42,16 @@ fn advice_with_a_skipped_run_is_not_safe_and_narrows_the_search_for_ci() {
 }
 
 #[test]
+fn advice_blames_the_service_for_a_narrow_search_only_after_a_failure() {
+    let caveat = |file: &Value| SpecAdvice::judge(&spec(file), &NEVER).ci_search()?.describe_omitted_faults();
+    assert!(caveat(&two_workers(1000)).unwrap().contains("too many events"));
+
+    let mut unlocked = two_workers(3);
+    unlocked["contract"] = json!({"inProgress": "both-run"});
+    assert!(caveat(&unlocked).unwrap().ends_with("need a change to the service."));
+}
+
+#[test]
 fn a_skipped_crash_does_not_hide_the_crash_of_another_agent() {
     // This service answers every repeat with a 409, so agent 2 uses all its resends after a crash.
     let sdk = json!({"retries": 9, "timeout": "5s", "backoff": "1s", "repeatsKey": true});
