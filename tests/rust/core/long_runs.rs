@@ -144,3 +144,22 @@ fn the_size_of_a_search_with_one_fault_includes_its_pauses() {
     assert!(jittered(1000).is_affordable(&bounds(4)));
     assert!(!jittered(1000).is_affordable(&bounds(16)));
 }
+
+#[test]
+fn the_size_of_a_search_includes_the_pauses_of_a_run_without_faults() {
+    let slow_service = |timeout: &str| {
+        let backoff = json!({"first": "9s", "jitter": "full"});
+        let strategy = json!({"key": "per-intent", "maxAttempts": 17, "timeout": timeout, "backoff": backoff});
+        spec(&json!({"strategy": strategy, "fault": "none", "contract": {"processing": "60s"}}))
+    };
+    let bounds = |faults, pauses| Bounds { faults, pauses, ..Bounds::default() };
+
+    // Each pause has about 30 lengths that matter, so 4 pauses give over 700,000 plans even without a fault.
+    let impatient = slow_service("1s");
+    assert!(!impatient.is_affordable(&bounds(0, 8)));
+    assert!(estimate(impatient.settings(), &bounds(0, 8)) > Bounds::PLANS_MAX);
+    assert!(impatient.is_affordable(&bounds(0, 4)));
+    assert!(impatient.is_affordable(&bounds(1, 1)));
+    assert!(slow_service("90s").is_affordable(&bounds(1, 4)));
+    assert!(slow_service("90s").is_affordable(&bounds(0, 16)));
+}

@@ -8,13 +8,14 @@
 //! by any of 10 critical delays, there are 3 × (1 + 10) plans with a fault.
 //!
 //! [`Bounds::at_most`] does that arithmetic, but the number of critical delays is not known in advance. So this module
-//! takes the highest of three estimates. Each is a rule of thumb that looks for its own causes of a large search:
+//! takes the highest of four estimates. Each is a rule of thumb that looks for its own causes of a large search:
 //!
 //! | Estimate | Notices |
 //! |---|---|
 //! | [`estimate_from_run_length`] | A run that has many events to begin with |
 //! | [`estimate_from_first_call`] | A late message that has many critical delays |
 //! | [`estimate_after_one_fault`] | A fault that causes many retries, and the pauses between those retries |
+//! | [`estimate_from_faultless_pauses`] | Pauses that need no fault, as when the service is slower than the timeout |
 
 use std::ops::ControlFlow;
 
@@ -23,7 +24,7 @@ use crate::model::spec::RunSpec;
 use crate::model::strategy::Verify;
 use crate::model::{AgentId, Participants, Scenario, SimDuration};
 use crate::search::bounds::{Bounds, Delays};
-use crate::search::walk::every_plan_while;
+use crate::search::walk::{PlanNode, PlanWalk, every_plan_while};
 use crate::sim::{EVENTS_MAX, Simulator};
 use crate::trace::{Event, EventKind};
 
@@ -37,11 +38,16 @@ pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> 
     const WORST_CASE_DELAYS_PER_EVENT: u64 = 2;
 
     let participants = &spec.participants();
-    // As a shortcut, accept a search that is small even with the longest possible run. That needs no simulation.
+    // As a shortcut, do not measure the faults if they give few plans even with the longest possible run.
     let most_critical_delays = WORST_CASE_DELAYS_PER_EVENT * u64::from(EVENTS_MAX);
     let worst_case = plans_at_most(participants, bounds, most_critical_delays)
         .saturating_mul(jitter_factor(participants.scenario, bounds.pauses));
-    worst_case <= Bounds::PLANS_MAX || highest_estimate(participants, bounds) <= Bounds::PLANS_MAX
+    let size = if worst_case <= Bounds::PLANS_MAX {
+        estimate_from_faultless_pauses(participants, bounds)
+    } else {
+        highest_estimate(participants, bounds)
+    };
+    size <= Bounds::PLANS_MAX
 }
 
 /// Estimates an upper bound on the size of the search, in plans. A plan with a long run may count several times.
@@ -56,7 +62,12 @@ fn highest_estimate(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
     if rough > Bounds::PLANS_MAX {
         return rough;
     }
-    rough.max(estimate_from_first_call(participants, bounds)).max(estimate_after_one_fault(participants, bounds))
+    // The remaining estimates try combinations of pauses, so first make sure that there are not too many.
+    let with_pauses = rough.max(estimate_from_faultless_pauses(participants, bounds));
+    if with_pauses > Bounds::PLANS_MAX {
+        return with_pauses;
+    }
+    with_pauses.max(estimate_from_first_call(participants, bounds)).max(estimate_after_one_fault(participants, bounds))
 }
 
 /// Estimates the size from one run, which normally has no fault.
@@ -124,6 +135,36 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
         ControlFlow::Continue(())
     });
     highest
+}
+
+/// Estimates the size from the pauses of a run without faults.
+///
+/// While earlier requests are still running, many lengths of a pause change the order of events. This counts the
+/// lengths of the first pause, picks the middle one, and goes on to the next pause. Counts of 20 and 30 give 600 plans.
+fn estimate_from_faultless_pauses(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
+    /// A low guess, because the other estimates cover late messages.
+    const CRITICAL_DELAYS: u64 = 1;
+
+    if !participants.scenario.has_jitter() {
+        return 0;
+    }
+    let only_pauses = Bounds { faults: 0, ..bounds.clone() };
+    let never_cancelled = || false;
+    let mut walk = PlanWalk::new(participants, &only_pauses, &never_cancelled);
+
+    let mut plans = plans_at_most(participants, bounds, CRITICAL_DELAYS);
+    let mut node = PlanNode::default();
+    while plans <= Bounds::PLANS_MAX {
+        // Each child gives the next pause another length.
+        let mut children = Vec::new();
+        walk.visit(&node, &mut children);
+        if children.is_empty() {
+            break;
+        }
+        plans = plans.saturating_mul(children.len() as u64);
+        node = children.swap_remove(children.len() / 2);
+    }
+    plans
 }
 
 /// Long runs are slow to simulate. A plan whose run has 500 events is therefore as much work as 5 typical plans.
