@@ -152,6 +152,8 @@ pub(crate) struct JitteredPause {
     pub(crate) event_index: u32,
     pub(crate) shortest: SimDuration,
     pub(crate) longest: SimDuration,
+    /// Its end in this run. The agent may wait longer for another reason, such as a `Retry-After`.
+    pub(crate) ends_at: Time,
 }
 
 impl Simulator {

@@ -26,6 +26,7 @@ use self::deadlines::collect_times;
 #[expect(deprecated, reason = "released paths")]
 pub use super::deprecated::{MEETINGS_MAX, Stretch};
 use crate::model::{AgentId, FaultPlan, Participants, SimDuration, Time};
+use crate::sim::Simulator;
 use crate::trace::{Event, EventKind};
 
 /// The maximum number of crossings in one sweep. Only runs with thousands of events come near it.
@@ -76,6 +77,9 @@ impl Sweep {
     /// `(ranges, is_complete)`, in which the flag is false if the sweep gave up after [`CROSSINGS_MAX`].
     ///
     /// `run` simulates an arrival at the given time into an empty event list. `plan` holds the other faults.
+    ///
+    /// No event records the length of a jittered backoff. If one ends during a longer wait, such as `verify_after`, the
+    /// sweep can miss a stretch, unless `run` appends an event at that end.
     pub fn stretches(
         &mut self,
         participants: &Participants<'_>,
@@ -176,13 +180,24 @@ impl Sweep {
     }
 }
 
-/// Marks the end of a pause with a dummy event of an arbitrary kind.
+/// Simulates `plan` into `events`, and marks the end of each pause with a dummy event of an arbitrary kind.
 ///
 /// The sweep can find a crossing only if some time moves with the pause. Normally, the retry does. But after a
 /// `Retry-After` of 20 s, the agent waits for the pause or for 20 s, whichever is longer. A short pause then moves
 /// nothing, so the sweep would skip all other lengths, even those above 20 s. The dummy event always moves.
-pub(super) fn add_end_of_pause(events: &mut Vec<Event>, at: Time) {
-    events.push(Event { at, agent: AgentId(0), what: EventKind::Ended { never_landed: 0 } });
+///
+/// A sweep of a late error needs the dummy event too, because that error moves the pause that follows it.
+pub(super) fn simulate_for_sweep(
+    simulator: &mut Simulator,
+    participants: &Participants<'_>,
+    plan: &FaultPlan,
+    events: &mut Vec<Event>,
+) {
+    // If the run exceeds the event limit, the events up to that limit are compared.
+    simulator.run_under(participants, plan, participants.scenario.seed, events).ok();
+    for pause in simulator.jittered_pauses() {
+        events.push(Event { at: pause.ends_at, agent: AgentId(0), what: EventKind::Ended { never_landed: 0 } });
+    }
 }
 
 /// Whether two runs have the same events in the same order, ignoring times.

@@ -36,7 +36,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use self::delay::{DelaySource, RandomDelay};
 use super::bounds::FaultKind;
 use super::chances::{Chances, Lateness};
-use super::instants::{Sweep as RangeSplitter, TimeRange, add_end_of_pause};
+use super::instants::{Sweep as RangeSplitter, TimeRange, simulate_for_sweep};
 use super::walk::Target;
 use crate::model::fault::FaultPlan;
 use crate::model::spec::RunSpec;
@@ -289,7 +289,7 @@ impl Tree<'_> {
     fn visit_each_option(&mut self, plan: &mut FaultPlan, branch: Branch, choice: Choice) {
         match choice {
             Choice::LengthOf(pause) => {
-                let source = DelaySource::FirstPause { pause, starts_at: self.last_run[pause.event_index as usize].at };
+                let source = DelaySource::FirstPause { pause };
                 let delay = RandomDelay::new(source, pause.shortest, pause.longest);
                 // Add the pause with any length for now. `visit` tries the others.
                 source.set_length(plan, pause.shortest);
@@ -399,12 +399,7 @@ impl Tree<'_> {
                 return;
             }
             delay.source.set_length(&mut trial_plan, length);
-            // If the run exceeds the event limit, the events up to that limit are compared.
-            self.simulator.run_under(participants, &trial_plan, participants.scenario.seed, events).ok();
-            if let DelaySource::FirstPause { starts_at, .. } = delay.source {
-                // The splitter compares only events, so add an event for the end of the pause.
-                add_end_of_pause(events, starts_at + length);
-            }
+            simulate_for_sweep(&mut self.simulator, participants, &trial_plan, events);
         };
 
         let (ranges, is_complete) = self.range_splitter.split_lengths(participants, plan, delay.range, simulate_length);

@@ -394,15 +394,17 @@ impl<R: Recorder> Run<'_, R> {
     /// A jittered delay. It is random unless the fault plan fixes it. `stream` and `draw_id` select the random number.
     #[cold]
     fn draw_pause(&mut self, stream: Stream, draw_id: u64, shortest: SimDuration, longest: SimDuration) -> SimDuration {
-        // A search reads this list, to try other lengths for each pause.
-        self.state.jittered_pauses.push(JitteredPause { event_index: self.event_count, shortest, longest });
-        let pause_number = u32::try_from(self.state.jittered_pauses.len()).unwrap_or(u32::MAX);
-        if let Some(planned) = self.faults.pause(pause_number) {
-            return planned.clamp(shortest, longest);
-        }
-
+        let pause_number = u32::try_from(self.state.jittered_pauses.len() + 1).unwrap_or(u32::MAX);
         let spread = SimDuration::ms(longest.as_ms() - shortest.as_ms());
-        shortest + draw::uniform(draw::bits(self.seed, stream, draw_id), spread)
+        let length = match self.faults.pause(pause_number) {
+            Some(planned) => planned.clamp(shortest, longest),
+            None => shortest + draw::uniform(draw::bits(self.seed, stream, draw_id), spread),
+        };
+
+        // A search reads this list, to try other lengths for each pause.
+        let ends_at = self.now + length;
+        self.state.jittered_pauses.push(JitteredPause { event_index: self.event_count, shortest, longest, ends_at });
+        length
     }
 
     /// Continues after a crash. An agent that has lost its progress starts again with its first attempt.

@@ -423,7 +423,11 @@ fn sweep_ranges_match_brute_force() {
                                  "backoff": {"first": "1ms", "factor": 2}},
                     "fault": [{"call": 12, "service": "error-before"}, {"down": {"from": "1s", "until": "263s"}},
                               {"down": {"from": "286500ms", "until": "287s"}}]}"#;
-    for text in [text, resends, grown] {
+    // The same as the first, but the 5 s come from a `Retry-After`.
+    let limited = r#"{"strategy": {"key": "none", "verify": "look-alike", "verifyAfter": "20s", "backoff": "0s", "timeout": "1m"},
+                      "fault": [{"call": 1, "service": {"rate-limited": {"retryAfter": "5s"}}},
+                                {"down": {"from": "24s", "until": "25s"}}]}"#;
+    for text in [text, resends, grown, limited] {
         let scenario = Scenario::from_json(text).unwrap();
         let [found, right] = stretches(&scenario, &scenario.fault.plan, 30_000);
         assert_eq!(found, right, "{text}");
@@ -716,6 +720,25 @@ fn searched_jitter_covers_every_millisecond() {
         }
     }
     assert!(outcomes.len() > 1, "{outcomes:?}");
+}
+
+/// A late refusal moves the end of the backoff past `verifyAfter`. Only then does the lookup move towards agent 2.
+#[test]
+fn a_jittered_backoff_that_ends_before_the_lookup_is_due_hides_no_order_of_events() {
+    let text = r#"{"strategy": {"key": "none", "verify": "look-alike", "verifyAfter": "200ms", "timeout": "300ms",
+                                "maxAttempts": 2, "backoff": {"first": "100ms", "jitter": "full"}},
+                   "others": [{"startsAt": "220ms", "strategy": {"key": "per-intent"}}],
+                   "contract": {"keys": "required"}, "network": {"latency": "1ms"}, "fault": "none"}"#;
+    let critical = Bounds { calls: 1, faults: 1, pauses: 0, kinds: vec![FaultKind::RequestLate], ..Bounds::default() };
+    let every_ms = Bounds { delays: Delays::Listed((2..300).map(SimDuration::ms).collect()), ..critical.clone() };
+    for seed in 0..4 {
+        let scenario = Scenario { seed, ..Scenario::from_json(text).unwrap() };
+        let mut found = Vec::new();
+        every_plan(&scenario, &critical, |_, _, events| found.push(events.to_vec()));
+        every_plan(&scenario, &every_ms, |plan, _, events| {
+            assert!(found.iter().any(|run| same_shape(run, events)), "seed {seed}: {}", plan.describe());
+        });
+    }
 }
 
 /// Only some backoff delays outlive the key. The search must find one for every seed.

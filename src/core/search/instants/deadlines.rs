@@ -12,7 +12,7 @@ use crate::model::strategy::Backoff;
 use crate::model::{AgentId, Participants, Scenario, SimDuration, Time};
 use crate::sim::record::{SENDING_MARGIN, wait_before_resend};
 use crate::trace::event::any_event;
-use crate::trace::{Event, EventKind, Payload};
+use crate::trace::{Event, EventKind, Payload, Refusal, Response};
 
 /// Collects every time that the simulator compares with another, in milliseconds.
 ///
@@ -74,6 +74,12 @@ pub(super) fn collect_times(
                     }
                 }
                 Payload::Lookup { .. } => add_time(at + strategy.timeout),
+                // A `Retry-After` can end during a longer wait, and then no event shows its end.
+                Payload::Response { answer: Response::Refused(Refusal::RateLimited { retry_after_s }), .. } => {
+                    if let Some(arrival) = message.arrives_at() {
+                        add_time(arrival + SimDuration::secs(retry_after_s.into()));
+                    }
+                }
                 _ => {}
             },
             // The service stores a request's key when it begins to process the request.
@@ -114,7 +120,8 @@ pub(super) fn collect_times(
     add_scheduled_times(participants, plan, times_ms);
 }
 
-/// The length of a backoff. No event records the length that jitter has chosen, so this takes the shortest possible.
+/// The length of a backoff, which is exact without jitter. With jitter, [`super::simulate_for_sweep`] adds an event at
+/// the real end.
 fn shortest_pause(backoff: &Backoff, earlier_pauses: u32) -> SimDuration {
     backoff.pause(earlier_pauses, |shortest, _longest| shortest)
 }

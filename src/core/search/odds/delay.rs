@@ -29,7 +29,7 @@ pub(super) enum DelaySource {
     LateMessage(Target, FaultKind),
     /// The first pause of the run, whose length is uniform. To keep the search small, later pauses are not split into
     /// ranges: the simulator draws one length for each.
-    FirstPause { pause: JitteredPause, starts_at: Time },
+    FirstPause { pause: JitteredPause },
 }
 
 impl DelaySource {
@@ -55,7 +55,7 @@ impl RandomDelay {
     pub(super) fn probability(self, lateness: &Lateness) -> f64 {
         let TimeRange { first, last } = self.range;
         match (self.source, lateness) {
-            (DelaySource::FirstPause { pause, .. }, _) => {
+            (DelaySource::FirstPause { pause }, _) => {
                 let lengths_in_range = last.as_ms() - first.as_ms() + 1;
                 let possible_lengths = pause.longest.as_ms() - pause.shortest.as_ms() + 1;
                 lengths_in_range as f64 / possible_lengths as f64

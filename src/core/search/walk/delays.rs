@@ -16,7 +16,7 @@ use super::{PlanNode, PlanWalk, Target, TooManyDelays};
 use crate::model::fault::{Call as PauseNumber, FaultPlan, Pause};
 use crate::model::{SimDuration, Time};
 use crate::search::bounds::FaultKind;
-use crate::search::instants::{TimeRange, add_end_of_pause};
+use crate::search::instants::{TimeRange, simulate_for_sweep};
 use crate::sim::JitteredPause;
 use crate::trace::{Event, EventKind};
 
@@ -34,8 +34,7 @@ impl PlanWalk<'_> {
     ) -> Result<(), TooManyDelays> {
         let Self { participants, is_cancelled, .. } = *self;
         let events = &self.node_events;
-        let scenario = participants.scenario;
-        let latency = scenario.network.latency;
+        let latency = participants.scenario.network.latency;
 
         let mut found_all_stretches = true;
         // A `target` is a call or a lookup, and `kind` says which of its messages is late.
@@ -53,8 +52,7 @@ impl PlanWalk<'_> {
             let simulate_arrival = |at: Time, trial_events: &mut Vec<Event>| {
                 target.set_fault(&mut trial_plan, kind, at - delay_start);
                 if !is_cancelled() {
-                    // If the run exceeds the event limit, the events up to that limit are compared.
-                    self.simulator.run_under(participants, &trial_plan, scenario.seed, trial_events).ok();
+                    simulate_for_sweep(&mut self.simulator, participants, &trial_plan, trial_events);
                 }
             };
             let (stretches, is_complete) =
@@ -107,10 +105,8 @@ impl PlanWalk<'_> {
         let simulate_pause = |end: Time, trial_events: &mut Vec<Event>| {
             if !is_cancelled() {
                 let plan = node.plan_with_pause(end - start.at);
-                self.simulator.run_under(participants, &plan, participants.scenario.seed, trial_events).ok();
+                simulate_for_sweep(&mut self.simulator, participants, &plan, trial_events);
             }
-            // Stretches are found by comparing the times of events, so the end of the pause must be an event too.
-            add_end_of_pause(trial_events, end);
         };
         let (stretches, is_complete) =
             self.range_splitter.stretches(participants, &node.plan, possible_ends, simulate_pause);
