@@ -13,7 +13,8 @@ use crate::runs::grid::{Cell, Grid};
 
 impl App {
     pub(in crate::app) fn focused_run(&self) -> &Trace {
-        // `drawn_view()` equals `active_view()`, except on a lesson page, where it names the page's picture.
+        // `drawn_view()` equals `active_view()`, except on a lesson page, where it names the page's picture. That
+        // picture is a run, a summary or a comparison, so a page takes the last arm, even if it tells of an incident.
         let selected = match self.drawn_view() {
             PlaceView::Game => self.current_game().map(Game::trace),
             PlaceView::Incidents => self.incidents_screen().selected_run(),
@@ -44,18 +45,24 @@ impl App {
             let previous_place = self.place_below().unwrap_or(&self.place);
             return Place::new(view, previous_place.grid.clone(), Time::ZERO);
         }
-        let focused = self.focused_run();
-        // The run of a finished game or of an incident is in no grid yet, so build a grid around it.
+
+        // The run of a finished game, or one from the list of incidents, is in no grid yet. Build a grid around it.
         if matches!(self.active_view(), PlaceView::Game | PlaceView::Incidents) {
+            let focused = self.focused_run();
             return Place::new(view, Grid::with_presets_adapted_to(focused.spec()), focused.end());
         }
 
-        let mut place = Place::new(view, self.grid().clone(), self.clock_time().min(self.end_of_run()));
-        if let Some(cell) = self.cell_under_cursor().filter(|cell| self.grid().run(*cell).is_some()) {
-            // Make the run under the cursor the current run. The clock may have to move: if it reads 90 s and that run
-            // ends at 34 s, `select_cell` returns 34 s.
-            place.clock_time = place.grid.select_cell(cell, self.clock_time());
-        }
+        // A cell has no run if its simulation has exceeded the event limit.
+        let cell_with_run = self.cell_under_cursor().filter(|cell| self.grid().run(*cell).is_some());
+        let mut grid = self.grid().clone();
+        // Either way, the clock must fit the run. If it reads 90 s, and the run ends at 34 s, it moves to 34 s.
+        let clock_time = match cell_with_run {
+            // This makes the cell's run the current run, and returns the fitted time.
+            Some(cell) => grid.select_cell(cell, self.clock_time()),
+            None => self.clock_time().min(self.end_of_run()),
+        };
+
+        let mut place = Place::new(view, grid, clock_time);
         // A pane beside the run can show the code of either the harness or the service. Keep the user's choice.
         place.run.code_subject = self.place.run.code_subject;
         place
