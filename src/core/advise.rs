@@ -12,7 +12,9 @@ mod deprecated;
 mod limits;
 pub(crate) mod questionnaire;
 mod recipe;
+mod released;
 mod rewording;
+mod searched;
 pub(crate) mod spec;
 pub(crate) mod text;
 

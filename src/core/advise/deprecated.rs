@@ -2,6 +2,7 @@
 
 mod policy_search;
 pub mod prevent;
+mod system_change;
 
 use prevent::Prevention;
 

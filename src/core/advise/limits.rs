@@ -1,6 +1,6 @@
 //! How many faults `retryscope advise` tries. A user waits for the verdict, so the search has to stay small.
 
-use super::spec::with_time_for_requests_to_overlap;
+use super::searched::with_time_for_requests_to_overlap;
 use crate::model::Scenario;
 use crate::model::fault::OutageResponse;
 use crate::search::{Bounds, explore};

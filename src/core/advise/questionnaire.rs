@@ -10,6 +10,7 @@
 //! The functions here take a `Scenario`, which cannot express a pinned key. [`spec`] has their counterparts for a
 //! `RunSpec`, which can.
 
+mod answer_text;
 mod spec;
 
 use std::collections::BTreeMap;
@@ -19,12 +20,11 @@ use serde_json::Value;
 
 pub use spec::{all_questions, answer_index_in, answer_text_in, is_same_spec, retention_answer, spec_with_answers};
 
-use super::rewording;
 use crate::model::by_name::Preset;
 use crate::model::contract::{Keys, ReadPath};
 use crate::model::spec::RunSpec;
-use crate::model::strategy::{KeyPolicy, OnExhausted, Verify};
-use crate::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Task, Text, json};
+use crate::model::strategy::Verify;
+use crate::model::{Contract, Fault, FaultPlan, Scenario, Strategy, Task, Text, json};
 
 /// The ID of "Which idempotency key does your client send?"
 pub(super) const CLIENT_KEY: &str = "client-key";
@@ -86,6 +86,37 @@ pub fn is_relevant(question: &Question, scenario: &Scenario) -> bool {
     }
 }
 
+impl Question {
+    /// The index of the answer that matches the scenario, if any.
+    pub fn given(&self, scenario: &Scenario) -> Option<usize> {
+        // An answer matches if applying it changes nothing but names.
+        self.answers.iter().position(|answer| answer.apply(scenario).is_ok_and(|changed| is_same(&changed, scenario)))
+    }
+}
+
+impl Answer {
+    /// Whether this answer describes the service, not the client.
+    pub fn is_of_service(&self) -> bool {
+        self.set.get("contract").is_some()
+    }
+
+    /// The kind of key that this answer gives the client, such as `hashed`. `None` if it answers another question.
+    fn client_key(&self) -> Option<&str> {
+        self.set.pointer("/strategy/key")?.as_str()
+    }
+
+    /// Applies this answer. Fails if it contradicts the rest of the scenario.
+    pub fn apply(&self, scenario: &Scenario) -> Result<Scenario, json::Errors> {
+        answered(scenario, &[self])
+    }
+}
+
+/// Applies all answers. Fails if they contradict each other or the scenario.
+pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, json::Errors> {
+    let run = spec_with_answers(&RunSpec::from_scenario(scenario.clone()), answers)?;
+    Ok(run.to_scenario())
+}
+
 /// The client and service of a run, without its fault and expectations.
 pub fn without_fault(run: &Scenario) -> Scenario {
     let fault = Fault { name: Text::new("none"), plan: FaultPlan::default() };
@@ -114,120 +145,6 @@ pub fn default_task(contract: &Contract) -> Task {
     } else {
         Task::default()
     }
-}
-
-/// Describes the key of a client whose retries change the arguments, for example from $49 to $99.
-///
-/// Returns `None` if the client needs no special text.
-fn changed_arguments_text(strategy: &Strategy) -> Option<&'static str> {
-    if strategy.key != KeyPolicy::PerIntent {
-        return None;
-    }
-    // The drift holds the new arguments, and says whether the client recomputes its key from them.
-    let drift = strategy.drift.as_ref()?;
-    let recomputes_key = drift.key_follows;
-
-    // One listed answer, `hashed`, adds a drift itself: a reworded description. That answer keeps its own text.
-    let comes_from_listed_answer = *drift == rewording::drift_of_hashed_answer();
-    if comes_from_listed_answer {
-        return None;
-    }
-
-    Some(if recomputes_key { "a hash of arguments that change" } else { "one key, with arguments that change" })
-}
-
-impl Question {
-    /// The index of the answer that matches the scenario, if any.
-    pub fn given(&self, scenario: &Scenario) -> Option<usize> {
-        // An answer matches if applying it changes nothing but names.
-        self.answers.iter().position(|answer| answer.apply(scenario).is_ok_and(|changed| is_same(&changed, scenario)))
-    }
-
-    /// The text of the matching answer, or the scenario's own value if none matches.
-    pub fn answer_text(&self, scenario: &Scenario) -> String {
-        // A client whose retries change the arguments may need a special text, even if a listed answer matches.
-        if self.id == CLIENT_KEY
-            && let Some(text) = changed_arguments_text(&scenario.strategy)
-        {
-            return text.to_owned();
-        }
-        if let Some(index) = self.given(scenario) {
-            // If the task is not a payment, replace words such as "charge".
-            return scenario.task.effect().substitute_nouns(&self.answers[index].say);
-        }
-        self.unlisted_answer_text(scenario)
-    }
-
-    /// Describes a value that no listed answer has, such as a retention of 5 minutes.
-    fn unlisted_answer_text(&self, scenario: &Scenario) -> String {
-        let strategy = &scenario.strategy;
-        let effect = scenario.task.effect();
-        match self.id.as_str() {
-            CLIENT_KEY if strategy.key == KeyPolicy::AfterFirst => "a key on retries only".to_owned(),
-            ATTEMPTS => {
-                let last_resort = match strategy.on_exhausted {
-                    OnExhausted::Failed => "report failed",
-                    OnExhausted::Escalate => "ask a person",
-                    OnExhausted::Completed => "report completed",
-                };
-                format!("{}, then {last_resort}", strategy.max_attempts)
-            }
-            // Every other kind of lookup has a listed answer.
-            LOOKUP => effect.substitute_nouns("looks for a recent matching charge"),
-            _ => self.single_field_text(scenario).unwrap_or_else(|| self.contract_or_strategy_reference(scenario)),
-        }
-    }
-
-    /// The scenario's value of the one field that this question sets. `None` if the question sets several fields.
-    fn single_field_text(&self, scenario: &Scenario) -> Option<String> {
-        // The first answer's patch shows the path to the field: `{"contract": {"retention": "30m"}}` leads to
-        // `contract.retention`. Follow the same path in the scenario.
-        let mut value = scenario.to_expanded_json();
-        let mut patch = &self.answers[0].set;
-        while let Value::Object(fields) = patch {
-            if fields.len() > 1 {
-                return None;
-            }
-            let (name, inner_patch) = fields.iter().next()?;
-            value = value[name].take();
-            patch = inner_patch;
-        }
-
-        Some(match serde_json::from_value::<SimDuration>(value.clone()) {
-            Ok(duration) => duration.human(),
-            Err(_) => json::unquoted_text(&value),
-        })
-    }
-
-    /// Names the contract or the strategy that holds this question's settings, such as `as in "your-service"`.
-    fn contract_or_strategy_reference(&self, scenario: &Scenario) -> String {
-        let is_about_service = self.answers.iter().any(Answer::is_of_service);
-        let name = if is_about_service { scenario.contract.name.to_string() } else { scenario.strategy.title() };
-        format!("as in \"{name}\"")
-    }
-}
-
-impl Answer {
-    /// Whether this answer describes the service, not the client.
-    pub fn is_of_service(&self) -> bool {
-        self.set.get("contract").is_some()
-    }
-
-    /// The kind of key that this answer gives the client, such as `hashed`. `None` if it answers another question.
-    fn client_key(&self) -> Option<&str> {
-        self.set.pointer("/strategy/key")?.as_str()
-    }
-
-    /// Applies this answer. Fails if it contradicts the rest of the scenario.
-    pub fn apply(&self, scenario: &Scenario) -> Result<Scenario, json::Errors> {
-        answered(scenario, &[self])
-    }
-}
-
-/// Applies all answers. Fails if they contradict each other or the scenario.
-pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, json::Errors> {
-    let run = spec_with_answers(&RunSpec::from_scenario(scenario.clone()), answers)?;
-    Ok(run.to_scenario())
 }
 
 /// Whether two scenarios are equal apart from names.

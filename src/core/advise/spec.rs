@@ -1,36 +1,29 @@
-//! Judges a user's retry policy, and picks the runs that a report shows: a counterexample and the recommended policy.
+//! Judges a user's retry policy, and tests a fix if the policy is unsafe.
 //!
-//! For example, [`SpecAdvice::judge`] searches many faults, and finds that a naive retry charges twice after a lost
-//! response. That run is the counterexample. [`SpecAdvice::with_fix`] then pins the client's key and searches again.
-//! The changed client is the recommended policy.
-//!
-//! The user's scenario file may have a fault of its own, the *stated fault*. The search replaces that fault with
-//! others, so the stated fault is simulated separately. That gives three versions of the user's run:
-//!
-//! | Version | Its fault | A service with no lock and no processing time |
-//! |---|---|---|
-//! | `spec` | The stated fault | Stays as it is |
-//! | `searched_spec` | None | Takes 2 s, so that two requests can overlap |
-//! | `searched_spec_with_stated_fault` | The stated fault | Takes 2 s |
+//! For example, [`SpecAdvice::judge`] runs the safety check, and finds that a naive retry charges twice after a lost
+//! response. [`SpecAdvice::with_fix`] then pins the client's key, and runs the check again.
+
+mod runs;
+mod stated_fault;
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+pub use super::searched::without_fault_or_expectations;
+use super::searched::{searched_spec, searched_spec_with_stated_fault};
 use super::{Advice, Remedy, bounds, recipe, without_fault};
-use crate::model::contract::InProgress;
 use crate::model::spec::{HasSpec, RunSpec};
-use crate::model::{Fault, Scenario, Text};
 use crate::recipe::fix::Changes;
-use crate::recipe::fix::service::UNLOCKED_PROCESSING_MIN;
 use crate::search::Bounds;
-use crate::search::extra::priority::needs_service_change;
-use crate::search::fix::{SweepResult, is_wrong as is_duplicate_or_false_report};
+use crate::search::fix::SweepResult;
 use crate::search::safety::assumed::{Assumptions, DUPLICATE_OR_FALSE_REPORT};
 use crate::search::safety::{ExtraRuns, Failure, sweep};
+use stated_fault::add_failure_under_stated_fault;
 
 /// The verdict on a run's client and service, and how to fix them.
 #[derive(Clone, Debug)]
 pub struct SpecAdvice {
+    /// The run exactly as the user gave it.
     spec: RunSpec,
     /// The outcomes of the current policy (`now`), its remedy (`mend`), and a stopgap (`meanwhile`). This released type
     /// cannot hold a pinned key or a circumstance, so `spec` is kept beside it.
@@ -53,6 +46,8 @@ impl SpecAdvice {
 
     /// Like [`Self::judge`]. It adds each simulated run to `progress`.
     pub fn judge_with_progress(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Self {
+        // The check injects its own faults, so it searches a copy of the run without the fault that the user's file
+        // states. That fault is simulated afterwards.
         let mut outcomes = sweep::check(&searched_spec(spec), &bounds(spec.settings()), stop, progress);
         add_failure_under_stated_fault(&mut outcomes, &searched_spec_with_stated_fault(spec));
 
@@ -106,14 +101,8 @@ impl SpecAdvice {
         !matches!(self.results.mend, Remedy::Unneeded)
     }
 
-    /// The run of [`Self::simulate_example_failure`], named after its strategy and its service.
-    pub fn counterexample(&self) -> Option<RunSpec> {
-        let Scenario { strategy, contract, .. } = self.spec.base_scenario();
-        let name = Text::new(&format!("{} under {}", strategy.name, contract.name));
-        Some(self.simulate_example_failure()?.spec().edited(|parts| parts.base_scenario.name = name))
-    }
-
-    /// Simulates the search's smallest failing run again. `None` if the policy is safe.
+    /// Simulates the failure that [`Self::judge`] kept as its example, either from the check or under the file's own
+    /// fault. `None` if no run did harm.
     pub fn simulate_example_failure(&self) -> Option<Failure> {
         sweep::rebuild_failure(&self.searched_spec(), &self.bounds(), self.current_policy_results())
     }
@@ -128,15 +117,6 @@ impl SpecAdvice {
         let example_failure =
             self.simulate_example_failure().or_else(|| extra_runs.failure_if_always_rejected(forbidden));
         extra_runs.judge_assumptions(&searched_spec_with_stated_fault(&self.spec), forbidden, example_failure.as_ref())
-    }
-
-    /// The run that shows the verdict best. For a safe policy, that is the lost response which it survives.
-    pub fn example_run(&self) -> RunSpec {
-        let faultless = without_fault_or_expectations(&self.spec);
-        if self.results.is_safe() {
-            return faultless.with_fault(lost_response());
-        }
-        self.counterexample().unwrap_or(faultless)
     }
 
     pub(super) fn searched_spec(&self) -> RunSpec {
@@ -154,30 +134,6 @@ impl SpecAdvice {
     pub(super) fn extra_runs(&self) -> &ExtraRuns {
         self.extra_runs.get_or_init(|| ExtraRuns::of_spec(&self.searched_spec(), &self.bounds()))
     }
-
-    /// The run to save for CI: the fixed client, or else the current policy.
-    pub fn recommended_spec(&self) -> RunSpec {
-        let policy =
-            if self.has_tried_fix() { recipe::spec_with_fixed_client(&self.spec) } else { self.searched_spec() };
-        if self.results.is_recommendation_safe() {
-            return policy;
-        }
-
-        // The policy is still unsafe, for example because the service ignores keys. If it survives a lost response,
-        // save the run with that fault. The saved run passes today, and fails if someone adds an unsafe retry.
-        let with_lost_response = policy.with_fault(lost_response());
-        // A run that states no expectations is expected to take effect exactly once.
-        let takes_effect_once = with_lost_response.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
-        if takes_effect_once { with_lost_response } else { policy }
-    }
-
-    /// The `Scenario` that comes closest to [`Self::recommended_spec`], without that run's fault.
-    pub fn recommended_scenario(&self) -> Scenario {
-        let recommended = without_fault_or_expectations(&self.recommended_spec());
-        // A fixed client relies on a record, which a `Scenario` lacks. `closest_scenario` imitates the record by giving
-        // every retry the first arguments.
-        if self.has_tried_fix() { recipe::closest_scenario(&recommended) } else { recommended.to_scenario() }
-    }
 }
 
 impl From<&Advice> for SpecAdvice {
@@ -190,69 +146,4 @@ impl HasSpec for SpecAdvice {
     fn spec(&self) -> &RunSpec {
         &self.spec
     }
-}
-
-/// The user's client and service, without the stated fault or the outcome that the file expects.
-pub fn without_fault_or_expectations(spec: &RunSpec) -> RunSpec {
-    spec.edited(|parts| parts.base_scenario = without_fault(&parts.base_scenario))
-}
-
-/// The run into which the search injects faults. It has no stated fault or expectations, and its requests can overlap.
-pub(super) fn searched_spec(spec: &RunSpec) -> RunSpec {
-    spec.edited(|parts| parts.base_scenario = with_time_for_requests_to_overlap(&without_fault(&parts.base_scenario)))
-}
-
-/// The searched run, with the stated fault put back.
-pub(super) fn searched_spec_with_stated_fault(spec: &RunSpec) -> RunSpec {
-    searched_spec(spec).with_fault(spec.base_scenario().fault.clone())
-}
-
-/// Gives a service that does not lock its keys some processing time. Otherwise two requests could never overlap.
-pub(super) fn with_time_for_requests_to_overlap(scenario: &Scenario) -> Scenario {
-    let mut scenario = scenario.clone();
-    if scenario.contract.in_progress == InProgress::BothRun && scenario.contract.processing.is_zero() {
-        scenario.contract.processing = UNLOCKED_PROCESSING_MIN;
-    }
-    scenario
-}
-
-fn lost_response() -> Fault {
-    Fault::preset("lost-ack").expect("a preset")
-}
-
-/// Adds the run under the stated fault to `results`, if it fails. A file may state three faults while the search
-/// tries two, and a policy that fails in its own file must not be called safe.
-///
-/// The user sees one failure as the example. It is the first of these that exists:
-///
-/// 1. A failure from the search that the client can prevent, such as a duplicate after a lost response.
-/// 2. This run, because the user asked about its fault.
-/// 3. A failure from the search that only the service can prevent.
-fn add_failure_under_stated_fault(results: &mut SweepResult, stated_run: &RunSpec) {
-    let stated_plan = &stated_run.base_scenario().fault.plan;
-    if stated_plan.is_empty() {
-        return;
-    }
-    let client_can_prevent_example =
-        results.example_failure().is_some_and(|(plan, _)| !needs_service_change(stated_run.settings(), plan));
-    if client_can_prevent_example {
-        return;
-    }
-
-    let Ok(trace) = stated_run.simulate() else {
-        results.mark_inconclusive();
-        return;
-    };
-    let outcome = trace.worst();
-    if !is_duplicate_or_false_report(outcome) {
-        return;
-    }
-
-    // Add the plan to the totals only if it is certainly new. A search that found failures may have counted it already.
-    let search_found_no_failure = results.example_failure().is_none();
-    if search_found_no_failure {
-        results.plans += 1;
-        results.count_failing_plan();
-    }
-    results.set_example_failure(stated_plan, outcome);
 }

@@ -3,7 +3,8 @@
 //! Both are methods of [`SpecAdvice`], which is an [`Advice`] together with the run's whole spec. The released methods
 //! here forward to them.
 
-pub(super) mod fix;
+mod fix;
+pub(super) mod harm;
 mod verdict;
 
 use super::Advice;

@@ -10,26 +10,23 @@
 //! 1. The client's changes are applied: it sends once, and drops its cache.
 //! 2. That corrects the run, so the service's change (to honour keys) is postponed. Otherwise it would be applied too.
 //! 3. The applied changes are divided. Sending once is needed for this run. Dropping the cache is only a precaution.
-//!
-//! A run can also report honestly and still deserve advice. The two `fails_because_of_` functions recognise such runs:
-//! the service rejects a request over its key, or replays a stored 500 to every retry.
 
 mod changes;
 pub(crate) mod client;
+mod closing_remark;
 mod guess;
 mod person;
 pub(crate) mod service;
 mod trial;
+mod undone;
 
-pub(crate) use changes::SendOnceReason;
 pub use changes::{AdviceLine, Changes};
+pub(crate) use changes::{SendOnceReason, with_client_following_recipe};
 use client::ClientChange;
-use trial::{FixChange, ends_no_worse_than, is_corrected_by, with_fix, without};
+use trial::{FixChange, is_corrected_by, with_fix, without};
+pub use undone::{STORED_ERROR, fails_because_of_key, fails_because_of_stored_error};
 
-use crate::model::contract::StoredOutcomes;
-use crate::model::spec::{HasSpec as _, RunSpec};
-use crate::model::{SimDuration, Time};
-use crate::trace::{Event, EventKind, OutcomeKind, Refusal, Trace};
+use crate::model::spec::RunSpec;
 
 /// Changes after which a run is right, or ends in an honest unknown.
 #[derive(Clone, Debug)]
@@ -52,6 +49,7 @@ pub struct RunFix {
 
 /// Prefers a fix that the client can make alone. `None` if no fix could be confirmed by simulation.
 pub fn find(run: &RunSpec) -> Option<RunFix> {
+    // This is the whole recipe. The run's fault decides only details, such as how long a person has to wait.
     let recommended = Changes::for_stated_fault(run);
     let client_steps: Vec<FixChange> = recommended.client_steps().collect();
     let client_is_enough = is_corrected_by(run, &client_steps);
@@ -65,8 +63,11 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     }
 
     let (needed, precautionary) = split_by_need(run, &applied);
-    let closing_remark =
-        if client_is_enough { describe_key_support(&recommended) } else { describe_stopgap(run, &recommended) };
+    let closing_remark = if client_is_enough {
+        closing_remark::for_client_fix(&recommended)
+    } else {
+        closing_remark::for_service_fix(run, &recommended)
+    };
     let sentences = |changes: Vec<FixChange>| changes.into_iter().map(|change| change.sentence(run)).collect();
     Some(RunFix {
         needed_changes: sentences(needed),
@@ -78,36 +79,6 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     })
 }
 
-/// The run with its client changed to follow the recipe under every fault that `explore` tries. The service stays as
-/// it is.
-pub(crate) fn with_client_following_recipe(run: &RunSpec) -> RunSpec {
-    with_fix(run, &client::recipe_for_all_faults(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
-}
-
-/// Whether a run failed because the service requires a key that is missing, or rejects any key. The agent's report of
-/// "failed" is honest, but [`find`] still offers a fix.
-pub fn fails_because_of_key(trace: &Trace) -> bool {
-    let is_about_key = |event: &Event| {
-        matches!(event.what, EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. })
-    };
-    trace.worst() == OutcomeKind::HonestFailure && trace.events().iter().any(is_about_key)
-}
-
-/// The advice for a service that replays errors. [`Changes`] omits it, because such a service causes no
-/// duplicate and no false report.
-pub const STORED_ERROR: &str = "The service stores errors under the key, so every resend gets the stored error. Either \
-                                it stores only successes, or a person decides whether to start again with a new key.";
-
-/// Whether a task is left undone only because the service replays a stored error.
-pub fn fails_because_of_stored_error(trace: &Trace) -> bool {
-    let without_stored_errors =
-        trace.spec().edited(|parts| parts.base_scenario.contract.stores = StoredOutcomes::Successes);
-    let is_simulated = trace.observed().is_none();
-    is_simulated
-        && trace.worst() != OutcomeKind::Right
-        && ends_no_worse_than(&without_stored_errors, OutcomeKind::Right)
-}
-
 /// Separates the changes without which the run stays wrong from the others.
 fn split_by_need(run: &RunSpec, changes: &[FixChange]) -> (Vec<FixChange>, Vec<FixChange>) {
     let (mut needed, mut precautionary): (Vec<FixChange>, Vec<FixChange>) =
@@ -115,6 +86,7 @@ fn split_by_need(run: &RunSpec, changes: &[FixChange]) -> (Vec<FixChange>, Vec<F
     // The run went wrong, so it needs at least one change. But if two changes each correct it alone, the test above
     // finds neither of them necessary. Pick one in that case.
     if needed.is_empty() && !precautionary.is_empty() {
+        // If only combinations correct the run, no change stands out, so arbitrarily take the first.
         let index = best_single_change(run, &precautionary).unwrap_or(0);
         needed.push(precautionary.remove(index));
     }
@@ -133,49 +105,4 @@ fn best_single_change(run: &RunSpec, changes: &[FixChange]) -> Option<usize> {
         }
     }
     changes.iter().position(is_enough)
-}
-
-fn describe_key_support(recommended: &Changes) -> &'static str {
-    match recommended.reason_to_send_once() {
-        Some(SendOnceReason::NoKeys) => "Without keys, no retry is safe.",
-        Some(SendOnceReason::ShortRetention) => "Keys expire too soon for a safe retry.",
-        None => "The service already honours keys.",
-    }
-}
-
-/// The closing remark if the service has to change. The client may have a stopgap that is not among its recommended
-/// changes: waiting longer, or sending only once.
-fn describe_stopgap(run: &RunSpec, recommended: &Changes) -> &'static str {
-    let sending_once: Vec<FixChange> =
-        client::recipe_for_sending_once(run).into_iter().map(FixChange::Client).collect();
-    if longer_timeout_is_enough(run, recommended) {
-        "A longer timeout helps only until a request is slower still."
-    } else if is_corrected_by(run, &sending_once) {
-        "Until then, the client is safe only if it sends once."
-    } else {
-        "The client cannot fix this alone."
-    }
-}
-
-/// Whether the run would be right if the client waited longer, with or without the client's recommended changes.
-fn longer_timeout_is_enough(run: &RunSpec, recommended: &Changes) -> bool {
-    let Ok(run_duration) = run.simulate().map(|trace| trace.end().since(Time::ZERO)) else { return false };
-    let timeout = run.settings().strategy.timeout;
-
-    // Try twice the timeout, and then a timeout as long as the whole original run.
-    [timeout + timeout, run_duration].into_iter().any(|longer| {
-        // A sum can exceed `MAX`, which is only the longest time that a scenario may state.
-        let longer = longer.min(SimDuration::MAX);
-        is_right_with_timeout(run, longer) || is_right_with_timeout(&recommended.spec_with_client_changes(), longer)
-    })
-}
-
-/// Whether the run is right if every agent waits at least `timeout` for a response.
-fn is_right_with_timeout(run: &RunSpec, timeout: SimDuration) -> bool {
-    let changed = run.edited(|parts| {
-        for strategy in parts.base_scenario.strategies_mut() {
-            strategy.timeout = strategy.timeout.max(timeout);
-        }
-    });
-    ends_no_worse_than(&changed, OutcomeKind::Right)
 }

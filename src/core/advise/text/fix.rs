@@ -12,21 +12,17 @@
 //! If the client's changes are enough, part 2 says "With these changes it is safe …", and part 3 is empty.
 
 use super::general_caveats;
+use super::harm::reproduce_and_describe_harm;
 use crate::advise::bounds;
-use crate::advise::recipe::without_rewording;
+use crate::advise::rewording::without_rewording;
 use crate::advise::spec::SpecAdvice;
-use crate::model::fault::{CallFault, RequestDelivery};
 use crate::model::number::thousands;
-use crate::model::spec::{HasSpec as _, PinOptions, RunSpec};
+use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::recipe::fix::{AdviceLine, Changes, SendOnceReason};
 use crate::search::assumption::{self, if_clause_suffix};
 use crate::search::coverage::{self, StatedFault};
 use crate::search::fix::SweepResult;
-use crate::search::safety::assumed::describe_harm;
-use crate::search::safety::{ExtraRuns, sweep};
-
-const REDELIVERY_REMAINS: &str =
-    "A queue or a proxy can still deliver that one request twice. Only the service can prevent such a duplicate.";
+use crate::search::safety::ExtraRuns;
 
 impl SpecAdvice {
     /// The lines of [`Self::fix_outline`] as text, with `bullet` before each step.
@@ -41,40 +37,33 @@ impl SpecAdvice {
         };
 
         let mut lines = changes.client_lines();
+        // If the client is told to pin its key, part 1 ends with "The material arguments … are amountCents, customer."
         lines.extend(changes.material_arguments_line());
-
         lines.extend(self.describe_fixed_client(&changes).into_iter().map(AdviceLine::Remark));
-
         lines.extend(changes.service_lines());
-        if self.results().found_no_remedy() {
-            // The safety check does not pass, even with all the changes above.
-            let warning = if changes.service_changes().is_empty() {
-                // Part 3 is empty, so this sentence directly follows the harm that part 2 describes.
-                "No change to the service's handling of keys helps with that."
-            } else {
-                "The check could not confirm that these changes are enough."
-            };
-            lines.push(AdviceLine::Remark(warning.to_owned()));
+
+        let is_unconfirmed_even_with_all_changes = self.results().found_no_remedy();
+        if is_unconfirmed_even_with_all_changes {
+            lines.push(no_remedy_warning(&changes));
         }
         lines
     }
 
-    /// Part 2: how the fixed client fares against today's service.
+    /// Part 2: how the fixed client fares against today's service, without the changes of part 3.
     fn describe_fixed_client(&self, changes: &Changes) -> Vec<String> {
         let fixed_client = self.recommended_spec();
-        let check = self.results().recommended_results();
-        let passed_check = check.passes();
-        if passed_check && changes.service_changes().is_empty() {
-            return vec![describe_safe_fix(&fixed_client, check), self.not_tested_after_fix(changes, &fixed_client)];
+        let fixed_client_check = self.results().recommended_results();
+        if !fixed_client_check.passes() {
+            return describe_remaining_problems(&fixed_client, fixed_client_check);
         }
 
-        // Describe the harm with the simplest example. First try a model that repeats its call exactly. If the harm
-        // does not occur then, let the model reword its retries, as it did in the check.
-        let remaining_harm = reproduce_and_describe_harm(&without_rewording(&fixed_client), check)
-            .or_else(|| reproduce_and_describe_harm(&fixed_client, check));
-        // For example, "It escalates to a person even without faults."
-        let problem_without_faults = check.baseline_problem().map(str::to_owned);
-        remaining_harm.into_iter().chain(problem_without_faults).collect()
+        let service_must_change = !changes.service_changes().is_empty();
+        if service_must_change {
+            // The service has a weakness that the check did not hit. There is no harm to show, but "safe" would
+            // contradict part 3, so say nothing.
+            return Vec::new();
+        }
+        vec![describe_safe_fix(&fixed_client, fixed_client_check), self.not_tested_after_fix(changes, &fixed_client)]
     }
 
     /// The limits of the check, such as "Not tested: more faults, other crashes, outages, …".
@@ -85,10 +74,11 @@ impl SpecAdvice {
 
         // The user's scenario file may state a fault of its own, such as an outage. Simulate that fault separately. If
         // the fixed client survives it, do not list it as untested.
-        let survives_stated_fault = changes.fixed_client_survives(self.spec());
+        let original_run = self.spec();
+        let survives_stated_fault = changes.fixed_client_survives(original_run);
         let stated_fault = if survives_stated_fault { StatedFault::Covered } else { StatedFault::NotCovered };
 
-        let client_with_fault = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
+        let client_with_fault = fixed_client.with_fault(original_run.base_scenario().fault.clone());
         let untested = coverage::untested_given_stated_fault(stated_fault, &client_with_fault, &bounds, &extra_runs);
         format!("Not tested: {untested}.")
     }
@@ -114,22 +104,22 @@ fn describe_safe_fix(fixed_client: &RunSpec, check: &SweepResult) -> String {
     )
 }
 
-/// Simulates the failure in `check` again, on `run`, and says "It can still …". `None` if there is no failure, or if
-/// the failure does not recur.
-pub(in crate::advise) fn reproduce_and_describe_harm(run: &RunSpec, check: &SweepResult) -> Option<String> {
-    let failure = sweep::rebuild_failure(run, &bounds(run.settings()), check)?;
+fn describe_remaining_problems(fixed_client: &RunSpec, check: &SweepResult) -> Vec<String> {
+    // Describe the harm with the simplest example. First try a model that repeats its call exactly. If the harm does
+    // not occur then, let the model reword its retries, as it did in the check.
+    let remaining_harm = reproduce_and_describe_harm(&without_rewording(fixed_client), check)
+        .or_else(|| reproduce_and_describe_harm(fixed_client, check));
+    // For example, "It escalates to a person even without faults."
+    let problem_without_faults = check.baseline_problem().map(str::to_owned);
+    remaining_harm.into_iter().chain(problem_without_faults).collect()
+}
 
-    // A client that sends once has done all that it can. If the network delivers its request twice to a service without
-    // keys, say that only the service can help.
-    let only_fault_is_redelivery =
-        matches!(failure.counterexample.plan.calls[..], [CallFault { request: RequestDelivery::Copied { .. }, .. }]);
-    let record_forbids_resends = run.key_source().pin_options().is_some_and(PinOptions::sends_once);
-    let sends_once = record_forbids_resends || run.settings().strategy.max_attempts.get() == 1;
-    if only_fault_is_redelivery && !run.settings().contract.stores_keys() && sends_once {
-        return Some(REDELIVERY_REMAINS.to_owned());
-    }
-
-    let sentences = format!("It can still {}. Example: {}.", describe_harm(&failure), failure.describe());
-    // If the task is not a payment, replace words such as "charge".
-    Some(run.settings().task.effect().substitute_nouns(&sentences))
+fn no_remedy_warning(changes: &Changes) -> AdviceLine {
+    let warning = if changes.service_changes().is_empty() {
+        // Part 3 is empty, so this sentence directly follows the harm that part 2 describes.
+        "No change to the service's handling of keys helps with that."
+    } else {
+        "The check could not confirm that these changes are enough."
+    };
+    AdviceLine::Remark(warning.to_owned())
 }

@@ -18,6 +18,7 @@
 
 mod apply;
 mod change;
+mod drift;
 mod material;
 
 use super::guess::GuessedReportFix;
@@ -32,7 +33,7 @@ pub(crate) use change::ClientChange;
 const LONG_TIMEOUT: SimDuration = SimDuration::secs(120);
 
 /// The changes to advise for this one run: each part of the recipe that an agent lacks.
-pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
+pub(crate) fn missing_recipe_parts(spec: &RunSpec) -> Vec<ClientChange> {
     let timeout_change = needed_timeout(spec).map(ClientChange::RaiseTimeout);
     // The lifetime depends on the timeout, so raise the timeout first.
     let with_timeout = with_changes(spec, timeout_change.as_slice());
@@ -56,7 +57,7 @@ pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
 
 /// The changes with which the client survives all the faults that `explore` tries, and not only this run's fault.
 pub(super) fn recipe_for_all_faults(spec: &RunSpec) -> Vec<ClientChange> {
-    let mut changes = recipe_for_this_run(spec);
+    let mut changes = missing_recipe_parts(spec);
 
     // A record normally blocks a change to a material argument, but not if every earlier call certainly failed. If a
     // call for $49 cannot connect, a retry for $99 is sent, and charges the wrong amount. So the client itself has to

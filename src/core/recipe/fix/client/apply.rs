@@ -1,7 +1,8 @@
 //! Makes a [`ClientChange`] in the editable [`SpecParts`] of a run, so that the advice can be simulated.
 
 use super::ClientChange;
-use super::material::{keep_arguments, treat_rewording_as_retry};
+use super::drift::keep_arguments;
+use super::material::treat_rewording_as_retry;
 use crate::model::spec::{KeySource, PinOptions, SpecParts};
 use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
 use crate::model::{SimDuration, Strategy};
