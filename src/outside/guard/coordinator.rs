@@ -1,46 +1,24 @@
-//! `retryscope guard` stands between an MCP client and its server. The coordinator takes a client's write
-//! from its arrival to its reply, and tells the proxy, which owns the pipes, what to send.
+//! `retryscope guard` stands between an MCP client and its server. The coordinator takes each of the client's requests
+//! from its arrival to its reply. It records each step in the journal, and then tells the proxy what to send.
 //!
-//! A *request* is one message from the client. A request and its retries belong to one *call* in the journal, a
-//! database that all guards share. For example, a client sends an email, times out and retries:
+//! For example, a client sends an email, times out and retries:
 //!
-//! 1. Request 1 arrives. [`Coordinator::submit`] finds no earlier call, records call 7 and returns
-//!    [`ProxyAction::Send`]. Request 1 is *bound* to call 7 as its sender.
-//! 2. The client cancels request 1 at its timeout. [`Coordinator::cancel`] drops the request and records that the
-//!    client gave up. The server is not told, so call 7 keeps running.
-//! 3. Request 2 has the same arguments. `submit` finds that call 7 is still running. Request 2 *joins* it: the request
-//!    is bound to call 7 too, and nothing is sent.
-//! 4. The server responds. [`Coordinator::finish_send`] records the success and returns [`ProxyAction::Reply`] for
-//!    request 2.
-//! 5. The proxy writes the reply, and passes its *receipt*, which says what the client has learned, to
-//!    [`Coordinator::note_reply_written`]. Call 7 now counts as seen, so a third such request is a new email.
-//!
-//! The option `--trust-keys` says that the server honours idempotency keys. Step 3 then sends call 7 again under its
-//! first key. So a call can have several *sends*, each with its own [`SendId`].
-//!
-//! A request cannot always use the response that it waited for, even if it was itself sent. For example:
-//!
-//! 1. `set_light(on)` times out, and `set_light(off)` follows.
-//! 2. With `--trust-keys`, a second `set_light(on)` is resent under the key of the first.
-//! 3. The server reports a success, but may only have replayed its first response, with the light still off.
-//! 4. That response is *unusable*, so the request stays pending. The coordinator decides on it again, and normally
-//!    answers with a warning.
-//!
-//! A write to an idempotent tool is safe to repeat, so it is *relayed*: the proxy passes it straight to the server.
-//! The coordinator is only told when that write starts and ends, because it may undo an earlier call.
-//!
-//! The coordinator returns a [`ProxyAction::Send`] only after the journal has recorded it.
-//!
-//! If the journal fails, as on a full disk, updates such as the success of call 7 wait in a *backlog* for the next
-//! transaction.
+//! 1. [`Coordinator::submit`] records request 1 as call 7, and returns [`ProxyAction::Send`].
+//! 2. [`Coordinator::cancel`] drops request 1 at its timeout. The server is not told, so call 7 keeps running.
+//! 3. `submit` gets request 2, with the same arguments. It sends nothing, and lets the request *join* call 7.
+//! 4. [`Coordinator::finish_send`] records the server's success, and returns [`ProxyAction::Reply`] for request 2.
+//! 5. [`Coordinator::note_reply_written`] marks that result as seen, so a third such request is a new email.
 
 mod admission;
+mod backlog;
 mod binding;
 mod delivery;
 #[cfg(test)]
 mod exploration;
+mod giving_up;
 mod interface;
 mod resolution;
+mod responses;
 mod tasks;
 
 use std::collections::VecDeque;
@@ -55,8 +33,8 @@ pub(super) use self::interface::{
 };
 pub(super) use self::resolution::QuestionStatus;
 use super::decision::NewRequest;
-use super::record::{CallId, MessageNumber, RecordChange, SendOutcome, State, Timestamp};
-use super::store::{self, Durability, JournalStore, JournalTable, JournalUpdate};
+use super::record::{CallId, Timestamp};
+use super::store::{Durability, JournalStore, JournalUpdate};
 
 /// A request without a reply.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -93,7 +71,7 @@ impl<Message> PendingRequest<Message> {
         self.binding.is_some_and(|binding| binding.role == role)
     }
 
-    /// Whether this request was sent as `send_id`. It may be in flight, or have got an unusable response.
+    /// Whether this request was sent as `send_id`. This stays true after the server has responded.
     fn is_sender_of(&self, send_id: SendId) -> bool {
         self.binding.is_some_and(|binding| {
             binding.send_id == send_id
@@ -101,6 +79,7 @@ impl<Message> PendingRequest<Message> {
         })
     }
 
+    /// The proxy hands the receipt back once it has written the reply, and `client_learns` is recorded only then.
     fn into_reply(self, answer: ReplyContent, client_learns: ClientLearns) -> ProxyAction<Message> {
         let receipt =
             ReplyReceipt { request_id: self.request_id, client_deadline: self.client_deadline, client_learns };
@@ -118,7 +97,7 @@ pub(super) struct Coordinator<Message> {
     /// Updates that could not be committed, for example because the disk was full. Every transaction starts with them,
     /// so no request is sent until they are in the journal.
     uncommitted_backlog: Vec<JournalUpdate>,
-    /// Whether a relayed write has started or ended since the last successful transaction.
+    /// Whether [`Self::note_relayed_write`] has been called since the last successful transaction.
     has_unrecorded_relayed_write: bool,
 }
 
@@ -218,71 +197,8 @@ impl<Message: Clone> Coordinator<Message> {
         }
     }
 
-    /// Records the end of a [`ProxyAction::Send`], and returns the replies to the requests that waited for it, even if
-    /// the journal fails. `response` is `None` if there will be none, for example because the server has exited.
-    pub(super) fn finish_send(
-        &mut self,
-        store: &mut impl JournalStore,
-        send_id: SendId,
-        outcome: SendOutcome,
-        response: Option<&str>,
-        now: Timestamp,
-    ) -> Vec<ProxyAction<Message>> {
-        let state = outcome.state();
-        let requests_to_answer = self.take_requests_to_answer(send_id, state, response);
-
-        // If no client waits, the journal has the only copy of the result, so it must survive a power loss.
-        let is_awaited = requests_to_answer.iter().any(|pending| now < pending.client_deadline);
-        let durability = if is_awaited { Durability::SurvivesProcessCrash } else { Durability::SurvivesPowerLoss };
-        let change = RecordChange::SendEnded { send_number: MessageNumber::Exactly(send_id.send_number), outcome };
-        let update = JournalUpdate::for_call(send_id.call, change);
-        self.commit_or_queue(store, durability, [JournalUpdate { response: response.map(str::to_owned), ..update }]);
-
-        let mut replies = Vec::new();
-        for pending in requests_to_answer {
-            let Some(binding) = pending.binding else { continue };
-            let answer = match response {
-                Some(response) if binding.role == RequestRole::Sender => {
-                    ReplyContent::ServerResponse(response.to_owned())
-                }
-                Some(response) => ReplyContent::JoinedCallResponse(binding.call_label(), response.to_owned()),
-                None => ReplyContent::NoResponse(binding.call_label()),
-            };
-            replies.push(pending.into_reply(answer, binding.what_client_learns(state)));
-        }
-        replies
-    }
-
-    /// A send has ended in `state`. Removes and returns the requests that get their reply now. A request for which the
-    /// response is unusable stays pending, until [`Self::reconsider_waiting_requests`] decides on it again.
-    fn take_requests_to_answer(
-        &mut self,
-        send_id: SendId,
-        state: State,
-        response: Option<&str>,
-    ) -> Vec<PendingRequest<Message>> {
-        let gets_reply = |pending: &mut PendingRequest<Message>| {
-            let Some(binding) = pending.binding else { return false };
-            // A request that is barred from sharing its call's result, like the second `set_light(on)`, can use a
-            // response only if the request was itself sent, and the response cannot be taken for a success.
-            let is_response_unusable = response.is_some() && !binding.can_use_response(state);
-            // A success ends the wait of all the call's requests. An error from send 1 does not end a wait for send 2.
-            binding.is_wait_ended_by(send_id, state) && !is_response_unusable
-        };
-        let requests_to_answer = self.pending.extract_if(.., gets_reply).collect();
-
-        // If a sender's wait has ended without a reply, its response was unusable, which happens only after a resend.
-        // Change its role, so that it no longer counts as in flight.
-        for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
-            if binding.role == RequestRole::Sender && binding.is_wait_ended_by(send_id, state) {
-                binding.role = RequestRole::ResentWithoutUsableResponse;
-            }
-        }
-        requests_to_answer
-    }
-
-    /// Records that a relayed write is about to be sent, or has ended. That write may undo earlier calls, so their
-    /// stored results become out of date.
+    /// A write to an idempotent tool is safe to repeat, so the proxy *relays* it straight to the server, and only calls
+    /// this before and after. The write may undo earlier calls, so their stored results become out of date.
     pub(super) fn note_relayed_write(&mut self, store: &mut impl JournalStore) {
         self.has_unrecorded_relayed_write = true;
         self.flush_backlog(store, Durability::SurvivesPowerLoss);
@@ -295,51 +211,5 @@ impl<Message: Clone> Coordinator<Message> {
     pub(super) fn note_relayed_success(&mut self, store: &mut impl JournalStore, sent_at: Timestamp) {
         let update = JournalUpdate::end_warning_periods_after_write(Some(self.settings.client.directory), sent_at);
         self.commit_unless_backlogged(store, update);
-    }
-
-    /// Commits the update, but drops it if there is already a backlog. This keeps frequent updates from growing the
-    /// backlog without limit. Use it only if losing the update cannot let a duplicate through.
-    fn commit_unless_backlogged(&mut self, store: &mut impl JournalStore, update: JournalUpdate) {
-        if self.uncommitted_backlog.is_empty() {
-            self.commit_or_queue(store, Durability::SurvivesProcessCrash, [update]);
-        }
-    }
-
-    /// Commits the updates. If the journal fails, they stay in the backlog for the next transaction.
-    fn commit_or_queue(
-        &mut self,
-        store: &mut impl JournalStore,
-        durability: Durability,
-        updates: impl IntoIterator<Item = JournalUpdate>,
-    ) {
-        self.uncommitted_backlog.extend(updates);
-        self.flush_backlog(store, durability);
-    }
-
-    /// Tries to commit the backlog, and any unrecorded relayed write. Every transaction starts by doing that, so an
-    /// empty transaction is enough.
-    fn flush_backlog(&mut self, store: &mut impl JournalStore, durability: Durability) {
-        if !self.uncommitted_backlog.is_empty() || self.has_unrecorded_relayed_write {
-            _ = self.transaction(store, durability, |_| Ok(()));
-        }
-    }
-
-    /// Runs `work` in a transaction that first records the backlog, and any unrecorded relayed write.
-    fn transaction<T>(
-        &mut self,
-        store: &mut impl JournalStore,
-        durability: Durability,
-        work: impl FnOnce(&mut dyn JournalTable) -> store::Result<T>,
-    ) -> store::Result<T> {
-        let result = store.transaction(durability, |table| {
-            if self.has_unrecorded_relayed_write {
-                table.mark_all_results_outdated()?;
-            }
-            self.uncommitted_backlog.iter().try_for_each(|update| table.update(update))?;
-            work(table)
-        })?;
-        self.uncommitted_backlog.clear();
-        self.has_unrecorded_relayed_write = false;
-        Ok(result)
     }
 }

@@ -21,6 +21,7 @@
 
 mod new_write;
 mod obstacles;
+mod resend;
 mod retry;
 
 use super::{CallBinding, ClientLearns, PendingRequest, ReplyContent, RequestRole, Settings};

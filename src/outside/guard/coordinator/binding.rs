@@ -53,23 +53,6 @@ impl CallBinding {
         Self { send_id, call_started_at: record.started_at, request_number, role, sharing }
     }
 
-    /// Whether the request's wait is over once the send `send_id` has ended in `state`.
-    pub(super) fn is_wait_ended_by(self, send_id: SendId, state: State) -> bool {
-        // The success of any send settles the whole call. An error says nothing about the call's other sends.
-        let has_call_succeeded = self.send_id.call == send_id.call && state.is_success();
-        self.send_id == send_id || has_call_succeeded
-    }
-
-    /// Whether the request may be answered with the response that ended the call in `state`.
-    pub(super) fn can_use_response(self, state: State) -> bool {
-        if self.sharing == ResultSharing::Allowed {
-            return true;
-        }
-        // Sharing is denied, because a success could be out of date. A failure cannot mislead the client in that way,
-        // so a request that was itself sent may still learn that it failed.
-        self.role == RequestRole::Sender && !state.may_be_success()
-    }
-
     /// How the text of a reply refers to the call.
     pub(super) const fn call_label(self) -> CallLabel {
         CallLabel { call: self.send_id.call, sent_at: self.call_started_at }
@@ -86,7 +69,7 @@ impl CallBinding {
 
     /// The journal update for a request that no longer waits, with a time limit for the server. If the server has not
     /// responded by `response_overdue_at`, the call's outcome becomes unknown.
-    pub(super) const fn gave_up_update_with_deadline(self, response_overdue_at: Timestamp) -> JournalUpdate {
+    pub(super) const fn gave_up_update_with_overdue_time(self, response_overdue_at: Timestamp) -> JournalUpdate {
         let change = RecordChange::ClientGaveUp {
             request_number: MessageNumber::Exactly(self.request_number),
             response_overdue_at,
@@ -96,6 +79,6 @@ impl CallBinding {
 
     /// The journal update for a request that no longer waits. It sets no new time limit for the server.
     pub(super) const fn gave_up_update(self) -> JournalUpdate {
-        self.gave_up_update_with_deadline(END_OF_TIME)
+        self.gave_up_update_with_overdue_time(END_OF_TIME)
     }
 }

@@ -1,24 +1,15 @@
-//! The guard has decided that a client's request, such as a first `send_email`, is a new write. This file saves it in
-//! the journal, as a *call*, before it goes to the server.
+//! The guard has decided that a client's request is a new write. This file saves it in the journal, as a *call*, before
+//! it goes to the server.
 //!
-//! Usually the request gets a new [`Record`]. But if an identical call has had no effect so far, the request
-//! *continues* that call: it normally takes over the call's idempotency key and record. For example:
-//!
-//! 1. Call 7 sends an email with the idempotency key "a", and gets no response.
-//! 2. A person finds no email, and tells the guard so. Call 7's state becomes `NotApplied`.
-//! 3. The model asks for the same email again, with the key "b".
-//! 4. The original request may only be late, so the guard sends the new one with "a", and reuses call 7's record.
-//!
-//! A call has also had no effect if the server has only asked "Confirm?". The client then repeats its request with the
-//! answer, and that request continues the call in the same way.
-//!
-//! A *poll* is different. If a tool replies "Still running", the model may repeat its request to ask for news. Each
-//! poll is a new call, and only copies the previous poll's list of warnings.
+//! For example, a first `send_email` gets a new [`Record`], and becomes call 7. If the guard then crashes, the next
+//! guard finds that record, and knows that the email may have gone out.
+
+mod continued_call;
 
 use super::{Admission, AdmissionStep, find_call};
 use crate::guard::coordinator::{CallBinding, RequestRole};
-use crate::guard::decision::{EarlierCall, NewRequest, Predecessors, ResultSharing};
-use crate::guard::record::{REPLAY_PERIOD, Record, RecordedDirectory, RecordedEnvironment, State};
+use crate::guard::decision::{EarlierCall, Predecessors, ResultSharing};
+use crate::guard::record::{REPLAY_PERIOD, Record, RecordedDirectory, RecordedEnvironment};
 use crate::guard::store::Result;
 
 impl<Message> Admission<'_, Message> {
@@ -36,12 +27,14 @@ impl<Message> Admission<'_, Message> {
         let client = self.settings.client;
         let mut record = self.new_record();
         if let Some(previous_poll) = previous_poll {
-            // A poll looks like a retry, so the first one got a warning. Remember that, so that later polls get none.
+            // After the reply "Still running", a model may poll by repeating its request. That looks like a retry, so
+            // the first poll got a warning. Remember that warning, so that later polls get none.
             record.inherit_repeat_warnings(&previous_poll.record, client);
         }
 
         match continued_call {
             None => self.insert_record(&mut record)?,
+            // An identical call has had no effect, so the request normally takes over its key and record.
             Some(continued) => self.continue_call(&continued.record, &mut record)?,
         }
 
@@ -54,40 +47,6 @@ impl<Message> Admission<'_, Message> {
         self.begin_write(record)?;
         record.id = self.journal.insert(record, &self.request.incoming.arguments)?;
         Ok(())
-    }
-
-    /// Saves the request's new `record`, which normally replaces the record of the `continued` call.
-    fn continue_call(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
-        choose_key(record, continued, &self.request.incoming);
-
-        // Clients have no ID, so the guard recognises them by their working directory and environment variables.
-        let has_other_environment = !continued.has_environment(&self.settings.client.environment);
-        if has_other_environment {
-            // The guard cannot tell who is asking, so it must be safe in two cases:
-            // - This is the same client after a restart. It needs the old call's key, to prevent a duplicate.
-            // - This is another account. It needs its own record, so that it never gets the old call's late response.
-            // So the key moves from the old record to a new one. No later request can then take it over too.
-            self.journal.save(&Record { key: None, ..continued.clone() })?;
-            return self.insert_record(record);
-        }
-
-        record.id = continued.id;
-        // A call numbers its requests from the client, and its sends to the server. Keep counting, or a late error for
-        // the original send 1 would be taken for the response to this request.
-        record.latest_send_number = continued.latest_send_number;
-        record.latest_request_number = continued.latest_request_number;
-
-        // If a person had to check the call, its client may have timed out, so the model may reword its retry. Until
-        // the client has seen the result, the flag below makes even other arguments count as a possible retry.
-        let was_checked_by_person = continued.state == State::NotApplied;
-        if was_checked_by_person {
-            record.client_may_have_given_up = true;
-        }
-
-        self.begin_write(record)?;
-        self.journal.save(record)?;
-        self.journal.set_arguments(record.id, &self.request.incoming.arguments)?;
-        self.journal.set_response(record.id, None)
     }
 
     fn begin_write(&mut self, record: &mut Record) -> Result<()> {
@@ -113,30 +72,5 @@ impl<Message> Admission<'_, Message> {
             replay_until: Some(self.now + REPLAY_PERIOD),
             ..Record::default()
         }
-    }
-}
-
-/// Replaces the request's own key in `record` with the key of the `continued` call, unless that key has failed twice.
-///
-/// A key has *failed* if it was sent, and a person then found no effect. After two failures, the service may be
-/// replaying an error that it has stored under the key, so only another key can get through.
-fn choose_key(record: &mut Record, continued: &Record, incoming: &NewRequest) {
-    // Some tools take no idempotency key.
-    if incoming.key.is_none() || continued.key.is_none() {
-        return;
-    }
-
-    let has_just_failed = continued.state == State::NotApplied;
-    let has_failed_twice = has_just_failed && continued.has_key_failed_before;
-    if !has_failed_twice {
-        record.key.clone_from(&continued.key);
-        record.has_key_failed_before = has_just_failed || continued.has_key_failed_before;
-        return;
-    }
-
-    // The request keeps its own key. But if that is the failed key, it gets a fresh one that the guard has generated.
-    let brings_failed_key = incoming.key == continued.key;
-    if brings_failed_key && incoming.generated_key.is_some() {
-        record.key.clone_from(&incoming.generated_key);
     }
 }

@@ -1,26 +1,17 @@
-//! The guard has recognised a client's request as a retry. This file records that in the journal, and returns the
-//! [`AdmissionStep`] that the guard takes next.
+//! The guard has recognised a client's request as a retry, and can answer it without sending anything. This file
+//! records that in the journal, and returns the [`AdmissionStep`] that the guard takes next.
 //!
-//! For example, call 7 is `set_light(on)`. Its client times out, and requests `set_light(on)` again:
-//!
-//! | Method | Call 7 | The retry |
-//! |---|---|---|
-//! | `join` | is still running | waits for call 7 to end |
-//! | `replay` | has ended | gets the stored result |
-//! | `resend` | has no result, and the user trusts the server to honour keys | is sent under call 7's idempotency key |
-//!
-//! The parameter `sharing` says whether the retry may get call 7's success. It is [`ResultSharing::Denied`] if, for
-//! example, `set_light(off)` came between the two requests. Call 7's result is then *outdated*, because the light may
-//! be off. Such a retry still waits for call 7 to end, but then usually gets a warning.
+//! For example, call 7 is `set_light(on)`. Its client times out, and requests `set_light(on)` again. If call 7 is still
+//! running, the retry *joins* it, and waits for its end. If call 7 has ended, the guard *replays* its stored result.
 
 use super::{Admission, AdmissionStep};
 use crate::guard::coordinator::{CallBinding, ReplyContent, RequestRole};
 use crate::guard::decision::{EarlierCall, ResultSharing};
-use crate::guard::record::State;
 use crate::guard::store::Result;
 
 impl<Message> Admission<'_, Message> {
-    /// Makes the request wait for the earlier call, without sending anything.
+    /// Makes the request wait for the earlier call. `sharing` says whether the request may then get that call's result.
+    /// If `set_light(off)` came in between, it may not, and usually gets a warning that says how the call ended.
     pub(super) fn join(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<AdmissionStep> {
         self.register_as_latest_request(earlier, sharing).map(AdmissionStep::Join)
     }
@@ -29,9 +20,11 @@ impl<Message> Admission<'_, Message> {
     pub(super) fn replay(&mut self, earlier: &EarlierCall) -> Result<AdmissionStep> {
         let binding = self.register_as_latest_request(earlier, ResultSharing::Allowed)?;
 
-        // A `Replay` tells the client "This call was not sent", which is false if this request went through `resend`.
-        // That can happen: a resent request with `ResultSharing::Denied` is not given the server's success, and the
-        // guard then decides on it a second time.
+        // A `Replay` tells the client "This call was not sent". In a rare case, that would be false:
+        // 1. Call 7's background job was cancelled, so this request was barred from sharing call 7's result.
+        // 2. With `--trust-keys`, it was resent under call 7's key. The response was stored, but not passed on.
+        // 3. The guard is now deciding on the request again. The cancelled job is gone, and `--identity` says that the
+        //    operation may run only once, so the request gets the stored response after all.
         let was_request_sent = self.request.is_sender_of(binding.send_id);
         let answer = match self.journal.payload(earlier.record.id)?.response {
             Some(response) if was_request_sent => ReplyContent::ServerResponse(response),
@@ -61,39 +54,5 @@ impl<Message> Admission<'_, Message> {
         record.begin_request(self.settings.client.process, self.request.client_deadline);
         self.journal.save(&record)?;
         Ok(CallBinding::new(&record, RequestRole::Joiner, sharing))
-    }
-
-    /// Sends the earlier call's arguments and key again. That call is still `Running`, or its outcome is `Unknown`.
-    pub(super) fn resend(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<AdmissionStep> {
-        let mut record = earlier.record.clone();
-        record.is_resent = true;
-        // The client has asked again without having an outcome, so assume that it has given up on its first request.
-        record.client_may_have_given_up = true;
-
-        // If this call's result is outdated or too old, keep it from any later request that joins the call.
-        if sharing == ResultSharing::Denied || self.is_too_old_to_share(earlier) {
-            record.mark_result_outdated();
-        }
-
-        record.begin_request(self.settings.client.process, self.request.client_deadline);
-        record.begin_send(self.settings.client.process);
-
-        // This send may take effect and undo other calls, so all their results become outdated.
-        self.journal.mark_results_outdated_except(Some(record.id))?;
-
-        self.journal.save(&record)?;
-        self.journal.set_response(record.id, None)?;
-        let binding = CallBinding::new(&record, RequestRole::Sender, sharing);
-        Ok(AdmissionStep::Send { binding, arguments: self.journal.payload(record.id)?.arguments, key: record.key })
-    }
-
-    /// Whether the call ended as `Unknown`, and its *replay period* is over. A stored result normally answers retries
-    /// only for 10 minutes from the start of its call.
-    ///
-    /// For example, yesterday's `backup` ended as `Unknown`. If it is resent today, the server may recognise the key
-    /// and return yesterday's result. A request for today's backup must not get that result by joining the call.
-    fn is_too_old_to_share(&self, earlier: &EarlierCall) -> bool {
-        let is_replay_period_over = earlier.record.replay_until.is_some_and(|until| until <= self.now);
-        earlier.current_state == State::Unknown && is_replay_period_over
     }
 }

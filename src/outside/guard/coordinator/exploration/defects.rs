@@ -1,27 +1,18 @@
 //! The guard's model checker runs real guards through every order of a few events. This file tests the checker itself:
-//! it must find a broken promise in a guard that has a planted bug or the wrong options.
+//! it must catch a guard that has a planted bug.
 //!
-//! A correct guard makes three promises:
+//! A client can ask for two things, here called "light on" and "light off". A guard does not understand arguments. If
+//! "light on" times out, a correct guard takes even "light off" for a possible retry, and answers with a warning. It
+//! sends the request once the warned client asks again.
 //!
-//! 1. It repeats no write silently. It sends a possible retry only after the client has had a warning.
-//! 2. It loses no write. So it never answers with the result of a call that another write may have undone.
-//! 3. If nothing has gone wrong, it delays no request, and needs no person.
-//!
-//! A client can ask for two things, here called "light on" and "light off". A guard does not understand arguments.
-//! If "light on" times out, it takes even "light off" for a possible rewording, and answers with a warning.
-//!
-//! A [`Setup`] describes the guards' options and the server's behaviour. Each test has two setups: the guards really
-//! run with `actual`, but the checker expects them to behave like `promised`. A test applies a few events to its
-//! [`World`], and [`explore`] then searches everything that can follow.
-//!
-//! Requests are numbered from 0. So are *open sends*, the messages to the server that have no response yet.
+//! Each test applies a few events to a [`World`], and [`explore`] then searches everything that can follow. Requests
+//! are numbered from 0. So are *open sends*, the messages to the server that have no response yet.
+
+mod wrong_options;
 
 use std::collections::HashSet;
 
-use super::{
-    DEFAULT, Event, KNOWS_CLIENT_TIMEOUT, ResponseKind, STRICT, Setup, TRUSTING_KEYS, World, explore,
-    explore_from_start,
-};
+use super::{DEFAULT, Event, ResponseKind, Setup, World, explore};
 
 /// A deliberate fault in the guard, which the exploration must find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -38,7 +29,7 @@ pub(super) enum Defect {
     AcceptsWarningInOtherEnvironment,
     /// The guard sends a retry, although its warning came after the client had timed out.
     AcceptsLateWarning,
-    /// A retry stays blocked even after a warning.
+    /// The guard keeps blocking a retry, although it must let a warned client through.
     ForgetsWarnings,
 }
 
@@ -48,43 +39,15 @@ const LIGHT_OFF: Event = Event::Request { guard: 0, arguments_index: 1 };
 /// The start of the checker's message "a possible retry was sent without a warning".
 const RETRY_WAS_SENT: &str = "a possible retry";
 
-/// A guard that runs with the options of `actual`, but is held to the promises of `promised`.
-struct WrongOptions {
-    promised: Setup,
-    actual: Setup,
-    /// The start of the message that the checker must report.
-    problem: &'static str,
-}
-
-#[test]
-fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
-    // - `DEFAULT` warns about a possible retry. It assumes that a result is read even after the client's timeout.
-    // - `TRUSTING_KEYS` is like `DEFAULT`, but may resend a call under its first idempotency key.
-    // - `KNOWS_CLIENT_TIMEOUT` is like `DEFAULT`, but assumes that the client misses a late result.
-    // - `STRICT` is like `KNOWS_CLIENT_TIMEOUT`, but blocks a possible retry until a person has checked.
-    let cases = [
-        // The guard resends a call under its key, but in the setup `DEFAULT`, the server ignores keys.
-        WrongOptions { promised: DEFAULT, actual: TRUSTING_KEYS, problem: "an operation was repeated" },
-        // The guard assumes that the client has read a late result.
-        WrongOptions { promised: KNOWS_CLIENT_TIMEOUT, actual: DEFAULT, problem: RETRY_WAS_SENT },
-        // The guard only warns, when it should wait for a person.
-        WrongOptions { promised: STRICT, actual: KNOWS_CLIENT_TIMEOUT, problem: RETRY_WAS_SENT },
-        // The guard waits for a person, when it should only warn.
-        WrongOptions { promised: KNOWS_CLIENT_TIMEOUT, actual: STRICT, problem: "a person was needed" },
-    ];
-    for WrongOptions { promised, actual, problem } in cases {
-        let violation =
-            explore_from_start(Setup { requests_max: 2, ..promised }, Setup { requests_max: 2, ..actual }).unwrap_err();
-        assert!(violation.starts_with(problem), "{violation}");
-    }
+/// The guards have the defect, but are judged as if they had none.
+fn world_with_defect(setup: Setup, planted_defect: Option<Defect>) -> World {
+    World::new(setup, Setup { planted_defect, ..setup })
 }
 
 #[test]
 fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
     for defect in [Defect::ReplaysAfterOtherWriteSent, Defect::ReplaysAfterOtherWriteEnded] {
-        let promised = DEFAULT;
-        let actual = Setup { planted_defect: Some(defect), ..promised };
-        let mut world = World::new(promised, actual);
+        let mut world = world_with_defect(DEFAULT, Some(defect));
         // To shorten the search, start with both writes already sent.
         world.apply(LIGHT_ON).unwrap();
         world.apply(LIGHT_OFF).unwrap();
@@ -93,26 +56,6 @@ fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
         let violation = explore(&world, &mut path, &mut visited).unwrap_err();
         assert!(violation.starts_with("a write was lost"), "{violation}");
     }
-}
-
-#[test]
-fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
-    // Each client has its own guard, and the guards share one journal. Here, the clients' environment variables name
-    // two different databases. But the guards miss that difference, and wrongly use each other's results.
-    let actual = Setup { requests_max: 2, guard_count: 2, ..DEFAULT };
-    let promised = Setup { has_two_environments: true, ..actual };
-    let mut world = World::new(promised, actual);
-    world.apply(LIGHT_ON).unwrap();
-
-    // Guard 1 should send its own "light on" at once. Instead, it makes the request wait for guard 0's call.
-    let delay = world.apply(Event::Request { guard: 1, arguments_index: 0 }).unwrap_err();
-    assert!(delay.starts_with("a call was delayed"), "{delay}");
-
-    // Guard 1 then answers with the success of guard 0's call, so its own client's write never runs.
-    world.apply(Event::Respond { open_send: 0, response: ResponseKind::Success }).unwrap();
-    // At a `Poll`, a guard looks in the journal for the results that its requests wait for.
-    let loss = world.apply(Event::Poll { guard: 1 }).unwrap_err();
-    assert!(loss.starts_with("a write was lost"), "{loss}");
 }
 
 /// The server answers the first request with a text such as "Request timed out". The light may be on or not, so the
@@ -125,7 +68,7 @@ const POSSIBLE_TIMEOUT: [Event; 2] =
 /// cause both violations, and the search reports whichever it reaches first.
 fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     let explore_with = |planted_defect| {
-        let mut world = World::new(setup, Setup { planted_defect, ..setup });
+        let mut world = world_with_defect(setup, planted_defect);
         start.iter().try_for_each(|event| world.apply(*event))?;
         explore(&world, &mut start.to_vec(), &mut HashSet::new())
     };
@@ -160,7 +103,8 @@ fn the_exploration_finds_a_guard_that_accepts_a_warning_in_another_environment()
     assert_found(Defect::AcceptsWarningInOtherEnvironment, setup, &start, "an operation was repeated");
 }
 
-/// A warning is *late* if it comes after the client's timeout. It may never be read, so the guard must warn again.
+/// A warning is *late* if it comes after the client's timeout. It may never be read, so the guard must warn again. That
+/// holds in every setup, even one that counts a late result as read.
 #[test]
 fn the_exploration_finds_a_guard_that_accepts_a_late_warning() {
     let start = [

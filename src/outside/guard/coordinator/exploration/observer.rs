@@ -5,69 +5,29 @@
 //! - [`no_lost_write`]: a request that should run the tool does not get an outdated result instead.
 //! - [`no_trouble`]: if nothing has gone wrong, the guard delays nothing and asks nobody.
 //!
-//! | Term | Seen by | Meaning |
-//! |---|---|---|
-//! | *request* | a client | One message to its guard |
-//! | *write* | the server | One execution of the tool |
-//! | *call* | the guards | One entry in the journal, for a request and its retries. It usually has one write. |
+//! For example, a client sends a [`Request`] to its guard, and the server runs the tool, which is a [`Write`]. The
+//! client times out, and asks again. If the tool now runs again without a warning, the first promise is broken.
 //!
-//! The promises depend on a client's [`ClientKnowledge`]: the writes for which it has seen a success, an error, no
-//! outcome or a warning. For example:
-//!
-//! 1. [`Observer::make_request`]: a client makes request 0.
-//! 2. [`Observer::server_receives`]: the server runs the tool, which is write 0.
-//! 3. [`Observer::cancel_on_timeout`]: the client gives up, so write 0 is added to `ever_in_doubt`.
-//! 4. The client makes request 1. If the guard answers with a warning, [`Observer::reply`] notes that the client was
-//!    `warned_about` write 0. If the guard lets the tool run instead, `server_receives` reports a silent repeat.
-//!
-//! This file holds the state, and follows the writes. [`requests`] follows the clients' side: steps 1, 3 and 4.
-//!
-//! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
-//! or in their *environment* variables, as for two databases.
+//! This file holds the observer's notes. [`requests`] fills them in for the clients, and [`server`] for the server.
 
 mod knowledge;
 mod no_lost_write;
 mod no_silent_repeat;
 mod no_trouble;
+mod quotations;
 mod requests;
+mod server;
+mod shared_knowledge;
 mod writes;
 
 use self::knowledge::ClientKnowledge;
+pub(super) use self::server::ResponseKind;
 use self::writes::WriteSet;
 use super::Setup;
 use crate::guard::record::{CallId, Resolution, Timestamp};
 
 /// The error describes a broken promise.
 pub(super) type PromiseResult = Result<(), &'static str>;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ResponseKind {
-    Success,
-    /// An error before any effect, such as invalid arguments.
-    Rejection,
-    /// An error such as "no such folder", which may have followed an effect.
-    OrdinaryError,
-    /// A result that mentions a timeout but is not marked as an error, such as "Saved the note 'Request timed out'".
-    ReadsLikeTimeout,
-    /// An error such as "timed out", which leaves the outcome unknown.
-    AmbiguousError,
-}
-
-impl ResponseKind {
-    const ALL: [Self; 5] =
-        [Self::Success, Self::Rejection, Self::OrdinaryError, Self::ReadsLikeTimeout, Self::AmbiguousError];
-
-    /// The text of a response is one digit for its kind and one for its write. "02" is the success of write 2.
-    fn text(self, write: usize) -> String {
-        format!("{}{write}", self as u8)
-    }
-
-    /// The inverse of [`Self::text`].
-    fn parse(text: &str) -> (Self, usize) {
-        let &[kind, write] = text.as_bytes() else { panic!("expected two digits: {text}") };
-        (Self::ALL[usize::from(kind - b'0')], usize::from(write - b'0'))
-    }
-}
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum RequestStatus {
@@ -88,7 +48,7 @@ impl RequestStatus {
 /// One message from a client. It causes at most one [`Write`].
 #[derive(Clone, Hash)]
 pub(super) struct Request {
-    /// The number of the guard that got the request.
+    /// Each client has its own guard, number 0 or 1.
     pub(super) guard: usize,
     /// The clients choose between just two sets of arguments, like "Hello" and "Hi". This is 0 or 1.
     pub(super) arguments_index: usize,
@@ -107,6 +67,8 @@ pub(super) struct Request {
 /// One execution of the tool.
 #[derive(Clone, Hash)]
 pub(super) struct Write {
+    /// The write's entry in the guards' journal. If a person finds that a write had no effect, the next identical write
+    /// reuses its call.
     pub(super) call: CallId,
     /// Whether the write took effect, according to a person who has checked.
     pub(super) resolution: Option<Resolution>,
@@ -117,8 +79,7 @@ pub(super) struct Write {
     /// The request that ran the tool, plus any later ones that the server has recognised by their key.
     requests_received: u8,
     is_rejected: bool,
-    /// The earlier writes in this directory that looked like failures to the client. This write may fix their cause, as
-    /// "create folder" does for a failed "write file".
+    /// The failed writes that become [`Observer::possibly_fixed_failures`] if this write succeeds.
     failures_it_may_fix: WriteSet,
 }
 
@@ -134,23 +95,21 @@ pub(super) struct Observer {
     setup: Setup,
     pub(super) requests: Vec<Request>,
     pub(super) writes: Vec<Write>,
-    /// The writes for which a person has cancelled a waiting request, with the client's Stop button.
-    stopped_by_person: WriteSet,
-    /// The writes that got [`ResponseKind::ReadsLikeTimeout`].
-    writes_that_read_like_timeout: WriteSet,
-    /// The writes that the server has not responded to.
+
+    /// The writes that have no response yet. They must normally not be repeated.
     running_writes: WriteSet,
-    /// The writes whose result must no longer answer a new request. There are two causes:
-    ///
-    /// - Another call has since been sent or has finished, and may have undone the write. After `create(a)`
-    ///   and `delete(a)`, the first "created" must not answer another `create(a)`.
-    /// - A warning quotes its result. A client that reads the result and still asks again wants a new write.
-    outdated_writes: WriteSet,
-    /// The failed writes that a client may repeat without a warning, like "write file" once "create folder" has
-    /// succeeded.
+    /// The writes for which a person has pressed the client's Stop button. They may be repeated after a warning.
+    stopped_by_person: WriteSet,
+    /// The writes whose result mentions a timeout without being an error. They too may be repeated after a warning.
+    writes_that_read_like_timeout: WriteSet,
+    /// The failed writes that may be repeated without a warning, like "write file" once "create folder" has succeeded.
     possibly_fixed_failures: WriteSet,
-    /// Whether there has been a timeout, an ambiguous error, a crash or a person's resolution. Any of these ends the
-    /// promise of [`no_trouble`].
+
+    /// The writes whose result must no longer answer a new request. After `create(a)` and `delete(a)`, for example, the
+    /// first "created" must not answer another `create(a)`.
+    outdated_writes: WriteSet,
+    /// Whether there has been a timeout, an ambiguous error, a crash or a person's resolution. From then on, the guard
+    /// may delay requests and ask a person.
     has_had_trouble: bool,
 }
 
@@ -169,90 +128,18 @@ impl Observer {
         }
     }
 
-    /// The server receives a request, which the guard's journal lists as `call`. Returns the index of the write that
-    /// will answer it, or fails if running the tool is a silent repeat.
-    pub(super) fn server_receives(
-        &mut self,
-        request: usize,
-        call: CallId,
-        key: Option<String>,
-    ) -> Result<usize, &'static str> {
-        let Request { arguments_index, guard, .. } = self.requests[request];
-        let environment = self.environment(guard);
-        if let Some(index) = self.write_recognised_by_key(key.as_deref(), environment) {
-            self.writes[index].requests_received += 1;
-            // The tool does not run again, but the guard must assume that the tool did run, and may have undone other
-            // calls. So the guard must stop reusing their results.
-            self.mark_other_calls_outdated(self.writes[index].call);
-            return Ok(index);
-        }
-        self.check_no_silent_repeat(request)?;
-
-        // The tool runs, and may undo every earlier write.
-        self.outdated_writes = self.all_writes();
-        self.running_writes.insert(self.writes.len());
-        self.requests[request].has_executed = true;
-        let directory = self.directory(guard);
-        let failures_it_may_fix =
-            self.knowledge(guard).apparent_failures.filter(|write| self.is_same_directory(write, guard));
-        self.writes.push(Write {
-            call,
-            resolution: None,
-            arguments_index,
-            directory,
-            environment,
-            key,
-            requests_received: 1,
-            is_rejected: false,
-            failures_it_may_fix,
-        });
-        Ok(self.writes.len() - 1)
-    }
-
-    /// The earlier write for which the server has stored this idempotency key. The simulated server honours keys only
-    /// in the tests of `--trust-keys`.
-    fn write_recognised_by_key(&self, key: Option<&str>, environment: usize) -> Option<usize> {
-        if !self.setup.safety.trust_keys {
-            return None;
-        }
-        self.writes.iter().rposition(|write| {
-            write.key.as_deref() == key && write.environment == environment && write.may_have_effect()
-        })
-    }
-
-    /// The server responds to the write at `index`. Returns the text of the response.
-    pub(super) fn respond(&mut self, index: usize, response: ResponseKind) -> String {
-        self.running_writes.remove(index);
-        // The write may have taken effect only now, and so have undone calls that started after it.
-        self.mark_other_calls_outdated(self.writes[index].call);
-
-        let write = &mut self.writes[index];
-        // If the server has received two requests with this key and rejects one, the other may still take effect.
-        let is_only_request = write.requests_received == 1;
-        write.is_rejected = response == ResponseKind::Rejection && is_only_request;
-        match response {
-            ResponseKind::Success => self.possibly_fixed_failures.extend(write.failures_it_may_fix),
-            ResponseKind::ReadsLikeTimeout => self.writes_that_read_like_timeout.insert(index),
-            ResponseKind::AmbiguousError => self.has_had_trouble = true,
-            ResponseKind::Rejection | ResponseKind::OrdinaryError => {}
-        }
-        response.text(index)
-    }
-
     /// A person says whether a write took effect. Only their first answer counts.
     pub(super) fn resolve(&mut self, write: usize, resolution: Resolution) {
         self.has_had_trouble = true;
         self.writes[write].resolution.get_or_insert(resolution);
     }
 
-    fn mark_other_calls_outdated(&mut self, call: CallId) {
-        self.outdated_writes.extend(self.all_writes().filter(|write| self.writes[write].call != call));
-    }
-
+    /// The two guards may have different working directories, as for two projects.
     const fn directory(&self, guard: usize) -> usize {
         if self.setup.has_two_directories { guard } else { 0 }
     }
 
+    /// The two guards may have different environment variables, as for two databases.
     const fn environment(&self, guard: usize) -> usize {
         if self.setup.has_two_environments { guard } else { 0 }
     }

@@ -3,16 +3,13 @@
 //!
 //! For example, a client requests `set_light(on)`, `set_light(off)` and `set_light(on)`. If the first success answered
 //! the third request, the light would stay off. So a result is *outdated*, and must not answer a new request, once
-//! another call has started or ended, or a warning has quoted that result.
+//! another call has started or ended. It is also outdated once a warning has quoted it, because a client that knows the
+//! result and still asks again wants a new write.
 //!
 //! In the checker, a *write* is one execution of the tool, and a *call* is its entry in the guard's journal.
-//!
-//! A warning or a refusal can also contain old results, as in "Not sent, because call 7 succeeded". Call 7 is then a
-//! *blocking call*. This file also checks that no such quotation comes from a server with other environment variables.
 
-use super::{Observer, PromiseResult, ResponseKind, WriteSet};
-use crate::guard::coordinator::{BlockingCall, ReplyContent};
-use crate::guard::decision::RelationToEarlierCall;
+use super::{Observer, PromiseResult, ResponseKind};
+use crate::guard::coordinator::ReplyContent;
 use crate::guard::record::CallId;
 
 impl Observer {
@@ -56,48 +53,5 @@ impl Observer {
             ReplyContent::Replay(label, None) => Some(label.call),
             _ => None,
         }
-    }
-
-    /// A warning or a refusal may quote the responses to earlier calls. It must not quote a server that was started
-    /// with other environment variables: the client of the production database must not read "inserted" from staging.
-    pub(super) fn check_no_result_from_other_environment(
-        &self,
-        request_index: usize,
-        reply: &ReplyContent,
-    ) -> PromiseResult {
-        for blocking in blocking_calls(reply) {
-            let quotes_response = blocking.payload.response.is_some();
-            if quotes_response && self.is_from_other_environment(blocking, request_index) {
-                return Err("a result from another environment was quoted");
-            }
-        }
-        Ok(())
-    }
-
-    /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded".
-    pub(super) fn results_quoted_in_warning(&self, request_index: usize, reply: &ReplyContent) -> WriteSet {
-        let mut quoted = WriteSet::NONE;
-        for blocking in blocking_calls(reply) {
-            // The guard also hides a result from another working directory, which may belong to another project.
-            let is_from_other_directory = blocking.reason.relation == RelationToEarlierCall::RepeatInOtherDirectory;
-            let is_result_hidden = is_from_other_directory || self.is_from_other_environment(blocking, request_index);
-            if blocking.earlier.current_state.has_replayable_result() && !is_result_hidden {
-                quoted.extend(self.writes_of_call(blocking.earlier.record.id));
-            }
-        }
-        quoted
-    }
-
-    fn is_from_other_environment(&self, blocking: &BlockingCall, request_index: usize) -> bool {
-        let guard = self.requests[request_index].guard;
-        self.writes_of_call(blocking.earlier.record.id).any(|write| !self.is_same_environment(write, guard))
-    }
-}
-
-fn blocking_calls(reply: &ReplyContent) -> &[BlockingCall] {
-    match reply {
-        ReplyContent::WithheldWithWarning(blocking_calls) => blocking_calls,
-        ReplyContent::RefusedUntilResolved(blocking) => std::slice::from_ref(blocking.as_ref()),
-        _ => &[],
     }
 }

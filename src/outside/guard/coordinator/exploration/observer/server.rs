@@ -1,0 +1,124 @@
+//! The simulated server of the guard's model checker, a test that tries every order of a few events.
+//!
+//! For example, the server receives `create(a)` and runs the tool, which is *write* 0. It later responds "created". It
+//! then receives `delete(a)`, which is write 1. Write 0 is now *outdated*: it may have been undone, so the guard must
+//! not answer another `create(a)` with its result.
+
+use super::{Observer, Request, Write};
+use crate::guard::record::CallId;
+
+impl Observer {
+    /// The server receives a request, which the guard's journal lists as `call`. Returns the index of the write that
+    /// will answer it, or fails if running the tool may cause an unwanted duplicate.
+    pub(in super::super) fn server_receives(
+        &mut self,
+        request: usize,
+        call: CallId,
+        key: Option<String>,
+    ) -> Result<usize, &'static str> {
+        let environment = self.environment(self.requests[request].guard);
+        if let Some(write) = self.write_recognised_by_key(key.as_deref(), environment) {
+            self.writes[write].requests_received += 1;
+            // The tool does not run again. But the guard cannot know that, so it must stop reusing other results.
+            self.mark_other_calls_outdated(self.writes[write].call);
+            return Ok(write);
+        }
+
+        self.check_no_silent_repeat(request)?;
+        Ok(self.run_tool(request, call, key))
+    }
+
+    /// Every simulated request has an idempotency key, but the server honours keys only in the tests of `--trust-keys`.
+    /// Each environment stands for a separate database, with its own keys.
+    fn write_recognised_by_key(&self, key: Option<&str>, environment: usize) -> Option<usize> {
+        if !self.setup.safety.trust_keys {
+            return None;
+        }
+        self.writes.iter().rposition(|write| {
+            write.key.as_deref() == key && write.environment == environment && write.may_have_effect()
+        })
+    }
+
+    /// Returns the index of the new write.
+    fn run_tool(&mut self, request: usize, call: CallId, key: Option<String>) -> usize {
+        let Request { arguments_index, guard, .. } = self.requests[request];
+        let new_write = self.writes.len();
+        self.running_writes.insert(new_write);
+        self.requests[request].has_executed = true;
+
+        // The new write may undo every earlier one.
+        self.outdated_writes = self.all_writes();
+
+        // Suppose that the client has seen "write file" fail, and that this write is "create folder". If it succeeds,
+        // `respond` notes that the failure is possibly fixed, and "write file" may then be repeated without a warning.
+        let failures_it_may_fix =
+            self.knowledge(guard).apparent_failures.filter(|write| self.is_same_directory(write, guard));
+
+        self.writes.push(Write {
+            call,
+            resolution: None,
+            arguments_index,
+            directory: self.directory(guard),
+            environment: self.environment(guard),
+            key,
+            requests_received: 1,
+            is_rejected: false,
+            failures_it_may_fix,
+        });
+        new_write
+    }
+
+    /// The server responds to the write at `index`. Returns the text of the response.
+    pub(in super::super) fn respond(&mut self, index: usize, response: ResponseKind) -> String {
+        self.running_writes.remove(index);
+        // The write may have taken effect only now, and so have undone calls that started after it.
+        self.mark_other_calls_outdated(self.writes[index].call);
+
+        let write = &mut self.writes[index];
+        // If the server has received two requests with this key and rejects one, the other may still take effect.
+        let is_only_request = write.requests_received == 1;
+        write.is_rejected = response == ResponseKind::Rejection && is_only_request;
+        match response {
+            ResponseKind::Success => self.possibly_fixed_failures.extend(write.failures_it_may_fix),
+            ResponseKind::ReadsLikeTimeout => self.writes_that_read_like_timeout.insert(index),
+            ResponseKind::AmbiguousError => self.has_had_trouble = true,
+            ResponseKind::Rejection | ResponseKind::OrdinaryError => {}
+        }
+        response.text(index)
+    }
+
+    /// A call has a second write if it was sent again after a person had found no effect. The journal keeps one result
+    /// for both, so a late response to the first write must not make the second outdated.
+    fn mark_other_calls_outdated(&mut self, call: CallId) {
+        self.outdated_writes.extend(self.all_writes().filter(|write| self.writes[write].call != call));
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in super::super) enum ResponseKind {
+    Success,
+    /// An error before any effect, such as invalid arguments.
+    Rejection,
+    /// An error such as "no such folder", which may have followed an effect.
+    OrdinaryError,
+    /// A result that mentions a timeout but is not marked as an error, such as "Saved the note 'Request timed out'".
+    ReadsLikeTimeout,
+    /// An error such as "timed out", which leaves the outcome unknown.
+    AmbiguousError,
+}
+
+impl ResponseKind {
+    const ALL: [Self; 5] =
+        [Self::Success, Self::Rejection, Self::OrdinaryError, Self::ReadsLikeTimeout, Self::AmbiguousError];
+
+    /// The text of a response is one digit for its kind and one for its write. "02" is the success of write 2.
+    fn text(self, write: usize) -> String {
+        format!("{}{write}", self as u8)
+    }
+
+    /// The inverse of [`Self::text`].
+    pub(super) fn parse(text: &str) -> (Self, usize) {
+        let &[kind, write] = text.as_bytes() else { panic!("expected two digits: {text}") };
+        (Self::ALL[usize::from(kind - b'0')], usize::from(write - b'0'))
+    }
+}
