@@ -1,25 +1,30 @@
-//! What a logged call asked for: its payload or, if that was not recorded, the attributes of its OpenTelemetry span.
+//! Stores what a logged call asked for, so that `retryscope import` can show it, and compare it with other calls.
 //!
-//! A payload is compared with other payloads to find retries. A model may *reword* a call when it retries: its prose
-//! changes, but its ids and amounts do not. "Order 17 has shipped" may become "Order 17 is on its way", but not "Order
-//! 18 has shipped".
+//! A retry need not equal its first attempt, so a payload is kept in up to three versions. For a shell command:
 //!
-//! Without a payload, calls are compared by their *labels*. A label is an attribute that helps to identify a task, such
-//! as `order.id`.
+//! | Version | Has these options |
+//! |---|---|
+//! | Shown | `--item book`, `--client-order-id a1`, `--timeout 30` |
+//! | Compared | `--item book`, `--client-order-id a1` |
+//! | Without the IDs that a caller may make up for each attempt | `--item book` |
 //!
-//! A caller may make up a new ID for each attempt, such as a `client_order_id`. So a payload is also compared without
-//! such *made-up IDs*. The functions at the end of this file recognise other parts that can change between attempts,
-//! such as `retry_count`, or a UUID in `run_id`.
+//! If the log has no payload, the attributes of the call's OpenTelemetry span take its place.
 
+mod labels;
+mod per_attempt;
 mod rewording;
+mod text_pair;
 
 use std::sync::Arc;
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
 
-use super::payload::{self, Fingerprint, Fingerprints};
-use super::{caller_ids, fields, json_size, spelling, words};
+pub(crate) use self::labels::{Label, LabelKind};
+pub(crate) use self::per_attempt::is_retry_setting;
+pub(super) use self::per_attempt::{is_job_execution_field, is_uuid_or_ulid};
+use super::payload::{self, Fingerprints};
+use super::{caller_ids, json_size, spelling};
 
 /// Longer arguments are stored in shortened form. Their hashes still cover the full text, but the test for a rewording
 /// sees only the shortened text.
@@ -27,82 +32,17 @@ const STORED_BYTES_MAX: usize = 16 * 1024;
 const SHORTENED_FIELDS_MAX: usize = 50;
 const SHORTENED_CHARS_MAX: usize = 200;
 
-/// Words in the names of attributes that describe one attempt, its result or its environment.
-const PER_ATTEMPT_WORDS: &str = "attempt attempts try tries retry retries resend seq sequence request req call \
-    invocation execution exec run span trace correlation nonce time timestamp at ts date duration elapsed latency \
-    delay backoff timeout deadline worker pod host instance node replica thread connection conn error status state \
-    result response outcome ms remaining";
-/// The same for the fields of a payload. The list is shorter, because there a date or a status is a real argument.
-const RETRY_SETTING_WORDS: &str =
-    "attempt attempts try tries retry retries resend nonce timestamp timeout deadline wait";
-
-// The words that give an attribute its `LabelKind`.
-const OBJECT_WORDS: &str = "order invoice payment charge booking reservation shipment parcel item ticket document \
-    refund transfer subscription cart checkout";
-const DETAIL_WORDS: &str = "customer user account tenant recipient email amount price quantity sku product";
-const IDENTIFIER_WORDS: &str = "id uid uuid ref reference number no name";
-
-/// What a span attribute says about a call's task, judged by its name.
-///
-/// | Kind | Equal values | Different values |
-/// |---|---|---|
-/// | `ObjectId` | Suggest a retry | Rule out a retry |
-/// | `MadeUpId` | Suggest a retry | Leave a retry possible |
-/// | `SharedDetail` | Say little | Rule out a retry |
-/// | `OtherId` | Say little | Leave a retry possible |
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum LabelKind {
-    /// The subject of a task, such as `order.id`.
-    ObjectId,
-    /// An ID that the caller made up, such as `client_order_id`.
-    MadeUpId,
-    /// Something that many tasks share, such as `customer`.
-    SharedDetail,
-    /// Any other ID. It may name the task or the attempt.
-    OtherId,
-}
-
-impl LabelKind {
-    /// `None` if the attribute says nothing about the task, as with `retry.count` or `note`.
-    ///
-    /// If the words of a name suggest several kinds, the first branch wins. So `order.id` is an `ObjectId`, but
-    /// `order.customer.id` is a `SharedDetail`, and `order.request.id` is `None`. The result is never `MadeUpId`,
-    /// because that kind also depends on the tool's name.
-    pub(crate) fn from_attribute_name(name: &str) -> Option<Self> {
-        let words = words::split(name);
-        let has_any = |list| words::list_contains_any(list, &words);
-        let last = words.last()?;
-        let is_identifier = words::list_contains(IDENTIFIER_WORDS, last);
-        if has_any(PER_ATTEMPT_WORDS) || fields::is_volatile(name) || fields::is_free_text(last) {
-            None
-        } else if has_any(DETAIL_WORDS) {
-            Some(Self::SharedDetail)
-        } else if has_any(OBJECT_WORDS) && (is_identifier || words::list_contains(OBJECT_WORDS, last)) {
-            Some(Self::ObjectId)
-        } else {
-            is_identifier.then_some(Self::OtherId)
-        }
-    }
-}
-
-/// An attribute that helps to identify a task.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Label {
-    pub kind: LabelKind,
-    pub name: Fingerprint,
-    pub value: Fingerprint,
-}
-
 /// The arguments of a call. They are stored as JSON text, which is several times smaller than a parsed map.
 #[derive(Debug)]
 pub(crate) struct Arguments {
     shown_json: StoredJson,
     /// What is compared, if that differs from what is shown: a part of the payload, or its normalised Unicode spelling.
     compared_json: Option<StoredJson>,
-    /// Hashes of the payload, from exact to tolerant of rewording. `None` if the arguments are only span attributes.
+    /// Hashes of the compared payload, from exact to tolerant. `None` if the arguments are only span attributes.
     pub fingerprints: Option<Fingerprints>,
+    /// The span attributes that help to identify the task, such as `order.id`.
     pub labels: Box<[Label]>,
-    /// The payload without the IDs that the caller made up, such as `client_order_id`. `None` if it has no such ID.
+    /// The compared payload without made-up IDs, such as `client_order_id`. `None` if it has no such ID.
     without_ids: Option<Arc<Self>>,
 }
 
@@ -142,17 +82,7 @@ impl Arguments {
 
     /// The application's own attributes on a span.
     pub(crate) fn from_attributes(tool_or_route: &str, attributes: Map<String, Value>) -> Self {
-        let labels = attributes.iter().filter_map(|(name, value)| {
-            let kind = match LabelKind::from_attribute_name(name)? {
-                LabelKind::ObjectId if caller_ids::is_named_as_made_up(name, tool_or_route) => LabelKind::MadeUpId,
-                kind => kind,
-            };
-            Some(Label {
-                kind,
-                name: Fingerprint::of(name),
-                value: Fingerprint::of(spelling::normalized_text(&unquoted_text(value))),
-            })
-        });
+        let labels = attributes.iter().filter_map(|(name, value)| Label::from_attribute(tool_or_route, name, value));
         Self {
             labels: labels.collect(),
             shown_json: StoredJson::new(&Value::Object(attributes)),
@@ -224,6 +154,8 @@ impl Arguments {
             return true;
         }
 
+        // A rewording needs one matching field. If a retry rewrites all its prose but keeps its `client_order_id`, only
+        // the payloads with their IDs have such a field.
         rewording::may_be_rewording(&self.compared().to_map(), &other.compared().to_map())
     }
 }
@@ -253,35 +185,6 @@ fn shortened(value: &Value) -> Value {
         }
         None => value.clone(),
     }
-}
-
-/// Whether a retry may give a field any new value, as with `retry_count`.
-pub(crate) fn is_retry_setting(name: &str) -> bool {
-    words::list_contains_any(RETRY_SETTING_WORDS, &words::split(name))
-}
-
-/// Whether a field describes one execution of a job, as `run_id`, `status` and `host` do. A UUID in such a field may
-/// change if the job restarts.
-pub(super) fn is_job_execution_field(name: &str) -> bool {
-    words::split(name)
-        .iter()
-        .any(|word| words::list_contains(PER_ATTEMPT_WORDS, word) || words::list_contains("job workflow step", word))
-}
-
-/// A UUID with or without hyphens, or a ULID, after any prefix such as `ord_`.
-pub(super) fn is_uuid_or_ulid(value: &Value) -> bool {
-    const UUID_GROUP_LENGTHS: [usize; 5] = [8, 4, 4, 4, 12];
-    const UUID_DIGITS: usize = 32;
-    const ULID_CHARS: usize = 26;
-
-    let Some(text) = value.as_str() else { return false };
-    let groups_from_end = text.rsplit(['-', '_', ':']).take(UUID_GROUP_LENGTHS.len());
-    let last = groups_from_end.clone().next().unwrap_or_default();
-    let is_unhyphenated_uuid = last.len() == UUID_DIGITS && last.bytes().all(|byte| byte.is_ascii_hexdigit());
-    // A ULID starts with its time, whose first digit stays 0 for another thousand years.
-    let is_ulid =
-        last.len() == ULID_CHARS && last.starts_with('0') && last.bytes().all(|byte| byte.is_ascii_alphanumeric());
-    is_unhyphenated_uuid || is_ulid || groups_from_end.map(str::len).eq(UUID_GROUP_LENGTHS.into_iter().rev())
 }
 
 #[cfg(test)]

@@ -7,27 +7,61 @@
 //! All three are one task. The calls that certainly belong together form a *part* of the task, so calls 0 and 1 are one
 //! part, and call 2 is another.
 //!
-//! Most retries are in the same *scope* as their first attempt: one conversation, or else one OpenTelemetry trace. They
-//! also have the same *content*: the payload or, if the log has none, attributes such as `order.id=7`.
-//!
-//! [`group_into_tasks`] applies the most reliable rules first, in time that is linear in the number of calls.
+//! The time needed is linear in the number of calls.
 
 mod across_scopes;
 mod comparison;
+mod content;
+mod identifiers;
 mod order;
 mod union_find;
 
-use std::collections::HashMap;
-
 pub(crate) use self::across_scopes::RETRY_WINDOW_NS;
+pub(crate) use self::content::PAYLOAD_WINDOW_NS;
 use self::order::SearchPass;
 use self::union_find::UnionFind;
 use super::arguments::{Arguments, LabelKind};
 use super::payload::Fingerprints;
 use super::{Fingerprint, Source};
 
-/// How long after a failure a call with the same payload in another scope counts as its retry: one hour.
-pub(crate) const PAYLOAD_WINDOW_NS: u64 = 3_600 * 1_000_000_000;
+/// Assigns each call to a task. `calls` must be in sending order.
+pub(crate) fn group_into_tasks(calls: &[LoggedCall<'_>]) -> Vec<TaskMembership> {
+    let mut history = History {
+        calls,
+        tasks: UnionFind::new(calls.len()),
+        parts: UnionFind::new(calls.len()),
+        links: vec![None; calls.len()],
+        has_linked_retry: vec![false; calls.len()],
+        has_repeated_key: vec![false; calls.len()],
+        is_search_incomplete: vec![false; calls.len()],
+    };
+
+    // The most reliable rules come first, so that a weak rule cannot take a call that has a better match.
+    history.link_by_operation_id_or_rerun();
+    history.link_by_key();
+    // The same payload is sent twice in one scope: a conversation, or else an OpenTelemetry trace.
+    history.link_by_content_within_scope();
+
+    // The other rules look for the retry of a failed call. It may be:
+    // 1. The next call on that route in its scope, if nothing in the log tells the two apart.
+    history.link_by_order_within_scope(SearchPass::CertainLinks);
+    // 2. A call with the same payload in another scope, within `PAYLOAD_WINDOW_NS` (an hour).
+    history.link_by_content_across_scopes();
+    // 3. A call that differs only in a made-up ID, such as `client_order_id`.
+    history.link_despite_new_ids();
+    // 4. Like 1, but reworded, or with another host, say. A payload that is not even a rewording is a new task.
+    history.link_by_order_within_scope(SearchPass::AllLinks);
+    // 5. The next call on that route in any scope, within `RETRY_WINDOW_NS` (five minutes).
+    history.link_by_order_across_scopes();
+
+    let membership = |call| TaskMembership {
+        task: history.tasks.root(call),
+        certain_part: history.parts.root(call),
+        link: history.links[call],
+        may_have_unfound_retry: history.is_search_incomplete[call] && history.is_failure_without_retry(call),
+    };
+    (0..calls.len()).map(membership).collect()
+}
 
 /// The facts about one call that decide which task it belongs to. Times are nanoseconds.
 #[derive(Clone, Copy, Debug)]
@@ -61,6 +95,7 @@ pub(crate) struct LoggedCall<'a> {
     pub repeat_scope: Option<Fingerprint>,
     /// How long after a success an equal call in the same `repeat_scope` still counts as the same task.
     pub repeat_window: u64,
+    /// Decides whether, and how certainly, the next call in another scope can be taken for the retry.
     pub expected_retry_location: RetryLocation,
 
     // How the call went.
@@ -130,41 +165,6 @@ pub(crate) struct TaskMembership {
     pub may_have_unfound_retry: bool,
 }
 
-/// Assigns each call to a task. `calls` must be in sending order.
-pub(crate) fn group_into_tasks(calls: &[LoggedCall<'_>]) -> Vec<TaskMembership> {
-    let mut history = History {
-        calls,
-        tasks: UnionFind::new(calls.len()),
-        parts: UnionFind::new(calls.len()),
-        links: vec![None; calls.len()],
-        has_linked_retry: vec![false; calls.len()],
-        has_repeated_key: vec![false; calls.len()],
-        is_search_incomplete: vec![false; calls.len()],
-    };
-
-    // The log itself says that these calls belong together.
-    history.link_by_operation_id_or_rerun();
-    history.link_by_key();
-
-    // Of the remaining calls, a retry has the same content, or is the next compatible call after a failure.
-    history.link_by_content_within_scope();
-    history.link_by_order_within_scope(SearchPass::CertainLinks);
-    history.link_by_content_across_scopes();
-
-    // The weakest rules come last, so that they cannot take a call that has a better match.
-    history.link_despite_new_ids();
-    history.link_by_order_within_scope(SearchPass::AllLinks);
-    history.link_by_order_across_scopes();
-
-    let membership = |call| TaskMembership {
-        task: history.tasks.root(call),
-        certain_part: history.parts.root(call),
-        link: history.links[call],
-        may_have_unfound_retry: history.is_search_incomplete[call] && history.is_failure_without_retry(call),
-    };
-    (0..calls.len()).map(membership).collect()
-}
-
 /// The links found so far. Each list has one entry per call.
 struct History<'a> {
     calls: &'a [LoggedCall<'a>],
@@ -175,21 +175,11 @@ struct History<'a> {
     /// Each call's link to an earlier call.
     links: Vec<Option<LinkReason>>,
     has_linked_retry: Vec<bool>,
-    /// Whether another call has the same idempotency key.
+    /// Whether another call has the same idempotency key. If so, the client keeps its key for a retry, and a call
+    /// with a new key is less likely to be one.
     has_repeated_key: Vec<bool>,
     /// Whether a limit kept each call from being compared with one that may be its retry.
     is_search_incomplete: Vec<bool>,
-}
-
-/// What two calls must share to be linked by their idempotency key.
-#[derive(Hash)]
-struct KeyUse {
-    /// `"client"` or `"server"`: the role of `service` in the call.
-    side: &'static str,
-    service: Option<Fingerprint>,
-    route: Fingerprint,
-    operation_id: Option<Fingerprint>,
-    key: Fingerprint,
 }
 
 impl LoggedCall<'_> {
@@ -208,16 +198,6 @@ impl LoggedCall<'_> {
         let labels = &self.arguments?.labels;
         let has_id = labels.iter().any(|label| matches!(label.kind, LabelKind::ObjectId | LabelKind::MadeUpId));
         has_id.then(|| Fingerprint::of(labels))
-    }
-
-    /// The route and the content, apart from the IDs that the caller made up. `None` if the call has no such ID.
-    fn request_without_ids(&self) -> Option<Fingerprint> {
-        let payload_without_ids = self.arguments.and_then(Arguments::fingerprints_without_made_up_ids);
-        if payload_without_ids.is_none() && self.route_without_ids.is_none() {
-            return None;
-        }
-        let content = payload_without_ids.map(|payload| payload.essential).or_else(|| self.content_hash());
-        Some(Fingerprint::of((self.route_without_ids.unwrap_or(self.route), content)))
     }
 }
 
@@ -241,153 +221,8 @@ impl History<'_> {
         !self.calls[index].succeeded && !self.has_linked_retry[index] && self.calls[index].operation_id.is_none()
     }
 
-    fn can_be_linked_as_retry(&self, index: usize) -> bool {
+    /// Only such a call can still be taken for a retry by its content or its order.
+    fn has_no_link_or_operation_id(&self, index: usize) -> bool {
         self.links[index].is_none() && self.calls[index].operation_id.is_none()
-    }
-
-    fn link_by_operation_id_or_rerun(&mut self) {
-        let mut latest = HashMap::new();
-        for (index, call) in self.calls.iter().enumerate() {
-            let (link, value) = match (call.operation_id, call.rerun_fingerprint) {
-                (Some(id), _) => (LinkReason::SameOperationId, id),
-                (None, Some(rerun)) => (LinkReason::JobRerun, rerun),
-                (None, None) => continue,
-            };
-            if let Some(earlier) = latest.insert(Fingerprint::of((call.route, value)), index) {
-                self.link(earlier, index, link);
-            }
-        }
-    }
-
-    fn link_by_key(&mut self) {
-        // Most keys are used only once. Counting them first saves the work of matching those.
-        let mut use_counts: HashMap<Fingerprint, usize> = HashMap::new();
-        for key in self.calls.iter().filter_map(|call| call.key) {
-            *use_counts.entry(key).or_default() += 1;
-        }
-
-        let mut latest_by_key = HashMap::new();
-        let mut latest_by_key_and_content = HashMap::new();
-        for (index, call) in self.calls.iter().enumerate() {
-            let Some(key) = call.key.filter(|key| use_counts[key] > 1) else { continue };
-            // Two calls with one key must also share their client or their server. Either is enough, because a log may
-            // have only one side of a call. So the key is looked up once for each side.
-            let sides = [("client", call.client), ("server", call.server)];
-            for (side, service) in sides.into_iter().filter(|(_, service)| service.is_some()) {
-                let key_use = KeyUse { side, service, route: call.route, operation_id: call.operation_id, key };
-                let key_hash = Fingerprint::of(key_use);
-                let key_and_content_hash = Fingerprint::of((key_hash, call.content_hash()));
-
-                // Prefer an earlier call that also has the same content.
-                let best_match = latest_by_key_and_content.get(&key_and_content_hash).or(latest_by_key.get(&key_hash));
-                if let Some(&earlier) = best_match
-                    && !reuses_key_for_new_task(&self.calls[earlier], call)
-                {
-                    self.link(earlier, index, LinkReason::SameKey);
-                    self.has_repeated_key[earlier] = true;
-                    self.has_repeated_key[index] = true;
-                }
-                latest_by_key.insert(key_hash, index);
-                latest_by_key_and_content.insert(key_and_content_hash, index);
-            }
-        }
-    }
-
-    fn link_by_content_within_scope(&mut self) {
-        let mut latest = HashMap::new();
-        for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.operation_id.is_none()) {
-            let Some(content) = call.content_hash() else { continue };
-            let match_hash = Fingerprint::of((call.route, call.client, call.scope, content));
-            if let Some(earlier) = latest.insert(match_hash, index)
-                && self.links[index].is_none()
-                && let Some(link) = link_for_same_content(&self.calls[earlier], call)
-            {
-                self.link(earlier, index, link);
-            }
-        }
-    }
-
-    /// Links a failed call to a later one with the same content in another scope.
-    fn link_by_content_across_scopes(&mut self) {
-        let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
-        for (index, call) in self.calls.iter().enumerate() {
-            let Some(content) = call.content_hash() else { continue };
-            let match_hash = Fingerprint::of((call.route, call.client, content));
-            if let Some(&earlier) = failed.get(&match_hash)
-                && self.can_be_linked_as_retry(index)
-                && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
-                && gap <= PAYLOAD_WINDOW_NS
-                && self.calls[earlier].scope != call.scope
-            {
-                failed.remove(&match_hash);
-                self.link(earlier, index, LinkReason::SamePayloadAfterFailure);
-            }
-            if self.is_failure_without_retry(index) {
-                failed.insert(match_hash, index);
-            }
-        }
-    }
-
-    /// Links a failed call to a later one that differs only in a made-up ID, such as a new `client_order_id`.
-    fn link_despite_new_ids(&mut self) {
-        let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
-        for (index, call) in self.calls.iter().enumerate() {
-            let Some(request) = call.request_without_ids() else { continue };
-            let match_hash = Fingerprint::of((call.client, request));
-            if let Some(&earlier) = failed.get(&match_hash)
-                && self.can_be_linked_as_retry(index)
-                && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
-                // Within one scope, there is no time limit.
-                && (gap <= PAYLOAD_WINDOW_NS || self.calls[earlier].scope == call.scope)
-            {
-                failed.remove(&match_hash);
-                self.link(earlier, index, LinkReason::NewMadeUpId);
-            }
-            if self.is_failure_without_retry(index) {
-                failed.insert(match_hash, index);
-            }
-        }
-    }
-}
-
-/// Two calls have the same key. If the first ordered a book and succeeded, an order for a pen is still a new task.
-fn reuses_key_for_new_task(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
-    earlier.succeeded && known_to_differ(earlier.content_hash(), later.content_hash())
-}
-
-/// Two calls in one scope have the same content, such as an order for a book. Returns `None` if they are two tasks.
-fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<LinkReason> {
-    let is_other_host = known_to_differ(earlier.host, later.host);
-    let was_still_running = later.sent_at < earlier.ended_at;
-
-    // The ordinary retry: the order failed, and the client then sent it again.
-    if !earlier.succeeded && !was_still_running {
-        return Some(if is_other_host { LinkReason::PossibleRetry } else { LinkReason::SamePayloadAfterFailure });
-    }
-
-    // Two cases are left: the earlier call had succeeded, or it was still running. The client had no failure to react
-    // to, so any difference, even in a `note`, means a second order.
-    let exact_payload = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.exact);
-    if is_other_host || exact_payload(earlier) != exact_payload(later) {
-        return None;
-    }
-
-    // The first order succeeded, and the same book is ordered much later, or for another prompt.
-    let is_much_later = later.sent_at.saturating_sub(earlier.ended_at) > later.repeat_window;
-    let is_repeated_on_purpose = earlier.repeat_scope.is_none();
-    let is_in_other_repeat_scope = earlier.repeat_scope != later.repeat_scope;
-    if earlier.succeeded && (is_much_later || is_repeated_on_purpose || is_in_other_repeat_scope) {
-        return None;
-    }
-
-    let has_new_key = known_to_differ(earlier.key, later.key);
-    if !has_new_key {
-        Some(LinkReason::SamePayloadWithoutFailure)
-    } else if was_still_running {
-        // Despite the new key, this may be a second attempt, sent because the first was slow.
-        Some(LinkReason::PossibleRetry)
-    } else {
-        // The client had its success, and made a new key for a new order.
-        None
     }
 }

@@ -1,24 +1,20 @@
 //! The parts of a request that decide which task it belongs to.
 //!
 //! Each part is kept as a hash, or *fingerprint*. A repeat need not equal its first attempt, so the payload has several
-//! fingerprints. Each one recognises another kind of repeat:
+//! fingerprints. These four ignore *volatile* fields, such as `attempt` and `timestamp`:
 //!
-//! | The repeat | What changes | The fingerprint that stays the same |
-//! |---|---|---|
-//! | A client retries | A *volatile* field, such as the counter `attempt` | `payload.stable` |
-//! | A model rewords its retry | *Free text*, such as a `note` | `payload.essential` |
-//! | A job runs again | A *clock reading*: the current time, in any field | `outline.without_clock_readings` |
-//! | A job runs again under a new ID | The time, and the UUID in a field such as `run_id` | `outline.without_run_ids` |
-//!
-//! The fingerprints form two pairs. `essential` ignores all that `stable` does, and `without_run_ids` ignores all that
-//! `without_clock_readings` does. All four ignore a field such as `attempt`, but only `essential` ignores free text.
-//! The `outline` pair covers the route as well as the payload.
-//!
-//! The route also has a looser form, its *endpoint*. `PUT /orders/1` and `PUT /orders/2` are one endpoint, whereas the
-//! GraphQL mutations `pay` and `refund` are two, although they share a path.
+//! | Fingerprint | Covers | Also ignores | Stays the same if |
+//! |---|---|---|---|
+//! | `payload.stable` | Payload | | A client retries |
+//! | `payload.essential` | Payload | Free text, such as a `note` | A model rewords its retry |
+//! | `outline.without_clock_readings` | Route, payload | The current time, in any field | A job runs again |
+//! | `outline.without_run_ids` | Route, payload | That time, and a UUID such as `run_id` | The job also has a new ID |
+
+mod routes;
 
 use serde_json::Value;
 
+use self::routes::{endpoint, route_without_prefix, route_without_variant};
 use super::outline::RequestOutline;
 use super::payload::{self, Fingerprint, Fingerprints};
 
@@ -33,7 +29,8 @@ pub struct Identity {
     pub(super) route_without_prefix: Option<Fingerprint>,
     /// The route without its API version and failover role: `POST /api/orders` for `POST /api/v2/backup/orders`.
     pub(super) route_without_variant: Fingerprint,
-    /// The route without its ids, so `PUT /orders/1` and `PUT /orders/2` have the same endpoint.
+    /// The route without its ids, so `PUT /orders/1` and `PUT /orders/2` have the same endpoint. The GraphQL mutations
+    /// `pay` and `refund` have different endpoints, although they share a path.
     pub(super) endpoint: Fingerprint,
     /// The idempotency key.
     pub(super) key: Option<Fingerprint>,
@@ -45,12 +42,10 @@ pub struct Identity {
     pub(super) is_declared_write: bool,
 }
 
-/// A value that all attempts at an operation share, such as an order number. The user documentation calls it the task's
-/// *name*.
+/// A value that all attempts at an operation share, such as an order number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum OperationId {
-    /// The value of a field that the user has chosen. With `lab --key order_id`, the request `{"order_id": 7}` has the
-    /// ID 7. Despite the name of that option, the field need not be an idempotency key.
+    /// The value of the task field. If the user has chosen `order_id`, the request `{"order_id": 7}` has the ID 7.
     Explicit(Fingerprint),
     /// Without an explicit ID, the mock payment API assumes that each customer has one operation.
     Customer(Fingerprint),
@@ -114,10 +109,11 @@ impl Identity {
         Self { key: key.map(Fingerprint::of).or(self.key), ..self }
     }
 
-    /// Sets the operation ID, if one is given; for example, the order number under `lab --key order_id`.
-    pub fn with_name(self, value: Option<&str>) -> Self {
+    /// Sets the operation ID, such as an order number, if one is given. The method's name is released, and stays for
+    /// compatibility.
+    pub fn with_name(self, operation_id: Option<&str>) -> Self {
         Self {
-            operation_id: value.map(|value| OperationId::Explicit(Fingerprint::of(value))).or(self.operation_id),
+            operation_id: operation_id.map(|id| OperationId::Explicit(Fingerprint::of(id))).or(self.operation_id),
             ..self
         }
     }
@@ -198,70 +194,4 @@ impl Identity {
     pub(super) fn route_and_essential_payload(&self) -> Fingerprint {
         Fingerprint::of((self.route, self.payload.essential))
     }
-}
-
-fn route_without_prefix(route: &str) -> Option<Fingerprint> {
-    let (method, path) = route.split_once('/')?;
-    let (prefix, rest) = path.split_once('/')?;
-    let is_slash_in_query = prefix.contains('?');
-    (!is_slash_in_query).then(|| Fingerprint::of(format!("{method}/{rest}")))
-}
-
-const FAILOVER_ROLES: [&str; 7] = ["primary", "secondary", "backup", "fallback", "failover", "standby", "legacy"];
-
-/// Only the first version is removed, because a later one is probably an id, as in `/v1/vans/v7`.
-fn route_without_variant(route: &str) -> Fingerprint {
-    let (path, query) = route.split_once('?').unwrap_or((route, ""));
-    let mut segments: Vec<&str> = path.split('/').collect();
-    if let Some(version) = segments.iter().position(|segment| is_api_version(segment)) {
-        segments.remove(version);
-    }
-    // The last segment names the operation, as in `POST /databases/backup`.
-    let operation = segments.pop();
-    segments.retain(|segment| !FAILOVER_ROLES.contains(segment));
-    Fingerprint::of((segments, operation, query))
-}
-
-/// True for `v2`, `V1.1` and `v2beta1`.
-fn is_api_version(segment: &str) -> bool {
-    matches!(segment.as_bytes(), [b'v' | b'V', b'0'..=b'9', ..])
-}
-
-fn endpoint(route: &str, payload: &Value) -> Fingerprint {
-    let path = route.split('?').next().unwrap_or_default();
-    let mut segments = path.split('/');
-    let method_or_tool = segments.next();
-    // A segment with a digit is taken for an id.
-    let segments_without_ids: Vec<&str> =
-        segments.filter(|segment| !segment.bytes().any(|byte| byte.is_ascii_digit())).collect();
-    // JSON-RPC and GraphQL put every endpoint on one path, and name it in the payload.
-    let rpc_method = payload.get("jsonrpc").and(payload.get("method"));
-    Fingerprint::of((
-        method_or_tool,
-        segments_without_ids,
-        rpc_method,
-        payload["query"].as_str().and_then(graphql_endpoint_name),
-    ))
-}
-
-/// The part of a GraphQL document that tells its endpoint from others on the same path.
-///
-/// | `document` | Name |
-/// |---|---|
-/// | `mutation { alias: pay(id: 1) }` | `Some("pay")`, the first field |
-/// | `{ orders { id } }` | `Some("")`, so all queries are one endpoint |
-/// | `red shoes`, which is not GraphQL | `None` |
-fn graphql_endpoint_name(document: &str) -> Option<&str> {
-    // The keyword must be a whole name, unlike in `{ permutations { id } }`.
-    let is_name_letter = |letter: char| letter.is_alphanumeric() || letter == '_';
-    let keyword = document.match_indices("mutation").find(|(start, word)| {
-        !document[..*start].ends_with(is_name_letter) && !document[start + word.len()..].starts_with(is_name_letter)
-    });
-    let Some((start, _)) = keyword else {
-        let is_query = document.contains('{');
-        return is_query.then_some("");
-    };
-    let (_, selection) = document[start..].split_once('{')?;
-    let alias_and_name = selection.split(['(', '{', '}']).next()?;
-    alias_and_name.rsplit(':').next().map(str::trim)
 }

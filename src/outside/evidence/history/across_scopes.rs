@@ -1,19 +1,22 @@
 //! `retryscope import` has found a failed call in a log, but no retry in the same *scope*: its conversation or its
-//! OpenTelemetry trace. This file is the last resort, and looks among the next calls on that route in any trace.
+//! OpenTelemetry trace. This file is the last resort, and guesses among the next calls on that route in any trace.
 //!
-//! For example, a billing job's `POST /charges` times out, and the log has no key or payload. Two seconds later, the
-//! job runs again in a new trace, and sends `POST /charges`. On a quiet route, that is taken for the retry. On a busy
-//! route it may be any other charge, so it is at most a [`LinkReason::PossibleRetry`].
+//! For example, `POST /charges` fails, and the log has no key or payload. Two seconds later, another trace has a
+//! `POST /charges`. Their link depends on who logged the calls, and on whether the route has other traffic:
 //!
-//! This file also looks for the retry of a successful call, if only the server logged that call. The client may have
-//! timed out before the success arrived.
-//!
-//! A log may show a call's payload, or only *labels* (attributes such as `order.id`), or neither. These rules are
-//! heuristics. A call is identified by its index in sending order.
+//! | Logged by | On a quiet route | On a busy route |
+//! |---|---|---|
+//! | A billing job that failed and ran again | `NextCallAfterFailure`, which is certain | `PossibleRetry` |
+//! | A client with no known reason to retry in a new trace | `PossibleRetry` | `PossibleRetry` |
+//! | Only the server | `PossibleRetry` | No link |
+
+mod other_traffic;
+mod slow_success;
 
 use std::collections::HashMap;
 
-use super::comparison::reason_from_content;
+use self::other_traffic::{Outages, has_only_route, is_route_busy};
+use self::slow_success::may_be_resent_after_timeout;
 use super::order::CANDIDATES_MAX;
 use super::{History, LinkReason, LoggedCall, RetryLocation, known_to_differ};
 use crate::evidence::Fingerprint;
@@ -23,10 +26,6 @@ const SECOND_NS: u64 = 1_000_000_000;
 pub(crate) const RETRY_WINDOW_NS: u64 = 300 * SECOND_NS;
 /// A call that is sent later than this after the failure is at most a [`LinkReason::PossibleRetry`].
 const QUICK_RETRY_NS: u64 = 60 * SECOND_NS;
-/// How many times longer than its successor a request must take to suggest that its client gave up.
-const SLOW_FACTOR: u64 = 5;
-/// No client is assumed to give up sooner than this.
-const CLIENT_TIMEOUT_MIN_NS: u64 = SECOND_NS;
 
 impl History<'_> {
     pub(super) fn link_by_order_across_scopes(&mut self) {
@@ -42,12 +41,12 @@ impl History<'_> {
         }
 
         for calls_on_route in routes.values() {
-            let outage_times = self.outage_times(calls_on_route);
+            let outages = Outages::find(calls_on_route.iter().map(|index| &self.calls[*index]));
             for (position, &index) in calls_on_route.iter().enumerate() {
                 let call = &self.calls[index];
                 // Do not guess during an outage if the log shows only the call's route. Several callers fail at once
                 // then, so the next call is most likely somebody else's.
-                if has_only_route(call) && is_near_outage(&outage_times, call.sent_at) {
+                if has_only_route(call) && outages.any_is_near(call.sent_at) {
                     continue;
                 }
                 // Only the next `CANDIDATES_MAX` calls are compared. This limit keeps the time linear.
@@ -57,28 +56,6 @@ impl History<'_> {
                 self.note_if_limit_may_hide_retry(index, beyond_limit);
             }
         }
-    }
-
-    /// Marks the search for a call's retry as incomplete if that retry may be among the calls that were not compared.
-    fn note_if_limit_may_hide_retry(&mut self, index: usize, beyond_limit: &[usize]) {
-        let Some(&first_skipped) = beyond_limit.first() else { return };
-        let call = &self.calls[index];
-        // An earlier step has looked for retries by the hash of their content, however many calls lay between.
-        let was_searched_by_hash = call.content_hash().is_some();
-        if !was_searched_by_hash && is_in_retry_window(call, &self.calls[first_skipped]) {
-            self.is_search_incomplete[index] = true;
-        }
-    }
-
-    /// The times of the outages on a route, in order. An outage is assumed if two overlapping calls from different
-    /// traces both failed. Only calls for which the log has nothing but the route are considered.
-    fn outage_times(&self, calls_on_route: &[usize]) -> Vec<u64> {
-        let calls = calls_on_route.iter().map(|index| &self.calls[*index]);
-        let failed: Vec<_> = calls.filter(|call| !call.succeeded && has_only_route(call)).collect();
-        let neighbours = failed.iter().zip(failed.iter().skip(1));
-        let overlapping =
-            neighbours.filter(|(earlier, later)| earlier.scope != later.scope && later.sent_at < earlier.ended_at);
-        overlapping.map(|(_, later)| later.sent_at).collect()
     }
 
     /// Links a call to its retry, if that is among the next calls on its route.
@@ -91,10 +68,11 @@ impl History<'_> {
             return;
         }
 
+        // Earlier passes have already linked most retries with the same key or payload. Those are no candidates.
         let candidates = following
             .iter()
             .copied()
-            .filter(|later| self.can_be_linked_as_retry(*later) && is_in_retry_window(call, &self.calls[*later]));
+            .filter(|later| self.has_no_link_or_operation_id(*later) && is_in_retry_window(call, &self.calls[*later]));
         let first_match = candidates.clone().find_map(|later| {
             let reason = self.reason_to_link_across_scopes(index, later)?;
             Some((later, reason))
@@ -116,9 +94,7 @@ impl History<'_> {
         let later_call = &self.calls[later];
         if earlier_call.succeeded {
             // Only the server logged this success, so the client may never have received it.
-            let may_be_resent =
-                client_may_have_timed_out(earlier_call, later_call) && may_be_alike(earlier_call, later_call);
-            return may_be_resent.then_some(LinkReason::PossibleRetry);
+            return may_be_resent_after_timeout(earlier_call, later_call).then_some(LinkReason::PossibleRetry);
         }
 
         // The shipping job does not retry the calls of the billing job.
@@ -126,25 +102,36 @@ impl History<'_> {
             return None;
         }
 
-        let is_new_trace_expected = match (earlier_call.expected_retry_location, later_call.expected_retry_location) {
-            // This client starts a trace for every call, and so also for a retry.
-            (RetryLocation::NewTrace, RetryLocation::NewTrace) => true,
-            // Both calls come from the billing job, which is expected to run again if it failed.
-            (RetryLocation::Job { is_expected_to_run_again, .. }, RetryLocation::Job { .. }) => {
-                is_expected_to_run_again
-            }
-            // Nothing in the log explains why a retry would be in another trace.
-            _ => false,
-        };
-        let is_soon = later_call.sent_at.saturating_sub(earlier_call.ended_at) <= QUICK_RETRY_NS;
-        let has_new_key = known_to_differ(earlier_call.key, later_call.key);
-
-        // As within one trace, a retry must be sent after the failure, and must not have another payload or client. The
-        // reason is `NextCallAfterFailure`, or only `PossibleRetry` if a detail such as the host differs.
-        let reason = self.reason_to_link(earlier, later)?;
-        let is_typical_retry = is_new_trace_expected && is_soon && !has_new_key;
-        Some(if is_typical_retry { reason } else { LinkReason::PossibleRetry })
+        // A retry is sent after the failure has ended, and has no other client, payload or `order.id`.
+        let reason = self.compare_as_unchanged_retry(earlier, later)?;
+        Some(if is_typical_retry(earlier_call, later_call) { reason } else { LinkReason::PossibleRetry })
     }
+
+    /// Marks the search for a call's retry as incomplete if that retry may be among the calls that were not compared.
+    fn note_if_limit_may_hide_retry(&mut self, index: usize, beyond_limit: &[usize]) {
+        let Some(&first_skipped) = beyond_limit.first() else { return };
+        let call = &self.calls[index];
+        // An earlier step has looked for retries by the hash of their content, however many calls lay between.
+        let was_searched_by_hash = call.content_hash().is_some();
+        if !was_searched_by_hash && is_in_retry_window(call, &self.calls[first_skipped]) {
+            self.is_search_incomplete[index] = true;
+        }
+    }
+}
+
+/// Only a typical retry can have a certain link.
+fn is_typical_retry(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+    let is_new_trace_expected = match (earlier.expected_retry_location, later.expected_retry_location) {
+        // This client starts a trace for every call, and so also for a retry.
+        (RetryLocation::NewTrace, RetryLocation::NewTrace) => true,
+        // Both calls come from the billing job, which is expected to run again if it failed.
+        (RetryLocation::Job { is_expected_to_run_again, .. }, RetryLocation::Job { .. }) => is_expected_to_run_again,
+        // Nothing in the log explains why a retry would be in another trace, as when only the server logged it.
+        _ => false,
+    };
+    let is_soon = later.sent_at.saturating_sub(earlier.ended_at) <= QUICK_RETRY_NS;
+    let has_new_key = known_to_differ(earlier.key, later.key);
+    is_new_trace_expected && is_soon && !has_new_key
 }
 
 const fn job_name(call: &LoggedCall<'_>) -> Option<Fingerprint> {
@@ -154,53 +141,6 @@ const fn job_name(call: &LoggedCall<'_>) -> Option<Fingerprint> {
     }
 }
 
-/// Whether similar calls are so frequent that the supposed `retry` of `call` may equally be somebody else's.
-///
-/// Suppose that `call` ends at 0 s, and `retry` is sent at 2 s. The route is busy if any other similar call is sent by
-/// 2 s.
-///
-/// If the retry succeeded, the client has no reason for a third attempt, so a similar call soon afterwards is other
-/// traffic too. "Soon" is twice the gap before the retry, which is the next 4 s in this example.
-fn is_route_busy<'a>(
-    call: &LoggedCall<'_>,
-    retry: &LoggedCall<'_>,
-    mut others: impl Iterator<Item = &'a LoggedCall<'a>>,
-) -> bool {
-    let gap = retry.sent_at.saturating_sub(call.ended_at);
-    let quiet_until = if retry.succeeded { retry.sent_at.saturating_add(gap.saturating_mul(2)) } else { retry.sent_at };
-    others.any(|other| other.sent_at <= quiet_until && may_be_alike(call, other))
-}
-
-/// False if the log shows that the calls differ in their client, their payload or a label such as `order.id`.
-fn may_be_alike(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
-    reason_from_content(earlier, later).is_some()
-}
-
 fn is_in_retry_window(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
     later.sent_at <= earlier.ended_at.saturating_add(RETRY_WINDOW_NS)
-}
-
-/// Whether the log has nothing on a call but its route and how it ended for the client. The server's side of a call
-/// would be further evidence, because it shows that the request arrived.
-fn has_only_route(call: &LoggedCall<'_>) -> bool {
-    let has_payload_or_labels =
-        call.arguments.is_some_and(|arguments| arguments.fingerprints.is_some() || !arguments.labels.is_empty());
-    let is_logged_by_server = call.server.is_some();
-    !is_logged_by_server && call.key.is_none() && !has_payload_or_labels
-}
-
-fn is_near_outage(sorted_outage_times: &[u64], time: u64) -> bool {
-    let first = sorted_outage_times.partition_point(|other| other.saturating_add(RETRY_WINDOW_NS) < time);
-    sorted_outage_times.get(first).is_some_and(|other| other.abs_diff(time) <= RETRY_WINDOW_NS)
-}
-
-/// Whether a request that succeeded at the server was so slow that its unseen client may have sent `later` instead.
-///
-/// For example, `request` runs from 0 s to 40 s, and `later` from 30 s to 31 s. That suggests a client timeout of 30 s.
-fn client_may_have_timed_out(request: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
-    let duration = |call: &LoggedCall<'_>| call.ended_at.saturating_sub(call.sent_at);
-    let earliest_timeout = request.sent_at.saturating_add(CLIENT_TIMEOUT_MIN_NS);
-    let is_overtaken = (earliest_timeout..request.ended_at).contains(&later.sent_at);
-    let is_much_slower = duration(request) / SLOW_FACTOR >= duration(later);
-    is_overtaken && is_much_slower && !known_to_differ(request.key, later.key)
 }

@@ -14,7 +14,7 @@ use crate::evidence::arguments::{Label, LabelKind};
 
 impl History<'_> {
     /// Applies the table above, and also checks the calls' times and keys.
-    pub(super) fn reason_to_link(&self, failed: usize, later: usize) -> Option<LinkReason> {
+    pub(super) fn compare_as_unchanged_retry(&self, failed: usize, later: usize) -> Option<LinkReason> {
         let failed_call = &self.calls[failed];
         let later_call = &self.calls[later];
         if !may_follow_from_same_client(failed_call, later_call) {
@@ -37,8 +37,13 @@ pub(super) fn may_follow_from_same_client(earlier: &LoggedCall<'_>, later: &Logg
     later.sent_at >= earlier.ended_at && !known_to_differ(earlier.client, later.client)
 }
 
+/// False if the log shows that the calls differ in their client, their payload or a label such as `order.id`.
+pub(super) fn may_have_same_client_and_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+    reason_from_content(earlier, later).is_some()
+}
+
 /// Applies only the table above.
-pub(super) fn reason_from_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<LinkReason> {
+fn reason_from_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<LinkReason> {
     if has_other_payload(earlier, later) || known_to_differ(earlier.client, later.client) {
         return None;
     }

@@ -1,16 +1,15 @@
 //! `retryscope import` has found a failed call in a log, and no later call with the same key or payload. This file
 //! looks for its retry by the order of the calls in its *scope*, which is one conversation or one OpenTelemetry trace.
 //!
-//! For example, `send_email` times out. It waits in a queue of failed calls until the next `send_email` in that
-//! conversation, and a [`LinkReason`] says how well the two fit. Links sort from the strongest:
+//! For example, `send_email` times out. It waits in a queue of failed calls until another `send_email` in that
+//! conversation fits it. The search runs twice, so that an uncertain link cannot take a call that has a better match:
 //!
-//! | The next call | Link | Certain |
+//! | The later call | Link, from the strongest | Pass |
 //! |---|---|---|
-//! | Has nothing that tells it apart, as in a log without payloads | `NextCallAfterFailure` | Yes |
-//! | Says "Order 17 is on its way" instead of "Order 17 has shipped" | `Reworded` | No |
-//! | Is similar, but differs in a detail such as the host | `PossibleRetry` | No |
-//!
-//! The comparisons are limited. If a limit may have hidden a call's retry, its search is marked as incomplete.
+//! | Has nothing that tells it apart, as in a log without payloads | `NextCallAfterFailure` | Both |
+//! | Says "Order 17 is on its way" instead of "Order 17 has shipped" | `Reworded` | Second |
+//! | Has another host, or a new value in an attribute such as `client_order_id` | `PossibleRetry` | Second |
+//! | Has a new key, although this client keeps its key for retries | `PossibleRetry` | Second |
 
 use std::cmp::Reverse;
 use std::collections::{HashMap, VecDeque};
@@ -25,12 +24,10 @@ pub(super) const CANDIDATES_MAX: usize = 32;
 /// How many of the latest failed calls are compared word by word, which is slow.
 const REWORDED_MAX: usize = 8;
 
-/// The search runs twice, so that an uncertain link cannot take a call that has a better match. Between the passes,
-/// other rules look for an equal payload in another scope, or for one that differs only in a made-up ID.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum SearchPass {
     CertainLinks,
-    /// The last pass. It also tries reworded payloads, and marks the searches that remain incomplete.
+    /// The second and last pass. If a limit may have hidden a call's retry, this pass marks the search as incomplete.
     AllLinks,
 }
 
@@ -44,29 +41,28 @@ struct Candidate {
 impl History<'_> {
     /// Links each failed call to its retry in the same scope.
     pub(super) fn link_by_order_within_scope(&mut self, pass: SearchPass) {
+        let is_last_pass = pass == SearchPass::AllLinks;
         let mut failed_by_route_and_scope: HashMap<Fingerprint, VecDeque<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let route_and_scope = Fingerprint::of((call.route, call.scope));
-            if self.can_be_linked_as_retry(index)
+            if self.has_no_link_or_operation_id(index)
                 && let Some(failed) = failed_by_route_and_scope.get_mut(&route_and_scope)
             {
                 if let Some(Candidate { position, link }) = self.best_candidate(failed, index, pass) {
                     self.link(failed[position], index, link);
                     failed.remove(position);
-                } else if pass == SearchPass::AllLinks {
+                } else if is_last_pass {
                     self.note_incomplete_comparisons(failed, index);
                 }
             }
 
             if self.is_failure_without_retry(index) {
                 let failed = failed_by_route_and_scope.entry(route_and_scope).or_default();
-                if failed.len() == CANDIDATES_MAX
-                    && let Some(dropped) = failed.pop_front()
+                let dropped = if failed.len() == CANDIDATES_MAX { failed.pop_front() } else { None };
+                if let Some(dropped) = dropped
+                    && is_last_pass
                 {
-                    // The dropped call gets another chance, unless this is the last pass.
-                    if pass == SearchPass::AllLinks {
-                        self.is_search_incomplete[dropped] = true;
-                    }
+                    self.is_search_incomplete[dropped] = true;
                 }
                 failed.push_back(index);
             }
@@ -78,20 +74,25 @@ impl History<'_> {
         let later_call = &self.calls[later];
         let candidates = failed.iter().enumerate().filter_map(|(position, &earlier)| {
             let earlier_call = &self.calls[earlier];
-            let may_compare_words =
-                pass == SearchPass::AllLinks && position >= first_position_compared_by_words(failed);
-            // Another payload rules out a plain retry, but may still be the same request in other words.
-            let link = if may_compare_words && has_other_payload(earlier_call, later_call) {
-                compare_as_rewording(earlier_call, later_call)?
-            } else {
-                self.reason_to_link(earlier, later)?
+            let link = match pass {
+                SearchPass::CertainLinks => {
+                    self.compare_as_unchanged_retry(earlier, later).filter(|link| link.is_certain())?
+                }
+                SearchPass::AllLinks => {
+                    if !has_other_payload(earlier_call, later_call) {
+                        self.compare_as_unchanged_retry(earlier, later)?
+                    } else if is_too_old_to_compare_words(failed, position) {
+                        return None;
+                    } else {
+                        compare_as_rewording(earlier_call, later_call)?
+                    }
+                }
             };
             Some(Candidate { position, link })
         });
-        let allowed = candidates.filter(|candidate| pass == SearchPass::AllLinks || candidate.link.is_certain());
 
         // Prefer the strongest link, then the most equal attributes such as `order.id`, and then the earliest failure.
-        allowed.min_by_key(|candidate| {
+        candidates.min_by_key(|candidate| {
             let earlier_call = &self.calls[failed[candidate.position]];
             (candidate.link, Reverse(count_equal_labels(earlier_call, later_call)), earlier_call.ended_at)
         })
@@ -103,7 +104,7 @@ impl History<'_> {
         for (position, earlier) in failed.iter().enumerate() {
             let earlier_call = &self.calls[*earlier];
             let is_shortened = |call: &LoggedCall<'_>| call.arguments.is_some_and(Arguments::is_shortened);
-            let is_too_old = position < first_position_compared_by_words(failed);
+            let is_too_old = is_too_old_to_compare_words(failed, position);
             let is_too_long = is_shortened(earlier_call) || is_shortened(later_call);
             let may_be_reworded =
                 later_call.sent_at >= earlier_call.ended_at && has_other_payload(earlier_call, later_call);
@@ -112,8 +113,8 @@ impl History<'_> {
     }
 }
 
-fn first_position_compared_by_words(failed: &VecDeque<usize>) -> usize {
-    failed.len().saturating_sub(REWORDED_MAX)
+fn is_too_old_to_compare_words(failed: &VecDeque<usize>, position: usize) -> bool {
+    position < failed.len().saturating_sub(REWORDED_MAX)
 }
 
 fn compare_as_rewording(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<LinkReason> {

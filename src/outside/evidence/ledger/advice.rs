@@ -75,14 +75,20 @@ impl Ledger {
         Some(if is_same { OperationIdComparison::Same } else { OperationIdComparison::Different })
     }
 
-    /// A call's operation ID, unless that call or the first call of its task has an idempotency key.
+    /// The value of a call's task field, unless the call or the first call of its task is known to have a key.
     fn operation_id_if_keyless(&self, call: usize) -> Option<Fingerprint> {
         let call = &self.tasks.calls[call];
-        // A task's identity holds the ID and the key of its first call. Later calls have that ID too.
-        let first_identity = self.task_identity(call.task);
-        let operation_id = first_identity.explicit_operation_id()?;
-        let has_key = first_identity.key.is_some() || call.has_key_other_than(operation_id);
-        if has_key { None } else { Some(operation_id) }
+        let first_call_of_task = self.task_identity(call.task);
+        if first_call_of_task.key.is_some() {
+            return None;
+        }
+
+        // All calls of the task have the same task field, such as `order_id=7`.
+        let task_field = first_call_of_task.explicit_operation_id()?;
+        // A retry may have added a key. For a retry, the ledger keeps only one value: its key, or else its task field.
+        // So an added key `k1` shows, but an added key `7` looks like no key.
+        let has_added_key = call.has_key_other_than(task_field);
+        if has_added_key { None } else { Some(task_field) }
     }
 
     /// Whether two calls come from the same caller, judging by their credentials.

@@ -1,26 +1,17 @@
 //! With `retryscope lab --count "GET /orders"`, the lab learns how many orders the service has, but not who made them.
 //! This file credits each rise of that count to the delivery that probably caused it.
 //!
-//! Deliveries that overlap in time form a *batch*. The batch ends when the lab takes a count while no delivery is
-//! running. An effect is credited at one of two moments:
+//! Deliveries that overlap in time form a *batch*, which ends when the lab counts while no delivery is running. For
+//! example, a book has been ordered, and its retry now runs beside a first order for a lamp:
 //!
-//! - When a delivery finishes, if that delivery is the likely cause. Otherwise, the delivery becomes a *candidate*.
-//! - When the batch ends. Each effect that is left goes to the candidate with the best [`CandidateRank`].
-//!
-//! The best rank is `FirstSuccess`: the delivery succeeded, and its task has no effect yet. Ambiguous errors and most
-//! repeats come next. Two of the worst ranks are `ResponseDeniesEffect` (a 400) and `LikelyRead` (a login).
-//!
-//! For example, `POST /orders` has ordered a book, and its retry now runs beside a first `POST /orders` for a lamp:
-//!
-//! 1. The lamp's order succeeds, and the count has risen by one. The lamp has no effect yet, and `POST /orders` has
-//!    had one before, so the lamp is credited at once. That is a *guess*: the effect could be a second book.
+//! 1. The lamp's order succeeds, and the count has risen by one. The lamp has no effect yet, so it is the likely cause,
+//!    and is credited at once.
 //! 2. The book's retry succeeds, and the count has risen again. The book already has its effect, so the retry only
-//!    becomes a candidate.
-//! 3. The batch ends, and the remaining effect goes to the book's retry.
-//!
-//! A candidate that gets no effect is kept for later batches, because a service may write after it has responded.
+//!    becomes a *candidate*.
+//! 3. The batch ends, and the remaining effect goes to the best candidate, which is the book's retry.
 
 mod candidates;
+mod certainty;
 mod lone_request;
 
 use std::collections::HashSet;
@@ -38,21 +29,20 @@ pub(super) struct Attribution {
     pub latest_count: Option<u64>,
     /// The effects that have been counted, but not yet credited to a delivery.
     uncredited_effects: u64,
+    /// A candidate that gets no effect is kept for later batches, because a service may write after it has responded.
     candidates: Candidates,
     /// The first delivery of the current batch.
     pub batch_start: DeliveryId,
     pub batch_has_several_tasks: bool,
     /// Whether the service has been seen to write after responding.
     pub service_writes_late: bool,
-    /// The endpoints, such as `PUT /orders/ID`, that were credited with an effect without any guess. This file only
-    /// fills this set, for later checks. It decides by `endpoints_with_credited_effect`, which has guesses too.
+    /// The endpoints, such as `PUT /orders/ID`, that were credited with an effect without any guess.
     pub endpoints_with_certain_effect: HashSet<Fingerprint>,
 }
 
 impl Attribution {
-    /// Whether only one task can have raised the count: no other task is in the batch, and no earlier task's write
-    /// is expected to arrive late.
-    const fn has_one_possible_writer(&self) -> bool {
+    /// If true, only the batch's own task is assumed to have raised the count.
+    const fn batch_has_one_task_and_no_late_writes(&self) -> bool {
         !self.batch_has_several_tasks && !self.service_writes_late
     }
 }
@@ -115,14 +105,14 @@ impl Ledger {
             return false;
         }
 
-        // Any success but its task's first is treated as a repeat, like the book's retry. A repeat is credited at once
-        // only under `--expect`, if no other task can have written, and the repeat looks like a second write, as when
-        // its response names a second order.
+        // A repeat, like the book's retry, normally waits for the end of the batch, in case a task that has no effect
+        // yet explains the count better.
         let is_first_success = self.candidate_rank(id) == CandidateRank::FirstSuccess;
         if !is_first_success {
-            return self.is_clear_duplicate(id);
+            // But under `--expect`, crediting a duplicate to a lost task would give the right total, and a false pass.
+            return self.has_expect_option() && self.is_lone_duplicate(id);
         }
-        if self.attribution.has_one_possible_writer() {
+        if self.attribution.batch_has_one_task_and_no_late_writes() {
             return true;
         }
         // Another task may have raised the count, and not every success writes: `POST /login` adds no order. So this
@@ -134,7 +124,8 @@ impl Ledger {
     fn close_batch(&mut self) {
         while self.attribution.uncredited_effects > 0 {
             // If the whole batch is one bulk request, such as an order for three books, it may have all three effects.
-            // Otherwise, each effect goes to the best candidate that is left.
+            // Otherwise, each effect goes to the best candidate that is left. Roughly, a task without an effect comes
+            // first, even after a 500. Then come the repeats in this batch, and then rejections and likely reads.
             match self.lone_bulk_request().or_else(|| self.take_best_candidate()) {
                 Some(cause) => self.credit_counted_effect(cause),
                 None => self.credit_without_candidate(),
@@ -159,61 +150,12 @@ impl Ledger {
         self.credit_counted_effect(latest_with_effect.unwrap_or(latest));
     }
 
-    /// Saves two facts about the batch. The verdict uses them to check whether a wrong guess has hidden a lost write.
-    fn record_batch_for_verdict(&mut self) {
-        for delivery in &mut self.deliveries[self.attribution.batch_start..] {
-            // If tasks overlapped, one task may have been credited with the effect of another.
-            delivery.overlaps_other_task = self.attribution.batch_has_several_tasks;
-
-            // If a task succeeded and still has no effect, the service may have dropped it.
-            let task_result = &mut self.task_results[delivery.task];
-            task_result.had_success_without_effect |=
-                task_result.effects == 0 && delivery.response.outcome == Outcome::Success;
-        }
-    }
-
     fn credit_counted_effect(&mut self, id: DeliveryId) {
-        if self.is_implausible_first_effect(id) {
-            self.doubts.insert(Doubt::Attribution);
-        }
-        self.record_certainty_or_guess(id);
+        self.record_certainty_of_credit(id);
 
         self.attribution.uncredited_effects -= 1;
         self.credit_effect(id, EffectCause::ThisDelivery);
         // This endpoint has now had an effect, so other requests to it no longer look like reads.
         self.rerank_candidates_of(self.endpoint(self.deliveries[id].task));
-    }
-
-    /// A credit is certain if the count rose during the delivery's batch, and no other task can have written. Any other
-    /// credit is a guess, which the module `misattribution` reviews after the run.
-    fn record_certainty_or_guess(&mut self, id: DeliveryId) {
-        let Delivery { task, response, .. } = self.deliveries[id];
-        let is_in_current_batch = id >= self.attribution.batch_start;
-        if is_in_current_batch && self.attribution.has_one_possible_writer() {
-            self.attribution.endpoints_with_certain_effect.insert(self.endpoint(task));
-        } else {
-            self.task_results[task].was_credited_by_guess = true;
-        }
-
-        // The review trusts a guess more if the delivery has just got a 201 than if it got a 500.
-        if is_in_current_batch && response.outcome == Outcome::Success {
-            self.task_results[task].success_confirms_effect = true;
-        }
-    }
-
-    /// Whether a task's first effect is about to go to a delivery that seems to have written nothing. The effect may
-    /// then really be another task's duplicate.
-    fn is_implausible_first_effect(&self, id: DeliveryId) -> bool {
-        if self.has_effect(self.deliveries[id].task) {
-            return false;
-        }
-        let any_endpoint_has_effect = !self.endpoints_with_credited_effect.is_empty();
-        match self.candidate_rank(id) {
-            // The delivery's endpoint, say `POST /login`, has never raised the count, while another endpoint has.
-            CandidateRank::LikelyRead => any_endpoint_has_effect,
-            // The delivery was rejected or got a replay, and another task may have written.
-            CandidateRank::ResponseDeniesEffect => !self.attribution.has_one_possible_writer(),
-            _ => false,
-        }
     }
 }

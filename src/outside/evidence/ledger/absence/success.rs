@@ -7,10 +7,6 @@
 //! 2. The service took it for another task of this run, as when a lamp is ordered under the book's key.
 //! 3. The service replayed some other earlier response, such as one from before this run.
 //! 4. The service did write, and the lab's count missed it.
-//!
-//! A [`LinkRule`] says what a retry must share with its *original*, a task for which the client received no success.
-//! `AnyTask` requires nothing. The doubt `PossibleRetry` is for a request that may have been resent after a failure,
-//! and `PossibleRepeat` for one that may have been resent after a success.
 
 use super::AbsenceReason;
 use crate::evidence::ledger::judge::Judge;
@@ -66,26 +62,23 @@ impl Judge<'_> {
         if self.may_be_changed_retry(task) || self.may_be_original_of_changed_retry(task) {
             return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }
-        // A job may have run again, and sent a completed order with a new key or timestamp.
-        if self.is_rerun_of_task_with_effect(task) {
-            return AbsenceReason::Unknown(Doubt::PossibleRepeat);
-        }
-        // The client may have resent a completed request with the same key and payload, even to another URL.
-        if self.has_key_and_payload_of_task_with_effect(task) {
+        if self.may_repeat_completed_operation(task) {
             return AbsenceReason::Unknown(Doubt::PossibleRepeat);
         }
         AbsenceReason::MistakenForOtherTask
     }
 
-    /// For example, an order for "a book" timed out, and this task orders "one book".
+    /// For example, the original order for "a book" timed out, and this task orders "one book".
     fn may_be_changed_retry(&self, task: usize) -> bool {
         // The original must have the same operation ID, such as an order number.
         if self.ledger.task_identity(task).operation_id.is_some() {
             return self.retry_links.has_possible_original_with_effect(task, LinkRule::SameOperationId);
         }
-        // There is no ID to compare, so any task for which the client had no success could be the original.
-        self.ledger.tasks.all[task].began_while_other_task_awaited_retry
-            || self.retry_links.has_possible_original_with_effect(task, LinkRule::AnyTask)
+        // There is no ID to compare, so any failed task could be the original. "A book" may have failed before this
+        // task began, even if a third attempt at it succeeded later.
+        let follows_failure = self.ledger.tasks.all[task].began_while_other_task_awaited_retry;
+        // Or "a book" was still running then. It took effect, but its client never received a success.
+        follows_failure || self.retry_links.has_possible_original_with_effect(task, LinkRule::AnyTask)
     }
 
     /// For example, this task orders "a book" and is delayed. The client times out, and "one book" takes effect first.
@@ -99,17 +92,23 @@ impl Judge<'_> {
         self.retry_links.has_possible_retry_with_effect(task, rule)
     }
 
-    /// A task got only replays. The doubt depends on where their original response came from.
+    /// A job may have run again, and sent a completed order with a new key or timestamp. Or the client may have resent
+    /// that order with the same key and payload, even to another URL.
+    fn may_repeat_completed_operation(&self, task: usize) -> bool {
+        self.is_rerun_of_task_with_effect(task) || self.has_key_and_payload_of_task_with_effect(task)
+    }
+
+    /// A task got only replays. The doubt depends on where the replayed response came from.
     fn doubt_about_replays(&self, task: usize) -> Doubt {
-        // The original response went to an equal request, before the client's job ran again.
+        // A job may have run again, and sent a completed order with a new key or timestamp.
         if self.is_rerun_of_task_with_effect(task) {
             return Doubt::PossibleRepeat;
         }
-        // Another task with this key may have received the original, and the count has missed that task's effect.
+        // Another task with this key may have received the response, and the count has missed that task's effect.
         if self.ledger.tasks.any_other_task_has_same_key(task) && self.run_has_non_replay_success {
             return Doubt::CountIncomplete;
         }
-        // Nothing in this run can be the original, so an earlier run used the key.
+        // Nothing in this run can have caused the response, so an earlier run used the key.
         Doubt::StaleKey
     }
 }

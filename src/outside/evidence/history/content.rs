@@ -1,0 +1,122 @@
+//! Links the calls of a log that have the same route, client and *content*. The content is the payload without fields
+//! such as `timestamp` and `note`. If the log has no payload, it is attributes such as `order.id=7`.
+//!
+//! For example, an order for a book times out, and the client orders that book again. In the same *scope* (one
+//! conversation, or else one OpenTelemetry trace), that is a retry however late it comes. In another scope, it must
+//! come within an hour.
+
+use std::collections::HashMap;
+
+use super::{History, LinkReason, LoggedCall, known_to_differ};
+use crate::evidence::Fingerprint;
+use crate::evidence::arguments::Arguments;
+
+/// How long after a failure a call with the same payload in another scope counts as its retry: one hour.
+pub(crate) const PAYLOAD_WINDOW_NS: u64 = 3_600 * 1_000_000_000;
+
+impl History<'_> {
+    pub(super) fn link_by_content_within_scope(&mut self) {
+        let mut latest = HashMap::new();
+        for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.operation_id.is_none()) {
+            let Some(content) = call.content_hash() else { continue };
+            let match_hash = Fingerprint::of((call.route, call.client, call.scope, content));
+            if let Some(earlier) = latest.insert(match_hash, index)
+                && self.links[index].is_none()
+                && let Some(link) = link_for_same_content(&self.calls[earlier], call)
+            {
+                self.link(earlier, index, link);
+            }
+        }
+    }
+
+    /// Links a failed call to a later one with the same content in another scope.
+    pub(super) fn link_by_content_across_scopes(&mut self) {
+        let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
+        for (index, call) in self.calls.iter().enumerate() {
+            let Some(content) = call.content_hash() else { continue };
+            let match_hash = Fingerprint::of((call.route, call.client, content));
+            if let Some(&earlier) = failed.get(&match_hash)
+                && self.has_no_link_or_operation_id(index)
+                && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
+                && gap <= PAYLOAD_WINDOW_NS
+                && self.calls[earlier].scope != call.scope
+            {
+                failed.remove(&match_hash);
+                self.link(earlier, index, LinkReason::SamePayloadAfterFailure);
+            }
+            if self.is_failure_without_retry(index) {
+                failed.insert(match_hash, index);
+            }
+        }
+    }
+
+    /// Links a failed call to a later one that differs only in a made-up ID, such as a new `client_order_id`.
+    pub(super) fn link_despite_new_ids(&mut self) {
+        let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
+        for (index, call) in self.calls.iter().enumerate() {
+            let Some(request) = call.request_without_ids() else { continue };
+            let match_hash = Fingerprint::of((call.client, request));
+            if let Some(&earlier) = failed.get(&match_hash)
+                && self.has_no_link_or_operation_id(index)
+                && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
+                // Within one scope, there is no time limit.
+                && (gap <= PAYLOAD_WINDOW_NS || self.calls[earlier].scope == call.scope)
+            {
+                failed.remove(&match_hash);
+                self.link(earlier, index, LinkReason::NewMadeUpId);
+            }
+            if self.is_failure_without_retry(index) {
+                failed.insert(match_hash, index);
+            }
+        }
+    }
+}
+
+impl LoggedCall<'_> {
+    /// The route and the content, apart from the IDs that the caller made up. `None` if the call has no such ID.
+    fn request_without_ids(&self) -> Option<Fingerprint> {
+        let payload_without_ids = self.arguments.and_then(Arguments::fingerprints_without_made_up_ids);
+        if payload_without_ids.is_none() && self.route_without_ids.is_none() {
+            return None;
+        }
+        let content = payload_without_ids.map(|payload| payload.essential).or_else(|| self.content_hash());
+        Some(Fingerprint::of((self.route_without_ids.unwrap_or(self.route), content)))
+    }
+}
+
+/// Two calls in one scope have the same content, such as an order for a book. Returns `None` if they are two tasks.
+fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<LinkReason> {
+    let is_other_host = known_to_differ(earlier.host, later.host);
+    let was_still_running = later.sent_at < earlier.ended_at;
+
+    // The ordinary retry: the order failed, and the client then sent it again.
+    if !earlier.succeeded && !was_still_running {
+        return Some(if is_other_host { LinkReason::PossibleRetry } else { LinkReason::SamePayloadAfterFailure });
+    }
+
+    // Two cases are left: the earlier call had succeeded, or it was still running. The client had no failure to react
+    // to, so any difference, even in a `note`, means a second order.
+    let exact_payload = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.exact);
+    if is_other_host || exact_payload(earlier) != exact_payload(later) {
+        return None;
+    }
+
+    // The first order succeeded, and the same book is ordered much later, or for another prompt.
+    let is_much_later = later.sent_at.saturating_sub(earlier.ended_at) > later.repeat_window;
+    let is_repeated_on_purpose = earlier.repeat_scope.is_none();
+    let is_in_other_repeat_scope = earlier.repeat_scope != later.repeat_scope;
+    if earlier.succeeded && (is_much_later || is_repeated_on_purpose || is_in_other_repeat_scope) {
+        return None;
+    }
+
+    let has_new_key = known_to_differ(earlier.key, later.key);
+    if !has_new_key {
+        Some(LinkReason::SamePayloadWithoutFailure)
+    } else if was_still_running {
+        // Despite the new key, this may be a second attempt, sent because the first was slow.
+        Some(LinkReason::PossibleRetry)
+    } else {
+        // The client had its success, and made a new key for a new order.
+        None
+    }
+}

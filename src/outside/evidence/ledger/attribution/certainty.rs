@@ -1,0 +1,66 @@
+//! The service's count has risen, and the lab credits the new effect to a delivery. This file records how far the
+//! verdict can trust that credit.
+//!
+//! | The effect goes to | The credit is | The verdict |
+//! |---|---|---|
+//! | An order that ran alone | Certain | Relies on it |
+//! | An order that succeeded beside another order | A guess | Relies on it, unless the run has a sign against it |
+//! | An order that got a 400 beside another order | An implausible guess | Gets `Doubt::Attribution` |
+//!
+//! Deliveries that overlap in time form a *batch*, whose effects the lab can only count together.
+
+use super::candidates::CandidateRank;
+use crate::evidence::ledger::{Delivery, DeliveryId, Ledger};
+use crate::evidence::{Doubt, Outcome};
+
+impl Ledger {
+    /// Call this just before the delivery is credited.
+    pub(super) fn record_certainty_of_credit(&mut self, id: DeliveryId) {
+        if self.is_implausible_first_effect(id) {
+            self.doubts.insert(Doubt::Attribution);
+        }
+
+        let Delivery { task, response, .. } = self.deliveries[id];
+        let is_in_current_batch = id >= self.attribution.batch_start;
+        let is_certain = is_in_current_batch && self.attribution.batch_has_one_task_and_no_late_writes();
+        if is_certain {
+            self.attribution.endpoints_with_certain_effect.insert(self.endpoint(task));
+        } else {
+            self.task_results[task].was_credited_by_guess = true;
+        }
+
+        // A guess deserves more trust if the delivery has just got a 201 than if it got a 500.
+        if is_in_current_batch && response.outcome == Outcome::Success {
+            self.task_results[task].success_confirms_effect = true;
+        }
+    }
+
+    /// Whether a task's first effect is about to go to a delivery that seems to have written nothing. The effect may
+    /// then really be another task's duplicate.
+    fn is_implausible_first_effect(&self, id: DeliveryId) -> bool {
+        if self.has_effect(self.deliveries[id].task) {
+            return false;
+        }
+        let any_endpoint_has_effect = !self.endpoints_with_credited_effect.is_empty();
+        match self.candidate_rank(id) {
+            // The delivery's endpoint, say `POST /login`, has never raised the count, while another endpoint has.
+            CandidateRank::LikelyRead => any_endpoint_has_effect,
+            // The delivery was rejected or got a replay, and another task may have written.
+            CandidateRank::ResponseDeniesEffect => !self.attribution.batch_has_one_task_and_no_late_writes(),
+            _ => false,
+        }
+    }
+
+    /// Saves two facts about the batch. The verdict uses them to check whether a wrong guess has hidden a lost write.
+    pub(super) fn record_batch_for_verdict(&mut self) {
+        for delivery in &mut self.deliveries[self.attribution.batch_start..] {
+            // If tasks overlapped, one task may have been credited with the effect of another.
+            delivery.overlaps_other_task = self.attribution.batch_has_several_tasks;
+
+            // If a task succeeded and still has no effect, the service may have dropped it.
+            let task_result = &mut self.task_results[delivery.task];
+            task_result.had_success_without_effect |=
+                task_result.effects == 0 && delivery.response.outcome == Outcome::Success;
+        }
+    }
+}
