@@ -51,7 +51,7 @@ use retryscope_core::trace::{ChargeId, Report, Response, Trace};
 use tokio::sync::{Notify, oneshot};
 
 pub(super) use self::at_most_once::AtMostOnceViolation;
-pub(super) use self::attempts::AttemptHandle;
+pub(super) use self::attempts::{AttemptHandle, RetryDifference};
 pub(super) use self::baseline::Baseline;
 use self::call::Call;
 pub use self::deprecated::aliases::*;
@@ -60,7 +60,7 @@ pub use self::invalid::InvalidRequests;
 pub(super) use self::judgement::{Judgement, NEVER_RETRIED, TRY_RESET, is_mock};
 pub(super) use self::puts::UrlWrite;
 pub(super) use self::repeats::RepeatedEffect;
-pub(super) use self::retry::{DefectKind, RetryDefect, RetryDifference};
+pub(super) use self::retry::{DefectKind, RetryDefect};
 pub(super) use self::shortfall::TestShortfall;
 use self::state::EngineState;
 use self::suite::Suite;

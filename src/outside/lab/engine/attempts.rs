@@ -1,33 +1,25 @@
-//! Follows the client's HTTP requests until they succeed, so that each retry can be compared with its first attempt.
+//! Keeps each failed HTTP write until a retry succeeds, so that the retries can be compared with it.
 //!
-//! 1. Request 1 sends `{"to": "ann", "text": "hi"}` and gets a 503, so it awaits a retry.
+//! 1. Request 1 sends `{"to": "ann", "text": "hi"}` and gets a 503, so it *awaits a retry*.
 //! 2. Request 2 sends only `{"to": "ann"}`. It may be a defective retry or another task, so it raises a *suspicion*.
-//! 3. Request 3 has every field of request 1, which makes it a *complete* retry, even if a value has changed. Request 2
-//!    was then probably another task. Its suspicion is cleared, unless there is proof such as a shared idempotency key.
+//! 3. Request 3 repeats request 1 in full, which makes it a *complete* retry.
 //! 4. Request 3 succeeds. Request 1 is now *resolved*, and no later request is compared with it.
 //!
-//! A suspicion that arises between steps 3 and 4 is cleared in the same way at step 4.
-//!
-//! The lab also checks requests whose bodies it cannot compare. After `POST /orders` has failed:
-//!
-//! - Another `POST /orders`, whose body breaks off early, raises a suspicion too.
-//! - A `POST /v2/orders` outside the routes under test (`--match`) may be a retry on the wrong path.
+//! This file decides when to compare: when a request arrives ([`RecentAttempts::add`]), and when one fails
+//! ([`RecentAttempts::end`]). The comparisons of steps 2 and 3 are in [`matching`].
 
 mod entry;
 mod handle;
 mod matching;
 mod suspicions;
-
-use hyper::header::CONTENT_LENGTH;
-use hyper::http::request::Parts;
+mod unmatched_retry;
 
 use self::entry::{AttemptEnding, AttemptEntry, prune};
 pub(crate) use self::handle::AttemptHandle;
 pub(super) use self::suspicions::RunEffects;
 use self::suspicions::{DefectSuspicion, DefectSuspicions};
 use super::key::KeyPlace;
-use super::retry::{PathChange, RetryCertainty, RetryDifference, SentRequest, TaskHints};
-use crate::evidence::UnmatchedRetry;
+use super::retry::{PathChange, RetryCertainty, RetryDefect, SentRequest, TaskHints};
 
 /// The recent requests of one run, oldest first.
 #[derive(Default)]
@@ -45,29 +37,18 @@ pub(super) struct RecentAttempts {
     pub repeated_id_places: Vec<KeyPlace>,
 }
 
+/// What the report says about a run's retries. The variants go from least to most serious.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum RetryDifference {
+    /// The retry differs at most in its multipart boundary, compression, order of fields and idempotency key.
+    Same,
+    /// Some values differ. The list names a few of their fields, and is empty if the body has no fields.
+    Changed(Vec<String>),
+    /// The request lacks something, and the lab has decided that it was a retry rather than another task.
+    Defective(RetryDefect),
+}
+
 impl RecentAttempts {
-    /// How the retries differed from their first attempts. A defective retry is reported before any other difference.
-    /// Returns `None` if no retry has been seen.
-    pub(super) fn retry_difference(&self, effects: RunEffects<'_>) -> Option<RetryDifference> {
-        match self.suspicions.suspicion_to_report(effects) {
-            Some(suspicion) => Some(RetryDifference::Defective(suspicion.defect.clone())),
-            None => self.complete_retry_difference.clone(),
-        }
-    }
-
-    /// Links the latest HTTP request to the call that the engine has just accepted. The latest is the right one,
-    /// because the server has one thread, and submits each write as soon as it has read the body.
-    pub(super) fn link_latest_to_call(&mut self, call: usize) {
-        let Some(entry) = self.entries.last_mut() else { return };
-        // Link only a write that has just arrived. An MCP call has no entry, so in that case the last entry is an older
-        // HTTP request.
-        let is_new_write = entry.is_write && !entry.is_resolved && entry.awaits_response() && entry.call.is_none();
-        if is_new_write {
-            entry.call = Some(call);
-            self.suspicions.assign_call(entry.id, call);
-        }
-    }
-
     /// Adds a request whose body has arrived, and returns its ID. `hints` has options such as `--key` and `--expect`.
     fn add(&mut self, request: SentRequest, is_write: bool, hints: &TaskHints<'_>) -> u64 {
         self.last_id += 1;
@@ -83,13 +64,39 @@ impl RecentAttempts {
             call: None,
         });
 
-        // An unresolved write awaits a retry if it failed in a retryable way, as with a 503, or had a body and got a
-        // 401.
+        // Compare the request with every write that awaits a retry. For each of them, it is recorded as a complete
+        // retry, raises a suspicion, or is ignored as another task.
         let latest = self.entries.len() - 1;
         let failed: Vec<usize> = (0..latest).filter(|index| self.entries[*index].awaits_retry()).collect();
-        self.compare_with_failed(failed, latest, hints);
+        self.record_if_retry(latest, &failed, hints);
         prune(&mut self.entries);
         id
+    }
+
+    /// Records how a request ended for its client.
+    fn end(&mut self, id: u64, ending: AttemptEnding, hints: &TaskHints<'_>) {
+        self.suspicions.revise_after_response(id, ending);
+        if let Some(index) = self.entries.iter().position(|entry| entry.id == id) {
+            self.entries[index].ending = Some(ending);
+            // If this request has failed, look for its retry among the requests that have already arrived. After a
+            // timeout, the retry can arrive before the lab notices the failure.
+            for later in index + 1..self.entries.len() {
+                // Check this each time, because a comparison can resolve the request.
+                if self.entries[index].awaits_retry() {
+                    self.record_if_retry(later, &[index], hints);
+                }
+            }
+        }
+
+        // A complete retry that succeeds resolves its first attempt. Any request that was suspected while this retry
+        // was in flight was probably another task.
+        if ending == AttemptEnding::Succeeded {
+            for first_attempt in self.entries.iter_mut().filter(|entry| entry.complete_retry_ids.contains(&id)) {
+                first_attempt.is_resolved = true;
+                self.suspicions.clear_unless_certain(first_attempt.id);
+            }
+        }
+        prune(&mut self.entries);
     }
 
     /// Handles a request whose body broke off after `received_bytes`. It is suspected of being a defective retry if a
@@ -116,66 +123,25 @@ impl RecentAttempts {
         });
     }
 
-    /// Checks whether a request is a retry that went to the wrong path, such as `/v2/orders` after `/orders`.
-    ///
-    /// This is for requests outside the routes under test. The proxy passes them on without reading their bodies, so
-    /// only the `head` is known: the method, URL and headers.
-    fn check_path_change(&mut self, head: &Parts, hints: &TaskHints<'_>) {
-        if self.path_change.is_some() {
-            return;
-        }
-        // The same key on another path does not prove a retry. A client may use one key for `POST /orders` and then for
-        // `POST /payments`. Those two bodies would rarely be equally long, so require the same length too.
-        let length = head.headers.get(CONTENT_LENGTH);
-        let mut failed = self
-            .entries
-            .iter()
-            .filter(|entry| entry.awaits_retry() && entry.request.headers().get(CONTENT_LENGTH) == length)
-            .peekable();
-        if failed.peek().is_some() {
-            let request = SentRequest::new(head);
-            self.path_change = failed.find_map(|first_attempt| first_attempt.request.path_change(&request, hints));
+    /// How the retries differed from their first attempts. A defective retry is reported before any other difference.
+    /// The `effects` of the run decide whether a weak suspicion counts. Returns `None` if no retry has been seen.
+    pub(super) fn retry_difference(&self, effects: RunEffects<'_>) -> Option<RetryDifference> {
+        match self.suspicions.suspicion_to_report(effects) {
+            Some(suspicion) => Some(RetryDifference::Defective(suspicion.defect.clone())),
+            None => self.complete_retry_difference.clone(),
         }
     }
 
-    /// Checks whether a request outside the routes under test may have repeated a write, and so caused a duplicate.
-    ///
-    /// `check_path_change` tells the user that the client made a mistake. This method only raises a doubt about the
-    /// number of effects, so it needs less evidence.
-    fn unmatched_retry(&self, head: &Parts, hints: &TaskHints<'_>) -> Option<UnmatchedRetry> {
-        // Include the unanswered writes, because the client may already have timed out on one of them.
-        self.entries
-            .iter()
-            .filter(|entry| entry.awaits_retry() || (entry.is_write && entry.awaits_response()))
-            .filter_map(|entry| entry.request.retry_outside_tested_routes(head, hints))
-            // A request that lacks the key of a write may only be a lookup. If several writes fit, prefer one for which
-            // there is no such doubt.
-            .min_by_key(|retry| retry.may_be_lookup)
-    }
-
-    /// Records how a request ended for its client.
-    fn end(&mut self, id: u64, ending: AttemptEnding, hints: &TaskHints<'_>) {
-        self.suspicions.revise_after_response(id, ending);
-        if let Some(index) = self.entries.iter().position(|entry| entry.id == id) {
-            self.entries[index].ending = Some(ending);
-            // If this request has failed, look for its retry among the requests that have already arrived. After a
-            // timeout, the retry can arrive before the lab notices the failure.
-            for later in index + 1..self.entries.len() {
-                // Check this each time, because a comparison can resolve the request.
-                if self.entries[index].awaits_retry() {
-                    self.compare_with_failed(vec![index], later, hints);
-                }
-            }
+    /// Links the latest HTTP request to the call that the engine has just accepted. The latest is the right one,
+    /// because the server has one thread, and submits each write as soon as it has read the body.
+    pub(super) fn link_latest_to_call(&mut self, call: usize) {
+        let Some(entry) = self.entries.last_mut() else { return };
+        // Link only a write that has just arrived. An MCP call has no entry, so in that case the last entry is an older
+        // HTTP request.
+        let is_new_write = entry.is_write && !entry.is_resolved && entry.awaits_response() && entry.call.is_none();
+        if is_new_write {
+            entry.call = Some(call);
+            self.suspicions.assign_call(entry.id, call);
         }
-
-        // A complete retry that succeeds resolves its first attempt. Any request that was suspected while this retry
-        // was in flight was probably another task.
-        if ending == AttemptEnding::Succeeded {
-            for first_attempt in self.entries.iter_mut().filter(|entry| entry.complete_retry_ids.contains(&id)) {
-                first_attempt.is_resolved = true;
-                self.suspicions.clear_unless_certain(first_attempt.id);
-            }
-        }
-        prune(&mut self.entries);
     }
 }

@@ -11,31 +11,30 @@
 //! in place of the key.
 
 mod body;
+mod procedure;
+mod shown_args;
 
 use std::time::SystemTime;
 
 use hyper::body::Bytes;
 use hyper::header::{COOKIE, HeaderMap};
 use hyper::http::request::Parts;
-use retryscope_core::model::json;
 use retryscope_core::model::task::Args;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
-use self::body::{digest, read_payload};
-use super::key::{CandidateIds, FoundKey, KeyPlace, KeyRule, KeySources, VendorRule};
+use self::body::read_payload;
+pub(crate) use self::body::{read_query, with_key_sources};
+use self::shown_args::{trace_args, without_key};
+use super::key::{FoundKey, KeyRule, KeySources};
 use super::puts::UrlWrite;
 use crate::evidence::{self, Fingerprint, Identity, fields, secrets};
 use crate::http::client::header_pairs;
-use crate::http::key::{take_key, truncate_key};
-use crate::http::{ApiError, form};
-
-/// Larger payloads appear in the trace as a size and a fingerprint.
-const SHOWN_BYTES_MAX: usize = 4 * 1024;
+use crate::http::key::truncate_key;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     /// What the trace shows as the key: the idempotency key, or else the operation ID.
-    /// A mock service also deduplicates by this value.
+    /// A mock deduplicates by this value, so it removes an operation ID before it submits the call.
     pub key_or_operation_id: Option<String>,
     pub key_kind: ShownKeyKind,
     /// The arguments, as the trace shows them.
@@ -64,6 +63,12 @@ pub(crate) enum ShownKeyKind {
     OperationId,
     /// An operation ID that must be masked, as with `--key Authorization`.
     SecretOperationId,
+}
+
+impl ShownKeyKind {
+    fn of_task_field(name: Option<&str>) -> Self {
+        if name.is_some_and(secrets::is_secret) { Self::SecretOperationId } else { Self::OperationId }
+    }
 }
 
 impl Call {
@@ -107,36 +112,21 @@ impl Call {
         let query = read_query(route.split_once('?').map(|(_, query)| query));
         let sources = KeySources { headers, payload: &payload, query: &query };
         let found_key = rule.find(sources);
-        let operation_id = task_field.and_then(|name| sources.operation_id(name));
-        let aws_or_soap_action = aws_or_soap_action(headers, &payload, &query);
-        let procedure = aws_or_soap_action.or_else(|| json_rpc_or_graphql_procedure(&payload));
-
-        // Build the identity. Any key that the client sent shows which requests belong together, even a key in a header
-        // that the service ignores.
         let sent_key = found_key.as_ref().map(|key| key.value.as_str());
-        // A timestamp changes with each attempt. `Identity` needs the current time to recognise one in the payload.
-        let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
-        let identity = Identity::new_at(&normalized_route(route, sent_key), &payload, now_unix_s)
-            // `Identity` finds a JSON-RPC or GraphQL procedure in the payload by itself, but not an action.
-            .with_action(aws_or_soap_action)
-            .with_caller(evidence::caller(header_pairs(headers)))
-            .with_key(sent_key)
-            .with_name(operation_id.as_deref());
+        let operation_id = task_field.and_then(|name| sources.operation_id(name));
+        let identity = identify(route, sources, sent_key, operation_id.as_deref());
 
         // A key in a place that the service ignores prevents no duplicate, so the trace does not show it as a key.
-        let (key_or_operation_id, key_kind) = match found_key.as_ref().and_then(FoundKey::value_if_service_reads_it) {
+        let (shown_key, key_kind) = match found_key.as_ref().and_then(FoundKey::value_if_service_reads_it) {
             Some(key) => (Some(key), ShownKeyKind::Idempotency),
-            None if task_field.is_some_and(secrets::is_secret) => {
-                (operation_id.as_deref(), ShownKeyKind::SecretOperationId)
-            }
-            None => (operation_id.as_deref(), ShownKeyKind::OperationId),
+            None => (operation_id.as_deref(), ShownKeyKind::of_task_field(task_field)),
         };
 
         Self {
-            key_or_operation_id: key_or_operation_id.map(truncate_key),
+            key_or_operation_id: shown_key.map(truncate_key),
             key_kind,
             identity,
-            procedure: procedure.map(Fingerprint::of),
+            procedure: procedure::find(sources).map(Fingerprint::of),
             credentials: credentials(headers, sent_key),
             args: trace_args(route, headers, payload_label, without_key(payload, found_key.as_ref())),
             found_key,
@@ -145,45 +135,16 @@ impl Call {
     }
 }
 
-/// Removes the key from a payload, because the trace shows it separately.
-fn without_key(mut payload: Value, key: Option<&FoundKey>) -> Value {
-    // For a key in `metadata.token`, the field to remove is `token`.
-    let key_field = match key.map(|key| &key.place) {
-        Some(KeyPlace::Field(path)) => path.rsplit('.').next(),
-        _ => None,
-    };
-    take_key(&mut payload, &|name| fields::is_key(name) || key_field == Some(name));
-    payload
-}
-
-/// The arguments that the trace shows. With the label `body`, they are `{"tool": "POST /orders", "body": {…}}`.
-fn trace_args(route: &str, headers: &HeaderMap, payload_label: &str, payload: Value) -> Args {
-    let tool = match action_in_header(headers) {
-        Some(action) => format!("{route} {action}"),
-        None => route.to_owned(),
-    };
-    let mut args = Map::from_iter([("tool".to_owned(), tool.into())]);
-    if !payload.is_null() {
-        args.insert(payload_label.to_owned(), payload_for_trace(payload));
-    }
-    Args::new(args).expect("only `customer` and `amountCents` are validated")
-}
-
-/// The IDs in a request that a vendor might deduplicate by.
-pub(super) fn candidate_ids(head: &Parts, body: &Bytes) -> CandidateIds {
-    let payload = read_payload(body, &head.headers, None);
-    CandidateIds::of(KeySources { headers: &head.headers, payload: &payload, query: &read_query(head.uri.query()) })
-}
-
-/// Refuses a request whose key the vendor would refuse.
-pub(crate) fn validate_key(head: &Parts, body: &Bytes, vendor: &'static VendorRule) -> Result<(), ApiError> {
-    let payload = read_payload(body, &head.headers, None);
-    vendor.validate(KeySources { headers: &head.headers, payload: &payload, query: &read_query(head.uri.query()) })
-}
-
-/// The parameters of a query as a JSON object. `Null` if there is no query, or it cannot be read.
-pub(crate) fn read_query(query: Option<&str>) -> Value {
-    query.and_then(|query| form::read(query).ok()).map_or(Value::Null, Value::Object)
+/// Any key that the client sent shows which requests belong together, even a key in a header that the service ignores.
+fn identify(route: &str, request: KeySources<'_>, sent_key: Option<&str>, operation_id: Option<&str>) -> Identity {
+    // A timestamp changes with each attempt. `Identity` needs the current time to recognise one in the payload.
+    let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
+    Identity::new_at(&normalized_route(route, sent_key), request.payload, now_unix_s)
+        // `Identity` finds the other protocols' procedures in the payload by itself.
+        .with_action(procedure::aws_or_soap_action(request))
+        .with_caller(evidence::caller(header_pairs(request.headers)))
+        .with_key(sent_key)
+        .with_name(operation_id)
 }
 
 /// The values of secret headers, apart from the idempotency key. Cookies are left out too, because many of them hold
@@ -192,31 +153,6 @@ fn credentials(headers: &HeaderMap, key: Option<&str>) -> Vec<String> {
     let is_credential =
         |(name, value): &(&str, &str)| *name != COOKIE && key != Some(value) && secrets::is_secret(name);
     header_pairs(headers).filter(is_credential).map(|(_, value)| value.to_owned()).collect()
-}
-
-/// The method of a JSON-RPC request, or the document of a GraphQL request.
-fn json_rpc_or_graphql_procedure(payload: &Value) -> Option<&str> {
-    if payload.get("jsonrpc").is_some()
-        && let Some(method) = payload["method"].as_str()
-    {
-        return Some(method);
-    }
-    // A GraphQL document has braces, unlike a search term in a field of the same name.
-    payload["query"].as_str().filter(|document| document.contains('{'))
-}
-
-/// The procedure of an AWS or SOAP request, which those protocols call its action.
-fn aws_or_soap_action<'a>(headers: &'a HeaderMap, payload: &'a Value, query: &'a Value) -> Option<&'a str> {
-    action_in_header(headers).or_else(|| action_in_fields(payload)).or_else(|| action_in_fields(query))
-}
-
-/// AWS's query protocol sends `Version` with `Action`. Alone, `Action` may be an ordinary field.
-fn action_in_fields(fields: &Value) -> Option<&str> {
-    if fields.get("Version").is_some() { fields["Action"].as_str() } else { None }
-}
-
-fn action_in_header(headers: &HeaderMap) -> Option<&str> {
-    ["x-amz-target", "soapaction"].into_iter().find_map(|name| headers.get(name)?.to_str().ok())
 }
 
 /// The route in a form that all attempts at a task share: with a sorted query, and without the parameters that belong
@@ -233,17 +169,4 @@ fn normalized_route(route: &str, sent_key: Option<&str>) -> String {
     let mut pairs: Vec<&str> = query.split('&').filter(is_argument).collect();
     pairs.sort_unstable();
     format!("{path}?{}", pairs.join("&"))
-}
-
-/// The payload itself if a saved trace can hold it, and otherwise a string that stands for it.
-fn payload_for_trace(payload: Value) -> Value {
-    let text = payload.to_string();
-    if text.len() > SHOWN_BYTES_MAX {
-        return digest(text.as_bytes());
-    }
-
-    // The parser for saved traces rejects some valid JSON, such as a 64-bit integer or very deep nesting. The brackets
-    // stand for the two levels that surround the payload in the file.
-    let can_be_read_back = json::from_str::<Value>(&format!("[[{text}]]")).is_ok();
-    if can_be_read_back { payload } else { text.into() }
 }

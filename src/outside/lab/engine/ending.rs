@@ -1,4 +1,5 @@
-//! Ends a run, once the requests in flight have had their chance to take effect.
+//! Ends a run, once the requests in flight have had their chance to take effect. Such a request is either *delayed*
+//! in the simulator, or delivered but still *unanswered*.
 //!
 //! Suppose that a fault delays a request by 90 s, and the client exits after 5 s. The request can still cause a
 //! duplicate, so the lab takes three steps before it judges the run:
@@ -12,7 +13,8 @@
 //!
 //! The engine's methods in this file block, so they must not be called on the server's thread.
 
-use std::sync::mpsc::{TryRecvError, channel};
+mod final_count;
+
 use std::time::{Duration, Instant};
 
 use retryscope_core::model::number::counted;
@@ -20,8 +22,6 @@ use retryscope_core::model::{SimDuration, Time};
 
 use super::Engine;
 use super::state::EngineState;
-use super::upstream::{IN_FLIGHT_TIMEOUT, LONGEST_DEFAULT_QUIET_PERIOD};
-use crate::count::settle_limit;
 
 /// How long the upstream may take to respond and be counted after the user has asked to exit.
 const INTERRUPT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -63,44 +63,6 @@ impl Engine {
         state.current_run.countdown_target.map(|at| at.since(state.now()))
     }
 
-    /// Asks the proxy to count the upstream's effects, and waits until that count has stopped changing. The lab also
-    /// calls this at startup, to check that counting works.
-    pub fn count_upstream(&self) {
-        let (done, finished) = channel();
-        let run_number = self.run_number();
-        match &self.lock().upstream {
-            Some(upstream) => _ = upstream.count_request_sender.send(done),
-            // A mock has nothing to count. Closing the channel ends the wait below at once.
-            None => drop(done),
-        }
-
-        let is_done_or_closed = || matches!(finished.try_recv(), Ok(()) | Err(TryRecvError::Disconnected));
-        let has_finished = self.wait_until(|| self.final_count_timeout(), is_done_or_closed);
-        if !has_finished {
-            self.update_if_current_run(run_number, |state| {
-                state.record_fatal_error("the final count did not finish".to_owned());
-            });
-        }
-    }
-
-    /// How long to wait for the final count.
-    ///
-    /// A count is final once it has stayed unchanged for a *quiet period*. The timeout must allow for the longest quiet
-    /// period that the lab may choose.
-    fn final_count_timeout(&self) -> Duration {
-        // The user can set the period with `--settle`.
-        let base_period = self.options().settle.unwrap_or(LONGEST_DEFAULT_QUIET_PERIOD);
-
-        // The *lag* is how long an effect took to appear in the count. The lab extends the period for a slow service,
-        // but never beyond twice the longest lag.
-        let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.longest_effect_lag);
-        let quiet_period_max = base_period.max(lag * 2);
-
-        // Each change of the count restarts the quiet period, so `settle_limit` allows for several periods.
-        let time_to_settle = settle_limit(quiet_period_max);
-        time_to_settle + IN_FLIGHT_TIMEOUT
-    }
-
     /// Delivers the delayed requests, waits for the responses, and counts the effects.
     ///
     /// The simulator may still hold other events, such as a delayed response. Returns the time up to which `finish`
@@ -135,7 +97,7 @@ impl Engine {
     ) -> Result<(), AnotherRunStarted> {
         loop {
             if is_real_time {
-                while self.poll_for_pending_request(run_number, deadline)? {
+                while self.deliver_due_requests(run_number, deadline)? {
                     std::thread::sleep(POLL_INTERVAL);
                 }
             } else {
@@ -147,19 +109,21 @@ impl Engine {
             if !has_responded {
                 return Ok(());
             }
-            // Some faults redeliver a request if the service is slow to respond, so a new request may now be in flight.
-            let needs_another_round = self.poll_for_pending_request(run_number, deadline)?;
+            // Some faults redeliver a request if the service is slow to respond, so check for a new delayed request.
+            let needs_another_round = self.deliver_due_requests(run_number, deadline)?;
             if !needs_another_round {
                 return Ok(());
             }
         }
     }
 
-    /// Delivers the requests that are due, updates the countdown, and returns whether to wait for a further request.
-    fn poll_for_pending_request(&self, run_number: u32, deadline: Time) -> Result<bool, AnotherRunStarted> {
+    /// Delivers the delayed requests that are due by now, and returns whether to wait for a further one.
+    fn deliver_due_requests(&self, run_number: u32, deadline: Time) -> Result<bool, AnotherRunStarted> {
+        // Every update advances the simulator to the present, and that is what delivers the requests.
         self.update_if_current_run(run_number, |state| {
-            state.update_countdown(deadline);
-            state.has_request_to_wait_for(deadline)
+            let should_wait = state.should_wait_for_delayed_request(deadline);
+            state.current_run.countdown_target = if should_wait { state.simulator.last_request_due() } else { None };
+            should_wait
         })
         .ok_or(AnotherRunStarted)
     }
@@ -167,15 +131,15 @@ impl Engine {
     /// Returns whether the upstream responded to everything in time.
     fn await_responses(&self, run_number: u32) -> bool {
         let limit = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.in_flight_timeout);
-        let in_flight = || {
+        let unanswered = || {
             self.inspect_run(
                 |current, simulator, _| if current == run_number { simulator.upstream_in_flight() } else { 0 },
             )
         };
-        let has_responded = self.wait_until(|| limit, || in_flight() == 0);
+        let has_responded = self.wait_until(|| limit, || unanswered() == 0);
         if !has_responded {
             let error =
-                format!("the service had not responded to {} when the run ended", counted(in_flight(), "request"));
+                format!("the service had not responded to {} when the run ended", counted(unanswered(), "request"));
             self.update_if_current_run(run_number, |state| state.record_fatal_error(error));
         }
         has_responded
@@ -198,24 +162,18 @@ impl Engine {
 }
 
 impl EngineState {
-    /// Whether a request is in flight, and the simulator still has an event that is due by the deadline.
+    /// Whether the simulator still holds a delayed request, and has an event that is due by the deadline.
     ///
     /// The time of the last request cannot decide this. Suppose that requests are due at 10 s and 900 s, and the
     /// deadline is at 600 s. The lab must still wait for the first request. It stops once the next event is the one at
     /// 900 s.
-    fn has_request_to_wait_for(&self, deadline: Time) -> bool {
+    fn should_wait_for_delayed_request(&self, deadline: Time) -> bool {
         if self.is_interrupted {
             return false;
         }
-        let is_request_in_flight = self.simulator.last_request_due().is_some();
+        let has_delayed_request = self.simulator.last_request_due().is_some();
         let is_event_due_by_deadline = self.simulator.next_wake().is_some_and(|event_time| event_time <= deadline);
-        is_request_in_flight && is_event_due_by_deadline
-    }
-
-    /// Shows a countdown to the last request in flight, or removes the countdown once the lab has stopped waiting.
-    fn update_countdown(&mut self, deadline: Time) {
-        self.current_run.countdown_target =
-            if self.has_request_to_wait_for(deadline) { self.simulator.last_request_due() } else { None };
+        has_delayed_request && is_event_due_by_deadline
     }
 
     /// Makes the verdict unknown if a delayed request never reached the upstream, because that request might have

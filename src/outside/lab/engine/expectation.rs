@@ -62,9 +62,7 @@ impl EngineState {
             Expectation::FromFailedFaultFreeRun(_) => return None,
         };
 
-        // Without `--count`, the lab only guesses an upstream's effects from the responses, and may count too many.
-        let lacks_count = self.upstream.as_ref().is_some_and(|link| link.counting != Counting::Total);
-        if lacks_count {
+        if !self.knows_number_of_effects() {
             return None;
         }
 
@@ -75,10 +73,20 @@ impl EngineState {
 
         // With several tasks, a changed retry can use up the limit. Suppose that the limit is 2, for the invoices of
         // March and April. March has just been charged twice, by what look like two tasks. The limit would now mark
-        // the correct charge for April as the duplicate.
-        if ledger.did_last_changed_retry_duplicate() {
-            return None;
+        // the correct charge for April as the duplicate, so it is lifted.
+        //
+        // The limit stays lifted after April's charge, because March still has the last changed retry. If a later
+        // invoice gets a changed retry too, that retry decides instead.
+        let is_limit_used_by_duplicate = ledger.did_last_changed_retry_duplicate();
+        if is_limit_used_by_duplicate { None } else { Some(limit) }
+    }
+
+    fn knows_number_of_effects(&self) -> bool {
+        match &self.upstream {
+            // A mock reports each of its effects.
+            None => true,
+            // `--count` reads a real service's total. Otherwise the lab guesses from responses, and may count too many.
+            Some(upstream) => upstream.counting == Counting::Total,
         }
-        Some(limit)
     }
 }

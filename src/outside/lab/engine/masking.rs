@@ -3,14 +3,12 @@
 //! A call is masked as it enters the run: `{"password": "hunter22"}` becomes
 //! `{"password": "[secret-1]"}`. Each secret has its own placeholder, so a mock service can still check that a retry
 //! has the same arguments as its first attempt.
-//!
-//! The lab's mock payment API needs one more step. Its response repeats the arguments of the charge, and the client
-//! must get `hunter22` back. So the original arguments of a payment are kept here, outside the trace.
+
+mod payment;
 
 use std::collections::HashMap;
 
 use retryscope_core::model::task::Args;
-use retryscope_core::sim::live::{ARGS_BYTES_MAX, Charge, Full};
 use serde_json::Value;
 
 use super::call::{Call, ShownKeyKind};
@@ -33,12 +31,16 @@ pub(super) struct Secrets {
 impl Secrets {
     /// Masks a call to any service other than the mock payment API.
     ///
-    /// The masker remembers the secrets of these calls. Once it has seen the password `hunter22`, it also masks that
-    /// word in a later `{"note": "try hunter22"}`.
+    /// The masker remembers each secret, and also masks it in later calls. But a retry with the same key is masked like
+    /// its first attempt, because it would otherwise look like a changed request:
+    ///
+    /// | Call | Key | Arguments | In the trace |
+    /// |---|---|---|---|
+    /// | 1 | `k1` | `{"note": "try hunter22"}` | Readable, because the word is not yet known as a secret |
+    /// | 2 | `k2` | `{"password": "hunter22"}` | Masked |
+    /// | 3 | `k1` | `{"note": "try hunter22"}` | Readable, like call 1 |
+    /// | 4 | A new key, or none | `{"note": "try hunter22"}` | Masked |
     pub(super) fn mask_call(&mut self, call: &mut Call) {
-        // Suppose that the client sends the note, then the password, and then retries the note. Masking only the retry
-        // would make it look like a changed request. So the masker recognises a retry by its idempotency key, and
-        // ignores the secrets that it has remembered since the first attempt.
         let idempotency_key = call.key_or_operation_id.as_ref().map(Fingerprint::of);
         let mut args = call.args.to_value();
 
@@ -60,42 +62,6 @@ impl Secrets {
             call.key_or_operation_id = call.key_or_operation_id.as_deref().map(truncate_key);
             call.args = masked_args(args, &call.args);
         }
-    }
-
-    /// Masks a call to the mock payment API. Only the secrets that this call itself reveals are masked.
-    ///
-    /// Keeps the original arguments for [`Self::unmask_charge`], or returns `Full` if there is no room for them.
-    pub(super) fn mask_payment(&mut self, call: &mut Call) -> Result<(), Full> {
-        if call.args.map().keys().all(|name| LEDGER_FIELDS.contains(&name.as_str())) {
-            return Ok(());
-        }
-        let mut args = call.args.to_value();
-        let has_secret = self.masker.mask(|pass| pass.mask_json(&mut args));
-        if !has_secret {
-            return Ok(());
-        }
-
-        let masked = masked_args(args, &call.args);
-        let fingerprint = Fingerprint::of(masked.map());
-        if !self.originals.contains_key(&fingerprint) {
-            self.original_bytes += call.args.to_value().to_string().len();
-            if self.original_bytes > ARGS_BYTES_MAX {
-                return Err(Full);
-            }
-            self.originals.insert(fingerprint, call.args.clone());
-        }
-        call.args = masked;
-        Ok(())
-    }
-
-    /// The charge as its client made it.
-    pub(super) fn unmask_charge(&self, mut charge: Charge) -> Charge {
-        if !self.originals.is_empty()
-            && let Some(original) = self.originals.get(&Fingerprint::of(charge.args.map()))
-        {
-            charge.args = original.clone();
-        }
-        charge
     }
 }
 

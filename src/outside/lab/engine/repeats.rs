@@ -1,14 +1,11 @@
 //! Finds the calls of a failed run that repeated an earlier one. The report explains the duplicate by one of them, and
 //! does not list them as tasks of their own.
 //!
-//! Two parts of the lab each assign the effects to tasks, and each can reveal a repeat:
+//! Suppose that an order times out, the client resends it, and both calls take effect. There are two cases:
 //!
-//! - The simulator does so as the effects happen. Its events may show two effects for one task.
-//! - The [`Ledger`] is the lab's record of all calls, from which the verdict is decided. It also finds *changed
-//!   retries*, which differ so much from their first attempts that they look like new tasks. For example, two tasks
-//!   seem to have taken effect, although the user stated with `--expect 1` that there is only one.
-//!
-//! The simulator numbers the calls from 1, and the ledger from 0. `call_index` converts to the ledger's numbering.
+//! - The retry is recognised, so the simulator lists two effects for one task.
+//! - The retry has a new order ID, and counts as a second task. The [`Ledger`] only *suspects* a retry, because the
+//!   call followed a failure. The suspicion is confirmed if more tasks took effect than expected, as with `--expect 1`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,8 +21,8 @@ use crate::evidence::{Assessment, ChangedRetry, Doubt, Ledger, OperationIdCompar
 pub(crate) struct RepeatedEffect {
     pub first: Entry,
     pub second: Entry,
-    /// Whether the two requests agree in the field that identifies a task, such as `order_id` if the user passed `--key
-    /// order_id`. `None` if either request lacks that field, or has an idempotency key.
+    /// Whether the service could have recognised the repeat by a task field such as `order_id`. `None` if either
+    /// request lacks that field, or has an idempotency key, which the service should have used instead.
     pub operation_id_comparison: Option<OperationIdComparison>,
     pub has_same_caller: bool,
 }
@@ -40,33 +37,37 @@ pub(super) struct Repeats {
 
 impl Repeats {
     pub(super) fn find(ledger: &Ledger, assessment: &Assessment, simulator: &Live) -> Self {
-        let changed_retries = ledger.changed_retries();
+        let suspected_retries = ledger.changed_retries();
         match assessment.verdict {
-            // More tasks took effect than were expected, so some of them must be changed retries.
-            Some(Verdict::Duplicate) if ledger.has_surplus_task() => {
-                let with_two_effects: Vec<_> = changed_retries.filter(|retry| retry.have_both_taken_effect).collect();
-                Self::of_duplicate(&with_two_effects, ledger, simulator)
+            Some(Verdict::Duplicate) => {
+                let confirmed_retries = if ledger.has_surplus_task() {
+                    suspected_retries.filter(|retry| retry.have_both_taken_effect).collect()
+                } else {
+                    // Every suspect may be a task that the client intended.
+                    Vec::new()
+                };
+                Self::of_duplicate(&confirmed_retries, ledger, simulator)
             }
-            Some(Verdict::Duplicate) => Self::of_duplicate(&[], ledger, simulator),
-            // The verdict is unknown, because a request may be either a changed retry or a new task. A warning already
-            // says so, and the report need not list that request again.
+            // The verdict is unknown, because a request may be either a retry or a new task. A warning already says so,
+            // and the report need not list that request again.
             None if assessment.doubts.contains(&Doubt::PossibleRetry) => {
-                Self { calls: changed_retries.map(|retry| retry.retry_call).collect(), example: None }
+                Self { calls: suspected_retries.map(|retry| retry.retry_call).collect(), example: None }
             }
             None | Some(Verdict::ExactlyOnce | Verdict::Missing) => Self::default(),
         }
     }
 
-    fn of_duplicate(changed_retries: &[ChangedRetry], ledger: &Ledger, simulator: &Live) -> Self {
-        let in_events = repeats_in_events(simulator);
-        let mut calls: BTreeSet<usize> = changed_retries.iter().map(|retry| retry.retry_call).collect();
-        calls.extend(in_events.iter().map(|[_, second]| call_index(second.call)));
+    fn of_duplicate(confirmed_retries: &[ChangedRetry], ledger: &Ledger, simulator: &Live) -> Self {
+        let within_tasks = repeats_within_tasks(simulator);
+        let mut calls: BTreeSet<usize> = confirmed_retries.iter().map(|retry| retry.retry_call).collect();
+        // The simulator numbers its calls from 1, which `call_index` converts.
+        calls.extend(within_tasks.iter().map(|[_, second]| call_index(second.call)));
 
-        // Prefer a changed retry as the example, because the simulator can pair the wrong calls. Suppose that the user
-        // expects two effects, and the client sends order A, order B and a changed retry of A. The simulator assigns
-        // any surplus effect to the latest task, so it shows that retry as a duplicate of B.
-        let pair =
-            changed_retries.first().and_then(|retry| effects_of(*retry, simulator)).or(in_events.first().copied());
+        // Prefer a confirmed retry as the example, because the simulator can pair the wrong calls. Suppose that the
+        // user expects two effects, and the client sends order A, order B, and A again with a new ID. The simulator
+        // assigns any surplus effect to the latest task, so it shows that retry as a duplicate of B.
+        let confirmed_pair = confirmed_retries.first().and_then(|retry| effects_of(*retry, simulator));
+        let pair = confirmed_pair.or(within_tasks.first().copied());
         let example = pair.map(|[first, second]| {
             let both_calls = [call_index(first.call), call_index(second.call)];
             RepeatedEffect {
@@ -82,7 +83,7 @@ impl Repeats {
 
 /// Pairs a task's first effect with each further effect. A batch request can have several effects although it was
 /// delivered only once, and those effects are not repeats.
-fn repeats_in_events(simulator: &Live) -> Vec<[&Entry; 2]> {
+fn repeats_within_tasks(simulator: &Live) -> Vec<[&Entry; 2]> {
     let mut first_by_task = BTreeMap::new();
     let mut pairs = Vec::new();
     for entry in simulator.charges() {

@@ -8,11 +8,7 @@
 //! be added. But if anything is missing, empty or cut short, the retry has *lost* it. Nor may a retry repeat its own
 //! values, as `?to=ann&to=ann` does after `?to=ann`.
 //!
-//! - `request` decides whether two requests can be attempts at one write.
-//! - `content` reads a body or a query as a tree, and `difference` compares two trees.
-//! - `body` compares two bodies, first as bytes and then as trees.
-//! - `headers` finds a header that the retry has dropped, and `repetition` a value that it repeats.
-//! - `defect` describes what was lost, and `certainty` how sure it is that the later request is a retry at all.
+//! [`SentRequest::compare`] is the entry point.
 
 mod body;
 mod certainty;
@@ -20,45 +16,48 @@ mod content;
 mod defect;
 mod difference;
 mod headers;
+mod pairing;
 mod repetition;
 mod request;
+mod resumption;
 
 use self::body::{BodyComparison, compare_bodies};
 pub(super) use self::certainty::RetryCertainty;
 use self::certainty::RetryClues;
-use self::content::{ContentNode, is_blank};
+use self::content::ContentNode;
 use self::defect::{AttemptSizes, DefectDetail};
 pub(crate) use self::defect::{DefectKind, PathChange, RetryDefect};
 use self::difference::{FieldDifferences, NullMeaning};
+use self::pairing::Pairing;
 use self::repetition::has_doubled_path_segments;
-use self::request::Pairing;
 pub(super) use self::request::{SentRequest, TaskCount, TaskHints};
 
-/// How a retry relates to the first attempt. The variants go from least to most serious.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum RetryDifference {
-    /// The retry differs at most in its multipart boundary, compression, order of fields and idempotency key.
-    Same,
-    /// Some values differ. The list names a few of their fields, and is empty if the body has no fields.
-    Changed(Vec<String>),
-    /// The request lacks something, and the lab has decided that it was a retry rather than another task.
-    Defective(RetryDefect),
-}
-
-/// What a later request is to a failed one.
+/// What a later request is to a failed one. In the examples, `{"to": "ann", "note": "hi"}` has failed.
+/// The client sends no key, and its number of tasks is unknown.
 pub(super) enum RetryComparison {
-    /// A retry that has lost nothing, so it is `Same` or `Changed`, and never `Defective`.
-    Complete(RetryDifference),
-    /// The request lacks something. It is either a defective retry or another task. `attempts::suspicions` decides
-    /// which when the run is judged.
+    /// Another task, such as `{"to": "bob", "note": "hi"}`.
+    Unrelated,
+    /// A retry that differs at most in its multipart boundary, compression, order of fields and idempotency key.
+    Same,
+    /// A retry with other values, such as `{"to": "ann", "note": "hello"}`. The list names a few of their fields, and
+    /// is empty if the body has no fields.
+    Changed(Vec<String>),
+    /// A request that lacks something, such as `{"to": "ann"}`. It is either a defective retry or another task.
     Incomplete(RetryDefect, RetryCertainty),
 }
 
+impl RetryComparison {
+    pub(super) const fn is_complete_retry(&self) -> bool {
+        matches!(self, Self::Same | Self::Changed(_))
+    }
+}
+
 impl SentRequest {
-    /// Compares this failed request with a later one. `None` if `later` seems to be unrelated. `hints` has what the
-    /// user said about keys and tasks, as with `--key`.
-    pub(super) fn compare(&self, later: &Self, hints: &TaskHints<'_>) -> Option<RetryComparison> {
-        let pairing = self.pair_with(later, hints)?;
+    /// Compares this failed request with a later one. `hints` has what the user said about keys and tasks, as with
+    /// `--key`.
+    pub(super) fn compare(&self, later: &Self, hints: &TaskHints<'_>) -> RetryComparison {
+        // The routes and keys come first. A request with another method, for example, is no retry.
+        let Some(pairing) = self.pair_with(later, hints) else { return RetryComparison::Unrelated };
         let [first_query, later_query] = [self, later].map(|request| ContentNode::of_query(request.query()));
         let query_differences = FieldDifferences::between(&first_query, &later_query, NullMeaning::Absent);
         let body = compare_bodies(self, later);
@@ -67,7 +66,7 @@ impl SentRequest {
         // order's fields, and would look like a defective retry. The lab recognises the step because it adds an
         // *identifying* field: one that can tell tasks apart, such as an amount.
         if pairing == Pairing::SameKeyOnAnotherPath && body.differences.has_new_identifying_field {
-            return None;
+            return RetryComparison::Unrelated;
         }
 
         if let Some(defect) = self.main_defect(later, &body, &query_differences, hints) {
@@ -76,18 +75,27 @@ impl SentRequest {
             let has_lost_whole_body = later.has_blank_body() && !self.has_blank_body();
             let certainty = RetryClues { pairing, defect: defect.kind(), has_other_values, has_lost_whole_body }
                 .certainty(hints.task_count);
-            return Some(RetryComparison::Incomplete(RetryDefect::new(&self.route(), defect), certainty));
+            return RetryComparison::Incomplete(RetryDefect::new(&self.route(), defect), certainty);
         }
 
         if !query_differences.has_change && !body.differences.has_change {
-            return Some(RetryComparison::Complete(RetryDifference::Same));
+            RetryComparison::Same
+        } else if pairing.is_same_task() || self.is_retry_despite_differences(later, hints) {
+            RetryComparison::Changed(defect::changed_names(&body.differences, &query_differences))
+        } else {
+            RetryComparison::Unrelated
         }
-        let is_retry = pairing.is_same_task() || self.is_retry_despite_differences(later, hints);
-        if !is_retry {
-            return None;
-        }
-        let changed_names = defect::changed_names(&body.differences, &query_differences);
-        Some(RetryComparison::Complete(RetryDifference::Changed(changed_names)))
+    }
+
+    /// Whether a request that differs from this one, and shares no key with it, is still its retry.
+    fn is_retry_despite_differences(&self, later: &Self, hints: &TaskHints<'_>) -> bool {
+        let [first, retry] = [self, later].map(|request| request.features(hints).identity);
+        // If the client has only one task, any request with the same endpoint and field names is its retry.
+        let is_only_task = hints.task_count == TaskCount::One && first.request_kind() == retry.request_kind();
+        // Two payloads *resemble* each other if they differ only in free text, such as a `note`, or only in a time.
+        // That counts only if a key is missing, because two different keys suggest two tasks.
+        let is_key_missing = first.has_same_key(&retry).is_none();
+        is_only_task || (is_key_missing && first.resembles(&retry))
     }
 
     /// The defect of `later` that explains any others. For example, an empty body also lacks the key that was in it.
@@ -116,8 +124,14 @@ impl SentRequest {
             body.differences.repeated_field.clone().map(DefectDetail::RepeatedField),
             query_differences.repeated_field.clone().map(DefectDetail::RepeatedParameter),
         ];
-        // `DefectDetail` sorts causes before their consequences.
+        // The order of this array does not matter. `DefectDetail` sorts causes before their consequences: a lost body
+        // before a lost key, and a lost key before a lost field, parameter or header.
         defects.into_iter().flatten().min()
+    }
+
+    /// Whether a request whose body broke off may be a retry of this one, judging by its method, path and headers.
+    pub(super) fn may_be_retried_on_same_route(&self, later: &Self) -> bool {
+        self.method() == later.method() && self.path() == later.path() && !self.is_resumed_by_range_header(later)
     }
 
     /// The defect if a retry announced a body, and stopped after this many bytes.
@@ -127,9 +141,5 @@ impl SentRequest {
         }
         let sizes = AttemptSizes { first: self.body.len(), retry: bytes };
         Some(RetryDefect::new(&self.route(), DefectDetail::lost_body(sizes)))
-    }
-
-    pub(super) fn has_blank_body(&self) -> bool {
-        is_blank(&self.body)
     }
 }

@@ -10,36 +10,29 @@
 mod losses;
 mod requests;
 mod responses;
+mod run;
 mod waiter;
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::{Instant, SystemTime};
 
-use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::model::Time;
 use retryscope_core::sim::live::{Charge, Live};
-use retryscope_core::trace::{ChargeId, MessageId, Refusal, Report};
-use tokio::sync::oneshot;
+use retryscope_core::trace::{ChargeId, Report};
 
-use self::waiter::Waiter;
-use super::aim::FaultAim;
-use super::attempts::RecentAttempts;
-use super::diagnostics::Diagnostics;
+pub(super) use self::run::RunState;
 use super::judgement::LedgerState;
-use super::key::KeyPlaces;
-use super::masking::Secrets;
-use super::unmatched::UnmatchedRequests;
-use super::upstream::{StartedDelivery, UpstreamLink};
-use super::{Baseline, Dispatch, EVENTS_KEPT, InvalidRequests, LookupResponse, Setup};
-use crate::evidence::{Counting, Fingerprint, Ledger};
+use super::upstream::UpstreamLink;
+use super::{EVENTS_KEPT, Setup};
+use crate::evidence::{Counting, Ledger};
 use crate::lab::config::faults::{LostResponseSubstitute, lost_response_substitute, with_overlapping_copies};
 use crate::lab::config::options::{MatchOption, Options};
 
 /// The state behind the engine's lock.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct EngineState {
-    // The current run, which a reset replaces. The other groups outlast it.
+    // The current run. A reset replaces these three fields.
     /// Injects the faults and records the trace.
     pub simulator: Live,
     /// Holds the `Ledger`, which decides the verdict. `None` only under the deprecated `Engine::work_elsewhere`.
@@ -86,71 +79,6 @@ pub(super) enum Streaming {
     SwitchedToJson,
 }
 
-/// The state that a reset discards.
-#[derive(Default)]
-#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
-pub(super) struct RunState {
-    // The start and the end.
-    started: Option<Instant>,
-    pub started_unix_s: u64,
-    /// Whether the run is ending, and refuses new calls.
-    pub is_closed: bool,
-    /// The arrival time of the delayed request that the end of the run is waiting for.
-    pub countdown_target: Option<Time>,
-
-    // For passing requests and responses along.
-    /// The clients that wait for a response, by call.
-    waiters: BTreeMap<u32, Waiter>,
-    /// The clients that wait for the result of a lookup, which searches the mock's charges.
-    pub lookup_responders: BTreeMap<MessageId, oneshot::Sender<LookupResponse>>,
-    /// For each call, the function that sends it to the real service. The function runs whenever the simulator
-    /// delivers a copy of the call, which the `Dispatch` identifies.
-    pub forwarders: BTreeMap<u32, Box<dyn Fn(Dispatch) + Send>>,
-    /// The requests that were sent to the real service, in the order in which the ledger numbers them.
-    pub deliveries: Vec<StartedDelivery>,
-    /// Steers the fault past requests that write nothing, such as a login.
-    pub fault_aim: FaultAim,
-    /// Masks passwords and other secrets before a call enters the simulator and its trace.
-    secrets: Secrets,
-
-    // For judging whether the fault tested anything.
-    /// What the same client did without a fault, if that is known.
-    pub earlier_baseline: Option<Baseline>,
-    /// Whether a run without a write is suspicious, because the lab has started the client's command, and an earlier
-    /// run had a write.
-    pub expects_earlier_writes_again: bool,
-    /// The kinds of request, such as `POST /login`, that were taken for writes although `--match` did not name them.
-    pub request_kinds_taken_for_writes: HashSet<Fingerprint>,
-    /// How long the client waited for each delayed call whose response it received.
-    pub waits_for_delayed_responses: BTreeMap<u32, SimDuration>,
-    /// Whether every delayed request had reached the service when the client reported its final status.
-    pub had_all_requests_arrived_at_report: bool,
-    /// The requests that the lab itself rejected, for example as malformed.
-    pub invalid_requests: InvalidRequests,
-    /// The requests that passed through without a fault, because they were not selected as writes.
-    pub unmatched_requests: UnmatchedRequests,
-
-    // For explaining the result in the report.
-    /// The recent HTTP requests, with which each retry is compared.
-    pub http_requests: RecentAttempts,
-    /// Whether the client has called an MCP tool.
-    pub has_tool_call: bool,
-    /// The headers and fields in which the client sent its idempotency keys.
-    pub key_places: KeyPlaces,
-    /// The latest refusal of a key by the mock's contract.
-    pub key_refusal: Option<Refusal>,
-    /// A hash of each PUT with a query, such as `PUT /files/a?append=1`, by call. Unlike other PUTs, such a call has a
-    /// second effect if it is repeated, and the report has to explain that.
-    pub puts_with_query: BTreeMap<u32, Fingerprint>,
-    /// The calls whose client stopped waiting before a response.
-    pub abandoned_calls: BTreeSet<u32>,
-    /// The latest call whose client gave up before the scenario's latency allowed any response.
-    pub call_abandoned_before_response_was_due: Option<u32>,
-    /// The latest call that was answered with an error.
-    pub last_error_call: Option<u32>,
-    pub diagnostics: Diagnostics,
-}
-
 impl EngineState {
     pub(super) fn new(setup: Setup, options: &Options) -> Self {
         let mut state = Self {
@@ -184,8 +112,8 @@ impl EngineState {
         self.has_write_in_earlier_run |= self.simulator.calls() > 0;
         self.current_run = RunState::default();
         if let Some(upstream) = &mut self.upstream {
-            // The lab remembers how late an effect can show in the count. Cap that lag at the longest default wait for
-            // a count, so that one overestimate does not slow every run.
+            // The lab waits longer for a count if effects have been slow to appear in it. Carry at most 10 s of that
+            // lag over, so that one overestimate does not slow every run.
             upstream.cap_effect_lag();
         }
         self.ledger_state = self.ledger_state.take().map(|old| LedgerState::new(old.ledger.next_run()));

@@ -14,7 +14,7 @@ use serde_json::json;
 
 use crate::http::buffer::RequestBuffer;
 use crate::http::{ApiError, BufferedResponse, Reply, closing, encoding, into_reply, reset};
-use crate::lab::engine::call::{Call, ShownKeyKind, validate_key};
+use crate::lab::engine::call::{Call, ShownKeyKind, with_key_sources};
 use crate::lab::engine::key::{KeyRule, VendorRule};
 use crate::lab::engine::{AttemptHandle, CallEnd, CallHooks, Engine, UrlWrite};
 use crate::lab::error_format::{ErrorFormat, mark_replayed, with_guessed_type};
@@ -63,7 +63,7 @@ impl AnyPathMock {
         attempt.set_body(&body, is_write);
         // A vendor may have rules for its keys, such as a maximum length.
         if let Some(vendor) = VendorRule::for_contract(&self.engine.setup().scenario.contract)
-            && let Err(error) = validate_key(head, &body, vendor)
+            && let Err(error) = with_key_sources(head, &body, |sources| vendor.validate(sources))
         {
             self.engine.record_invalid_write(&error);
             return Ok(into_reply(ErrorFormat::ProblemJson.response(&error)));

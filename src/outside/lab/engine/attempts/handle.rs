@@ -12,10 +12,9 @@ use hyper::body::Bytes;
 use hyper::http::request::Parts;
 
 use super::{AttemptEnding, RecentAttempts};
-use crate::evidence::{Expectation, Ledger, Outcome, Response, UnmatchedRetry, fields};
+use crate::evidence::Expectation;
 use crate::http::Reply;
 use crate::http::broken::is_broken;
-use crate::http::client::header_pairs;
 use crate::lab::engine::Engine;
 use crate::lab::engine::retry::{SentRequest, TaskCount, TaskHints};
 use crate::lab::engine::state::EngineState;
@@ -42,54 +41,14 @@ enum Phase {
     Ignored,
 }
 
-/// A possible retry on a route outside `--match`, which awaits its reply.
-pub(crate) struct PendingRetry {
-    retry: UnmatchedRetry,
-    run_number: u32,
-}
-
 impl Engine {
     pub(crate) fn begin_attempt(&self, head: &Parts) -> AttemptHandle {
         let phase = Phase::Receiving { request: Box::new(SentRequest::new(head)), bytes: 0 };
         AttemptHandle { engine: self.clone(), run_number: self.run_number(), phase, status: None }
     }
 
-    /// Checks whether a request is a retry that went to the wrong path. This is the only check for a request that the
-    /// proxy streams through, because the proxy does not read its body.
-    pub(crate) fn record_if_unmatched_retry(&self, head: &Parts) -> Option<PendingRetry> {
-        let run_number = self.run_number();
-        let retry = self.update_attempts(run_number, |attempts, hints| {
-            attempts.check_path_change(head, hints);
-            attempts.unmatched_retry(head, hints)
-        })??;
-        self.update_ledger_of_run(run_number, |ledger| ledger.add_unmatched_retry(retry.clone()));
-        Some(PendingRetry { retry, run_number })
-    }
-
-    /// Tells the ledger if the head of the reply rules out a new effect, or shows a write.
-    pub(crate) fn record_reply_to_unmatched_retry(&self, pending: &PendingRetry, reply: &Reply) {
-        let is_replay = header_pairs(reply.headers()).any(|(name, value)| fields::marks_replay(name, value));
-        let is_rejected = Response::http(reply.status().as_u16(), [], None).outcome == Outcome::Rejected;
-        if is_replay || is_rejected {
-            self.update_ledger_of_run(pending.run_number, |ledger| ledger.dismiss_unmatched_retry(&pending.retry));
-        } else if reply.status() == 201 {
-            self.update_ledger_of_run(pending.run_number, |ledger| {
-                ledger.mark_unmatched_retry_as_write(&pending.retry);
-            });
-        }
-    }
-
-    fn update_ledger_of_run(&self, run_number: u32, change: impl FnOnce(&mut Ledger)) {
-        let mut state = self.lock();
-        if state.run_number == run_number
-            && let Some(ledger) = state.ledger()
-        {
-            change(ledger);
-        }
-    }
-
     /// Applies `change` to the requests that a run has recorded. Returns `None` if another run has started since.
-    fn update_attempts<T>(
+    pub(super) fn update_attempts<T>(
         &self,
         run_number: u32,
         change: impl FnOnce(&mut RecentAttempts, &TaskHints<'_>) -> T,

@@ -1,75 +1,92 @@
-//! Decides which failed write a request retries, and records whether that retry is complete or suspect.
+//! Decides which failed write a request retries, and records that retry.
 //!
-//! A retry is *complete* if it has everything that the first attempt had. A request is *suspect* if it looks like a
-//! retry, but lacks something.
+//! Suppose that `{"to": "ann", "text": "hi"}` has failed. Without a key or `--expect`, a later request counts as:
 //!
-//! Several writes may have failed, say the orders A and B. A complete retry of A lacks the fields of B, but must not be
-//! suspected of being B's defective retry.
+//! | The later request | Counts as |
+//! |---|---|
+//! | `{"to": "ann", "text": "hi"}` | A *complete* retry, because it lacks nothing |
+//! | `{"to": "ann"}` | Incomplete, and almost certainly a retry. It raises a suspicion. |
+//! | `{"to": "bob"}` | Incomplete, but only possibly a retry. It raises a weaker suspicion. |
+//! | `{"to": "bob", "text": "hi"}` | Unrelated |
 //!
-//! [`RecentAttempts`] lists a run's recent requests in `entries`. They are passed as indices into that list:
-//! `first` is a failed write, and `later` its possible retry.
+//! Requests are passed as indices into `entries`: `first` is a failed write, and `later` its possible retry.
 
-use super::RecentAttempts;
 use super::entry::{AttemptEnding, AttemptEntry, KEPT_REQUESTS_MAX};
 use super::suspicions::DefectSuspicion;
-use crate::lab::engine::retry::{DefectKind, RetryCertainty, RetryComparison, RetryDefect, RetryDifference, TaskHints};
+use super::{RecentAttempts, RetryDifference};
+use crate::lab::engine::retry::{DefectKind, RetryCertainty, RetryComparison, RetryDefect, TaskHints};
 
 impl RecentAttempts {
     /// Runs when `later` arrives, and again if an earlier write fails after that.
-    pub(super) fn compare_with_failed(&mut self, mut failed: Vec<usize>, later: usize, hints: &TaskHints<'_>) {
-        // An idempotency key says which write is being retried, so the other writes need no comparison.
+    pub(super) fn record_if_retry(&mut self, later: usize, failed: &[usize], hints: &TaskHints<'_>) {
         let retry = &self.entries[later].request;
-        let shares_key = |first: &usize| self.entries[*first].request.shares_key(retry, hints);
-        let is_matched_by_key = failed.iter().any(shares_key);
-        if is_matched_by_key {
-            failed.retain(shares_key);
+        let with_same_key: Vec<usize> =
+            failed.iter().copied().filter(|first| self.entries[*first].request.shares_key(retry, hints)).collect();
+        if with_same_key.is_empty() {
+            self.match_by_content(later, failed, hints);
+            return;
         }
 
-        let comparisons: Vec<(usize, RetryComparison)> = failed
-            .into_iter()
-            .filter_map(|first| Some((first, self.entries[first].request.compare(retry, hints)?)))
-            .collect();
-        let is_complete_retry =
-            comparisons.iter().any(|(_, comparison)| matches!(comparison, RetryComparison::Complete(_)));
-
-        let is_allowed_to_lack_fields = if is_matched_by_key {
-            // The key proves that `later` retries these very writes, so anything that it lacks is suspect.
-            false
-        } else {
-            // A retry of order A need not have the fields of order B. The match with A may have been found just now,
-            // or in an earlier call of this function.
-            is_complete_retry || self.entries[later].is_known_retry
-        };
-
-        // Remember the match, in case another write fails and `later` is compared again.
-        if is_matched_by_key || is_complete_retry {
-            self.entries[later].is_known_retry = true;
-        }
-
-        for (first, comparison) in comparisons {
-            match comparison {
-                RetryComparison::Complete(difference) => self.add_complete_retry(first, later, difference, hints),
-                RetryComparison::Incomplete(..) if is_allowed_to_lack_fields => {}
-                RetryComparison::Incomplete(defect, certainty) => self.suspect(first, later, defect, certainty),
-            }
+        // The idempotency key says which writes are being retried, so the others need no comparison.
+        self.entries[later].is_known_retry = true;
+        for first in with_same_key {
+            let comparison = self.compare(first, later, hints);
+            self.record_comparison(first, later, comparison, hints);
         }
     }
 
-    fn add_complete_retry(&mut self, first: usize, later: usize, difference: RetryDifference, hints: &TaskHints<'_>) {
+    fn match_by_content(&mut self, later: usize, failed: &[usize], hints: &TaskHints<'_>) {
+        let mut comparisons: Vec<_> = failed.iter().map(|&first| (first, self.compare(first, later, hints))).collect();
+        if comparisons.iter().any(|(_, comparison)| comparison.is_complete_retry()) {
+            self.entries[later].is_known_retry = true;
+        }
+
+        // A known retry of order A is not suspected for lacking the fields of order B. The flag is stored, because B
+        // may fail only after the match with A was found.
+        if self.entries[later].is_known_retry {
+            comparisons.retain(|(_, comparison)| comparison.is_complete_retry());
+        }
+        for (first, comparison) in comparisons {
+            self.record_comparison(first, later, comparison, hints);
+        }
+    }
+
+    fn compare(&self, first: usize, later: usize, hints: &TaskHints<'_>) -> RetryComparison {
+        self.entries[first].request.compare(&self.entries[later].request, hints)
+    }
+
+    fn record_comparison(&mut self, first: usize, later: usize, comparison: RetryComparison, hints: &TaskHints<'_>) {
+        match comparison {
+            RetryComparison::Unrelated => {}
+            RetryComparison::Same => {
+                self.record_for_report(first, later, RetryDifference::Same, hints);
+                self.add_complete_retry(first, later);
+            }
+            RetryComparison::Changed(fields) => {
+                self.record_for_report(first, later, RetryDifference::Changed(fields), hints);
+                self.add_complete_retry(first, later);
+            }
+            RetryComparison::Incomplete(defect, certainty) => self.suspect(first, later, defect, certainty),
+        }
+    }
+
+    fn record_for_report(&mut self, first: usize, later: usize, difference: RetryDifference, hints: &TaskHints<'_>) {
+        let [first, retry] = [first, later].map(|index| &self.entries[index].request);
         // The report describes a retry that changed a value, if there is one. `Changed` is greater than `Same`.
         if self.complete_retry_difference.as_ref().is_none_or(|greatest| difference > *greatest) {
             self.complete_retry_difference = Some(difference);
         }
         // The report also names the first retry that went to another path.
         if self.path_change.is_none() {
-            self.path_change = self.entries[first].request.path_change(&self.entries[later].request, hints);
+            self.path_change = first.path_change(retry, hints);
         }
         // If a retry repeats an ID such as `X-Request-Id`, the report suggests that this ID may be the key.
         if self.repeated_id_places.is_empty() {
-            self.repeated_id_places =
-                self.entries[first].request.repeated_id_places(&self.entries[later].request, hints);
+            self.repeated_id_places = first.repeated_id_places(retry, hints);
         }
+    }
 
+    fn add_complete_retry(&mut self, first: usize, later: usize) {
         // A write is *resolved* once a complete retry succeeds. This retry may still be in flight, so store its ID, by
         // which `RecentAttempts::end` can resolve the write later.
         let AttemptEntry { id: retry_id, ending: retry_ending, .. } = self.entries[later];

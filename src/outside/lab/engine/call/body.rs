@@ -1,4 +1,4 @@
-//! Converts an HTTP body to JSON, so that keys and tasks are found in the same way in every format.
+//! Converts an HTTP body or query to JSON, so that keys and tasks are found in the same way in every format.
 //!
 //! The form `to=ann&n=1` becomes `{"to": "ann", "n": "1"}`. A body without readable fields, such as an image, becomes a
 //! *digest*: a string with its size and a hash. Two attempts with the same body have the same digest.
@@ -7,12 +7,14 @@ use std::collections::BTreeMap;
 
 use hyper::body::Bytes;
 use hyper::header::HeaderMap;
+use hyper::http::request::Parts;
 use retryscope_core::model::key::fingerprint;
 use serde_json::{Map, Value};
 
 use crate::evidence::payload;
 use crate::http::multipart::Multipart;
 use crate::http::{encoding, form};
+use crate::lab::engine::key::KeySources;
 
 /// Reads a multipart body, JSON or a form. Of XML, it reads only the element that `--key` names (`key_name`).
 pub(super) fn read_payload(body: &Bytes, headers: &HeaderMap, key_name: Option<&str>) -> Value {
@@ -39,6 +41,17 @@ pub(super) fn read_payload(body: &Bytes, headers: &HeaderMap, key_name: Option<&
         return serde_json::json!({ name: key, "xml": digest(body) });
     }
     digest(body)
+}
+
+/// The parameters of a query as a JSON object. `Null` if there is no query, or it cannot be read.
+pub(crate) fn read_query(query: Option<&str>) -> Value {
+    query.and_then(|query| form::read(query).ok()).map_or(Value::Null, Value::Object)
+}
+
+/// Parses a request, and passes `inspect` the parts that can hold a key.
+pub(crate) fn with_key_sources<T>(head: &Parts, body: &Bytes, inspect: impl FnOnce(KeySources<'_>) -> T) -> T {
+    let payload = read_payload(body, &head.headers, None);
+    inspect(KeySources { headers: &head.headers, payload: &payload, query: &read_query(head.uri.query()) })
 }
 
 fn read_form(text: &str) -> Option<Value> {

@@ -18,14 +18,21 @@ impl EngineState {
     pub(super) fn judge(&self, ledger: LedgerFacts, options: &Options) -> Judgement {
         let run = &self.current_run;
         let protocol = if run.has_tool_call { Protocol::Mcp } else { Protocol::Http };
-        let retry_difference = run.http_requests.retry_difference(ledger.run_effects(&self.simulator));
-        let has_defective_retry = matches!(retry_difference, Some(RetryDifference::Defective(_)));
-        let has_path_change = run.http_requests.path_change.is_some();
 
-        // The ledger may not recognise a retry that is defective, or that went to another path. The client then seems
-        // to send a second kind of request, or never to retry. Neither is true, so neither is reported.
+        // A retry is defective if it has lost, garbled or repeated a part of its first attempt, such as a field or the
+        // key. If the request could also be another task, it counts only if the run's effects suggest harm.
+        let effects = ledger.run_effects(&self.simulator);
+        let retry_difference = run.http_requests.retry_difference(effects);
+        let has_defective_retry = matches!(retry_difference, Some(RetryDifference::Defective(_)));
+
+        // The ledger may not recognise a retry that is defective, or that went to another path.
+        let has_path_change = run.http_requests.path_change.is_some();
         let has_unrecognised_retry = has_defective_retry || has_path_change;
+
+        // The report warns if the lab had to assume that several kinds of request all write, such as `POST /login` and
+        // `POST /orders`. An unrecognised retry only looks like a second kind.
         let has_several_request_kinds = !has_unrecognised_retry && run.request_kinds_taken_for_writes.len() > 1;
+        // Likewise, a client whose retry was not recognised only seems to have given up.
         let has_stopped_at_injected_error = !has_unrecognised_retry && self.stopped_at_injected_http_error();
 
         // A *shortfall* is a reason why the run tested too little, such as a fault that only hit a login.

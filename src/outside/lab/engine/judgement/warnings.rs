@@ -16,10 +16,11 @@ use retryscope_core::sim::live::{FaultSchedule, Live};
 use super::{Judgement, is_mock};
 use crate::evidence::Assessment;
 use crate::lab::config::options::Options;
+use crate::lab::engine::attempts::RetryDifference;
 use crate::lab::engine::doubts::doubt_warning;
 use crate::lab::engine::key::Protocol;
 use crate::lab::engine::repeats::RepeatedEffect;
-use crate::lab::engine::retry::{PathChange, RetryDifference};
+use crate::lab::engine::retry::PathChange;
 use crate::lab::engine::state::EngineState;
 use crate::lab::engine::{Setup, TestShortfall};
 

@@ -1,12 +1,11 @@
 //! A request has failed, and the next request has a *defect*: it lacks or garbles a part of the failed request. Is it a
 //! broken retry, or a correct request for another task? This file rates how certain it is to be a retry.
 //!
-//! In the examples, the failed request is the order `{"item": "book", "note": "gift"}`.
-//!
-//! These rules are heuristics. `attempts::suspicions` decides when each level fails the run.
+//! The rules are heuristics. In their examples, the failed request is the order `{"item": "book", "note": "gift"}`.
 
 use super::defect::DefectKind;
-use super::request::{Pairing, TaskCount};
+use super::pairing::Pairing;
+use super::request::TaskCount;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::lab::engine) enum RetryCertainty {
@@ -23,20 +22,12 @@ pub(super) struct RetryClues {
     pub defect: DefectKind,
     /// Whether a value that can tell tasks apart has changed, such as the item.
     pub has_other_values: bool,
+    /// Whether the body has become blank, such as `{}`. This is the extreme case of lost content.
     pub has_lost_whole_body: bool,
 }
 
 impl RetryClues {
-    /// The first matching row applies:
-    ///
-    /// | The later request | Certainty |
-    /// |---|---|
-    /// | Names the same task, as by its key | `Certain` |
-    /// | Has other values | `Possible` |
-    /// | Has a new key, and has lost content | By the number of tasks |
-    /// | Has a new key, and any other defect | `Possible` |
-    /// | Has lost its whole body, its key or a header, or is garbled | `Certain` |
-    /// | Lacks or repeats only some values | By the number of tasks |
+    /// `task_count` is the number of tasks that the client intends, according to `--expect` or a run without a fault.
     pub(super) fn certainty(&self, task_count: TaskCount) -> RetryCertainty {
         // The request identifies itself as a retry, for example by repeating the failed order's idempotency key.
         if self.pairing.is_same_task() {
@@ -47,10 +38,10 @@ impl RetryClues {
             return RetryCertainty::Possible;
         }
 
-        // A new idempotency key suggests another order too.
+        // A new idempotency key suggests another order too. But *lost content* is suspicious even then: a body or a
+        // value that is empty or cut short, as in `{"item": "book", "note": ""}`.
         if self.pairing == Pairing::NewKeyOnSamePath {
             return match self.defect {
-                // Content that is empty or cut short, such as half of a file, is suspicious even under a new key.
                 DefectKind::LostContent => self.certainty_by_task_count(task_count),
                 _ => RetryCertainty::Possible,
             };
@@ -67,7 +58,8 @@ impl RetryClues {
             | DefectKind::EncodedTwice
             | DefectKind::BodyContradictsHeader
             | DefectKind::RepeatedPathPart => RetryCertainty::Certain,
-            // A second order may have no note, a shorter note, fewer query parameters, or the same item twice.
+            // These may be intended. A second order for a book may have no note, an empty note, fewer query
+            // parameters, or the same item twice.
             DefectKind::MissingFields
             | DefectKind::LostContent
             | DefectKind::IncompleteQuery

@@ -1,0 +1,114 @@
+//! Has the client retried a write on a route that the lab does not test?
+//!
+//! Suppose that `--match` selects only `POST /orders`. That request fails, and the client falls back to
+//! `POST /v2/orders`. This *unmatched retry* could cause a duplicate that the lab does not see, so the ledger records a
+//! doubt. If the request also has the order's idempotency key, the report warns about a *path change* as well.
+//!
+//! The proxy passes unmatched requests on without reading their bodies. So only the `head` is known: the method, URL
+//! and headers.
+
+use hyper::header::CONTENT_LENGTH;
+use hyper::http::request::Parts;
+
+use super::RecentAttempts;
+use crate::evidence::{Ledger, Outcome, Response, UnmatchedRetry, fields};
+use crate::http::Reply;
+use crate::http::client::header_pairs;
+use crate::lab::engine::Engine;
+use crate::lab::engine::retry::{PathChange, SentRequest, TaskHints};
+
+/// An unmatched retry that awaits its reply.
+pub(crate) struct PendingRetry {
+    retry: UnmatchedRetry,
+    run_number: u32,
+}
+
+impl Engine {
+    /// Checks a request that `--match` does not select. Returns `None` if it does not look like a retry.
+    pub(crate) fn record_if_unmatched_retry(&self, head: &Parts) -> Option<PendingRetry> {
+        let run_number = self.run_number();
+        let retry = self.update_attempts(run_number, |attempts, hints| {
+            if attempts.path_change.is_none() {
+                attempts.path_change = attempts.find_path_change(head, hints);
+            }
+            attempts.find_unmatched_retry(head, hints)
+        })??;
+        self.update_ledger_of_run(run_number, |ledger| ledger.add_unmatched_retry(retry.clone()));
+        Some(PendingRetry { retry, run_number })
+    }
+
+    /// A replay or a rejection has no effect, and so removes the doubt. A 201 (Created) shows that the request was no
+    /// lookup. Any other reply, even a 200, leaves the doubt as it is.
+    pub(crate) fn record_reply_to_unmatched_retry(&self, pending: &PendingRetry, reply: &Reply) {
+        let PendingRetry { retry, run_number } = pending;
+        let is_replay = header_pairs(reply.headers()).any(|(name, value)| fields::marks_replay(name, value));
+        let is_rejected = Response::http(reply.status().as_u16(), [], None).outcome == Outcome::Rejected;
+        if is_replay || is_rejected {
+            self.update_ledger_of_run(*run_number, |ledger| ledger.dismiss_unmatched_retry(retry));
+        } else if reply.status() == 201 {
+            self.update_ledger_of_run(*run_number, |ledger| ledger.mark_unmatched_retry_as_write(retry));
+        }
+    }
+
+    fn update_ledger_of_run(&self, run_number: u32, change: impl FnOnce(&mut Ledger)) {
+        let mut state = self.lock();
+        if state.run_number == run_number
+            && let Some(ledger) = state.ledger()
+        {
+            change(ledger);
+        }
+    }
+}
+
+impl RecentAttempts {
+    /// A path change needs strong evidence: the key of a failed write, or its path with a doubled part, as in
+    /// `/api/api/orders`.
+    fn find_path_change(&self, head: &Parts, hints: &TaskHints<'_>) -> Option<PathChange> {
+        self.entries
+            .iter()
+            .filter(|entry| entry.awaits_retry() && has_same_length(&entry.request, head))
+            .find_map(|entry| entry.request.path_change(&SentRequest::new(head), hints))
+    }
+
+    fn find_unmatched_retry(&self, head: &Parts, hints: &TaskHints<'_>) -> Option<UnmatchedRetry> {
+        // Include the unanswered writes, because the client may already have timed out on one of them.
+        self.entries
+            .iter()
+            .filter(|entry| entry.awaits_retry() || (entry.is_write && entry.awaits_response()))
+            .filter_map(|entry| as_retry_of(&entry.request, head, hints))
+            // If several writes fit, prefer a match for which `may_be_lookup` is false.
+            .min_by_key(|retry| retry.may_be_lookup)
+    }
+}
+
+fn as_retry_of(write: &SentRequest, head: &Parts, hints: &TaskHints<'_>) -> Option<UnmatchedRetry> {
+    if write.method() != head.method || !has_same_length(write, head) {
+        return None;
+    }
+
+    // For a doubt, it is enough that the paths end alike, as `/orders` and `/v2/orders` do.
+    let later = SentRequest::new(head);
+    let has_same_last_segment = last_segment(write.path()) == last_segment(later.path());
+    let may_be_retry = has_same_last_segment || write.path_change(&later, hints).is_some();
+    if !may_be_retry {
+        return None;
+    }
+
+    // If the client puts a key on its writes, a request without one may only read, as `POST /search/orders` does.
+    let may_be_lookup = has_key_header(write) && !has_key_header(&later);
+    Some(UnmatchedRetry { route: later.masked_route(), may_be_lookup })
+}
+
+/// Even the same key does not prove a retry, because a client may use one key for `POST /orders` and then for
+/// `POST /payments`. But those two bodies would rarely be equally long.
+fn has_same_length(write: &SentRequest, head: &Parts) -> bool {
+    write.headers().get(CONTENT_LENGTH) == head.headers.get(CONTENT_LENGTH)
+}
+
+fn has_key_header(request: &SentRequest) -> bool {
+    request.headers().keys().any(|name| fields::is_key(name.as_str()))
+}
+
+fn last_segment(path: &str) -> Option<&str> {
+    path.rsplit('/').find(|segment| !segment.is_empty())
+}
