@@ -31,20 +31,23 @@ pub(super) fn solve(challenge: &ChallengeSpec) -> Result<String, String> {
 }
 
 fn solve_break(challenge: &ChallengeSpec) -> Result<String, String> {
-    match challenge.best_moves().map(|moves| moves.count()) {
-        Some(0) => Err("it breaks without any fault, so there is nothing to inject".to_owned()),
-        Some(1) => Ok(format!("{} breaks it", challenge.moves_text(1))),
-        Some(n) => Ok(format!("{} break it", challenge.moves_text(n))),
-        None => {
-            // Either nothing breaks the strategy, or only a *discouraged* fault does (`rules.bestWithout` in the file).
-            // A win with such a fault does not earn the best mark, so `best_moves` leaves those faults out.
-            let has_discouraged_faults = !challenge.rules().discouraged_faults.is_empty();
-            match claim_unbreakable(challenge) {
-                Err(_) if has_discouraged_faults => Err(NO_BEST_MARK.to_owned()),
-                result => result,
-            }
-        }
+    // A win with a *discouraged* fault (`rules.bestWithout` in the file) does not earn the best mark, so this search
+    // leaves those faults out.
+    if let Some(solution) = challenge.best_moves() {
+        return match solution.count() {
+            0 => Err("it breaks without any fault, so there is nothing to inject".to_owned()),
+            1 => Ok(format!("{} breaks it", challenge.moves_text(1))),
+            n => Ok(format!("{} break it", challenge.moves_text(n))),
+        };
     }
+
+    // The grader of a claim tries the discouraged faults too, so one of them may still break the strategy.
+    let claim = claim_unbreakable(challenge);
+    let has_discouraged_faults = !challenge.rules().discouraged_faults.is_empty();
+    if claim.is_err() && has_discouraged_faults {
+        return Err(NO_BEST_MARK.to_owned());
+    }
+    claim
 }
 
 fn solve_read(challenge: &ChallengeSpec) -> Result<String, String> {
@@ -74,50 +77,44 @@ fn solve_mend(challenge: &ChallengeSpec) -> Result<String, String> {
     Ok(format!("it can be fixed, with {escalations} and at most {}", counted(best.cost, "call")))
 }
 
-/// Describes the par of a level, or why no player can reach it. A player acts only at *stops*, the moments at which the
-/// game pauses, such as after a timeout. The grader also tries delays that end between two stops, so it may find a
-/// solution that nobody can play.
+/// Describes the par of a level, or why no player can reach it.
 ///
-/// | Fewest tricks in a game | Fewest with any delay | `rules.par` | Result |
-/// |---|---|---|---|
-/// | 2 | 2 | 2, or absent | `Ok`: "its par is 2 tricks" |
-/// | 2 | 2 | 3 | `Err`: the stated par is wrong |
-/// | 2 | 1 | Any | `Err`: nobody can play the best solution |
-/// | No game wins | 1 | Any | `Err`: nobody can play any solution |
-/// | No game wins | No solution | 3 | `Err`: the level must not state a par |
-/// | No game wins | No solution | Absent | That of [`claim_unbreakable`] |
+/// A player acts only at *stops*, the moments at which the game pauses, such as after a timeout. The grader also tries
+/// delays that end between two stops, so it may find a solution that nobody can play.
 fn solve_level(level: &ChallengeSpec) -> Result<String, String> {
     let stated_par = level.rules().par;
-    let par_with_any_delay = level.best_moves().map(|moves| moves.count());
-    let par = match level.play_every_game() {
-        GameSearchResult::Winnable { tricks } => tricks,
-        GameSearchResult::Incomplete => {
-            return Err("it has too many games to try them all; lower rules.moves".to_owned());
+    let tricks_with_any_delay = level.best_moves().map(|moves| moves.count());
+    match level.play_every_game() {
+        GameSearchResult::Winnable { tricks: 0 } => {
+            Err("it breaks without any trick, so there is nothing to play".to_owned())
         }
-        GameSearchResult::Unwinnable { .. } if par_with_any_delay.is_some() => {
-            return Err("it has a solution, but none that can be played with its tricks and stops".to_owned());
+        GameSearchResult::Winnable { tricks: tricks_in_game } => {
+            let needed = counted(tricks_in_game, "trick");
+            if let Some(par) = tricks_with_any_delay
+                && par < tricks_in_game
+            {
+                return Err(format!(
+                    "its par is {par}, but that needs a delay between two stops; a game needs {needed}"
+                ));
+            }
+            if let Some(stated) = stated_par
+                && stated != tricks_in_game
+            {
+                return Err(format!("its par is {tricks_in_game}, but rules.par is {stated}"));
+            }
+            Ok(format!("its par is {needed}"))
         }
-        GameSearchResult::Unwinnable { .. } if stated_par.is_some() => {
-            return Err("no game wins, so remove rules.par".to_owned());
+        GameSearchResult::Unwinnable { .. } => {
+            if tricks_with_any_delay.is_some() {
+                return Err("it has a solution, but none that can be played with its tricks and stops".to_owned());
+            }
+            if stated_par.is_some() {
+                return Err("no game wins, so remove rules.par".to_owned());
+            }
+            claim_unbreakable(level)
         }
-        GameSearchResult::Unwinnable { .. } => return claim_unbreakable(level),
-    };
-
-    if par == 0 {
-        return Err("it breaks without any trick, so there is nothing to play".to_owned());
+        GameSearchResult::Incomplete => Err("it has too many games to try them all; lower rules.moves".to_owned()),
     }
-    if let Some(fewer) = par_with_any_delay
-        && fewer < par
-    {
-        let needed = counted(par, "trick");
-        return Err(format!("its par is {fewer}, but that needs a delay between two stops; a game needs {needed}"));
-    }
-    if let Some(stated) = stated_par
-        && stated != par
-    {
-        return Err(format!("its par is {par}, but rules.par is {stated}"));
-    }
-    Ok(format!("its par is {}", counted(par, "trick")))
 }
 
 /// Submits the challenge unchanged, which claims that nothing breaks it, as `=` does.

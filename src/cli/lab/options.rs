@@ -1,4 +1,4 @@
-//! The options of `lab`, and their conversion into the lab's configuration.
+//! The options of `lab`, and the rules for combining them.
 //!
 //! The lab is either a mock of a service, or a *proxy* for a real one. A mock knows its own effects. A proxy counts
 //! them, as with `--count "GET /orders"`, or infers them from the responses.
@@ -7,31 +7,28 @@
 //! sets the exit status. With `--mcp-stdio`, there is no client command, because the words after `--` start an MCP
 //! server. Without a client command, the verdict sets the exit status if an option such as `--expect` asks for that.
 
+mod engine;
 mod fault_list;
+mod setup;
 
 use std::net::IpAddr;
 use std::num::NonZeroU32;
 use std::ops::RangeInclusive;
-use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::path::PathBuf;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, ArgGroup, Args, ValueEnum};
-use retryscope_core::model::contract::Keys;
-use retryscope_core::model::json::quote;
-use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
-use retryscope_core::sim::live::{CALLS_MAX, FaultSchedule};
-use retryscope_outside::internal::lab::{CommandOptions, ContractChoice, breaks_response, mask_command};
+use retryscope_core::model::{Contract, Fault, SimDuration, Text};
+use retryscope_core::sim::live::CALLS_MAX;
+use retryscope_outside::internal::lab::{breaks_response, mask_command};
 
 use super::mcp::McpOptions;
-use crate::cli::input;
 use crate::cli::presets::preset_parser;
 use crate::cli::values::LookOptions;
-use crate::lab::engine::{LossMode, Setup};
-use crate::lab::options::Options;
+use crate::lab::engine::LossMode;
+use crate::lab::faults;
 use crate::lab::session::SessionOptions;
-use crate::lab::upstream::{self, Address, Count, Header, Pattern, Upstream, address, header};
-use crate::lab::{faults, scale};
+use crate::lab::upstream::{Address, Header, address, header};
 
 // The headings of the options in `--help`.
 const MAIN: &str = "Main options";
@@ -152,6 +149,7 @@ pub struct LabOptions {
     /// every retry repeats its order. With a vendor's contract, the mock reads the key where that vendor does.
     #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     #[arg(help_heading = VERDICT)]
+    #[expect(clippy::doc_markdown, reason = "the help is plain text")]
     key: Option<String>,
     /// Count effects with a shell command
     ///
@@ -227,38 +225,6 @@ pub enum LabFormat {
     Junit,
 }
 
-fn no_fault() -> Fault {
-    let [none, ..] = Fault::presets();
-    none
-}
-
-fn fault_parser() -> impl TypedValueParser<Value = Fault> {
-    PossibleValuesParser::new(faults::names()).map(|name| faults::named(&name).expect("clap has checked the name"))
-}
-
-fn parse_effects(text: &str) -> Result<NonZeroU32, String> {
-    let effects = text.parse().ok().filter(|effects: &NonZeroU32| effects.get() as usize <= CALLS_MAX);
-    effects.ok_or_else(|| format!("allowed: a whole number from 1 to {CALLS_MAX}"))
-}
-
-fn parse_patterns(patterns: &[String]) -> Result<Vec<Pattern>, String> {
-    let parse = |text: &String| text.parse().map_err(|error| format!("--match: found {}, {error}", quote(text)));
-    patterns.iter().map(parse).collect()
-}
-
-/// The argument itself, or the content of the file that `@FILE` names. Some shells mangle the quotes of inline JSON.
-fn text_or_file(argument: &str) -> Result<String, String> {
-    let Some(file) = argument.strip_prefix('@') else { return Ok(argument.to_owned()) };
-    Ok(input::text(Path::new(file))?.trim_end_matches(['\r', '\n']).to_owned())
-}
-
-fn number_in(range: RangeInclusive<f64>) -> impl Fn(&str) -> Result<f64, String> + Clone {
-    move |text| {
-        let number = text.parse().ok().filter(|number| range.contains(number));
-        number.ok_or_else(|| format!("allowed: a number from {} to {}", range.start(), range.end()))
-    }
-}
-
 impl LabOptions {
     /// Whether the lab forwards to a real service instead of mocking one.
     pub(super) const fn is_proxy(&self) -> bool {
@@ -297,128 +263,32 @@ impl LabOptions {
         Ok(self.mcp.validate(self, self.lost.unwrap_or_default())?)
     }
 
-    /// The simulated part of the lab: the scenario, and when and how its faults are injected.
-    pub(super) fn setup(&self) -> Result<Setup, String> {
-        let fault_schedule = match (self.every, self.probability) {
-            (Some(n), _) => FaultSchedule::Every(n),
-            (None, Some(probability)) => FaultSchedule::Chance(probability),
-            (None, None) => FaultSchedule::AsPlanned,
-        };
-        let lost = self.lost.unwrap_or_default();
-        let time_scale = self.time_scale;
-        let annotations = self.mcp.annotations;
-        let errors = self.mcp.error_style();
-        let scenario = scale::scaled(self.build_scenario()?, time_scale);
-        Ok(Setup { scenario, when: fault_schedule, lost, annotations, errors, time_scale })
-    }
-
-    fn build_scenario(&self) -> Result<Scenario, String> {
-        let mut scenario = if let Some(file) = &self.scenario {
-            input::scenario(file)?
-        } else {
-            let fault = self.fault.clone().unwrap_or_else(no_fault);
-            let contract = self.contract.clone().unwrap_or_else(|| self.default_contract());
-            // A scenario needs a strategy, but the real client does the retrying.
-            let unused_strategy = Strategy::presets()[0].clone();
-            Scenario { contract, ..Scenario::new(unused_strategy, fault) }
-        };
-
-        // Simulate latency only if a scenario file gives it. With `--upstream`, the real network has its own latency.
-        let simulates_latency = self.scenario.is_some() && self.upstream.is_none();
-        if !simulates_latency {
-            scenario.network.latency = SimDuration::ZERO;
-        }
-        // A scenario also needs a contract. A real service treats keys in its own way, so it gets a placeholder.
-        if self.is_proxy() {
-            scenario.contract = Contract { name: Text::new("upstream"), ..Contract::default() };
-        }
-        // By default, an effect is shown as a payment, with a customer and an amount. An unknown API may have neither,
-        // so show the request's body or arguments instead.
-        let is_unknown_api = self.is_proxy() || self.any_path.is_some();
-        if is_unknown_api {
-            let effect_noun = if self.mcp_stdio { "execution" } else { "charge" };
-            scenario.task.effect = Some(upstream::effect(effect_noun));
-        }
-        // The lab simulates no other agents.
-        scenario.others.clear();
-        scenario.seed = self.seed.unwrap_or(scenario.seed);
-        Ok(scenario)
-    }
-
-    /// The mock's contract if the user gave no `--contract`.
-    ///
-    /// Normally the mock honours keys. But `--at-most-once --any-path` stands in for a vendor that does not support
-    /// keys. If that mock honoured keys, a client that relies on them would pass here, and duplicate in production.
-    fn default_contract(&self) -> Contract {
-        if self.at_most_once && self.any_path.is_some() {
-            Contract { name: Text::new("no keys"), keys: Keys::Ignored, ..Contract::default() }
-        } else {
-            Contract::default()
-        }
-    }
-
-    /// How the lab handles real requests, counts their effects, and reaches its verdict.
-    pub(super) fn engine_options(&self) -> Result<Options, String> {
-        let mut options = Options::default();
-        options.expect = self.expect;
-        options.key.clone_from(&self.key);
-        options.count_command.clone_from(&self.count_command);
-        options.pointer = self.pointer.clone().unwrap_or_default();
-        options.settle = self.settle.map(|settle| Duration::from_millis(settle.as_ms()));
-        options.ca_cert.clone_from(&self.ca_cert);
-        options.strict = self.strict;
-        options.mcp = self.mcp.settings();
-        // If a fault is still delaying a request to a real service when the run ends, wait for the full delay.
-        options.real_time = true;
-        options.keep_host = self.keep_host;
-        if let Some(body) = &self.any_path {
-            options.any_path = Some(text_or_file(body)?);
-            options.any_path_writes = parse_patterns(&self.patterns)?;
-        }
-
-        // The remaining fields of `Options` are private, and are set through `CommandOptions`.
-        let command_options = CommandOptions {
-            at_most_once: self.at_most_once,
-            error_body: self.error_body.as_deref().map(text_or_file).transpose()?,
-            has_match_option: Some(!self.patterns.is_empty()),
-            contract: self.contract_choice(),
-        };
-        command_options.apply_to(&mut options);
-        Ok(options)
-    }
-
-    /// Which contract the user asked for, if any.
-    fn contract_choice(&self) -> ContractChoice {
-        let uses_default_contract = self.contract.is_none() && self.scenario.is_none();
-        if uses_default_contract {
-            return ContractChoice::Omitted;
-        }
-
-        // Typing `--contract keyed` lets the mock deduplicate by a task field such as `order`.
-        let is_explicitly_keyed = self.contract.as_ref().is_some_and(|contract| contract.name.as_str() == "keyed");
-        if is_explicitly_keyed { ContractChoice::Keyed } else { ContractChoice::Other }
-    }
-
-    pub(super) fn upstream(&self) -> Result<Option<Upstream>, String> {
-        let Some(address) = self.upstream.clone() else { return Ok(None) };
-        let every_post = ["POST /*".to_owned()];
-        let write_patterns = parse_patterns(if self.patterns.is_empty() { &every_post } else { &self.patterns })?;
-        let count = match &self.count {
-            Some(request) => {
-                let count = Count::new(&text_or_file(request)?, self.pointer.as_deref().unwrap_or_default())?;
-                Some(Count { headers: self.count_header.clone(), ..count })
-            }
-            None => None,
-        };
-        // Faults strike only the writes. Other requests pass through.
-        Ok(Some(Upstream { address, struck: write_patterns, count, key: self.key.clone() }))
-    }
-
     /// The client's command line, with its secrets masked.
     pub(super) fn client_command(&self) -> String {
         let words = self.session.client.iter().map(|word| word.to_string_lossy().into_owned()).collect();
         // `Text` allows only visible characters and spaces, so a word cannot send control codes to the terminal.
         let printable: Vec<String> = mask_command(words).iter().map(|word| Text::new(word).to_string()).collect();
         printable.join(" ")
+    }
+}
+
+fn no_fault() -> Fault {
+    let [none, ..] = Fault::presets();
+    none
+}
+
+fn fault_parser() -> impl TypedValueParser<Value = Fault> {
+    PossibleValuesParser::new(faults::names()).map(|name| faults::named(&name).expect("clap has checked the name"))
+}
+
+fn parse_effects(text: &str) -> Result<NonZeroU32, String> {
+    let effects = text.parse().ok().filter(|effects: &NonZeroU32| effects.get() as usize <= CALLS_MAX);
+    effects.ok_or_else(|| format!("allowed: a whole number from 1 to {CALLS_MAX}"))
+}
+
+fn number_in(range: RangeInclusive<f64>) -> impl Fn(&str) -> Result<f64, String> + Clone {
+    move |text| {
+        let number = text.parse().ok().filter(|number| range.contains(number));
+        number.ok_or_else(|| format!("allowed: a number from {} to {}", range.start(), range.end()))
     }
 }

@@ -14,10 +14,10 @@ use super::rules::ChallengeRules;
 use super::spec::ChallengeSpec;
 use super::{Challenge, Kind};
 use crate::lesson::retelling::retell_for_effect;
-use crate::model::Task;
-use crate::model::circumstance::CircumstanceKind;
+use crate::model::circumstance::{Circumstance, CircumstanceKind};
 use crate::model::gallery::files;
 use crate::model::spec::{RunSpec, SpecParts};
+use crate::model::{Strategy, Task};
 
 const FILES: [(&str, &str); 17] = files! { "earlier-challenges":
     "01-naive-retry" "02-verify-then-retry" "03-new-key-each-time" "04-hashed-key"
@@ -51,6 +51,7 @@ impl ChallengeSpec {
             "06-fix-without-keys" => {
                 rules.forbidden_faults = vec![Exclusion::Copies];
                 // For the top grade, a player's fix must do as well as a reference fix, which the program searches for.
+                // A lookup by arguments can find another task's charge, so the top grade must not require one.
                 rules.reference_fix_avoids_lookup_by_arguments = true;
             }
             _ => {}
@@ -58,16 +59,19 @@ impl ChallengeSpec {
 
         // A `Mend` challenge asks the player to fix a strategy. In the 17 files, the fix must survive a reworded retry.
         if challenge.kind == Kind::Mend {
-            spec = spec.edited(|parts| parts.add_circumstance(rewording));
-            // These files write `per-intent` for "one key for all attempts". Such a key could be pinned or hashed, and
-            // the difference matters once a retry is reworded. A strategy without a `drift` does not say which key a
-            // reworded retry has, so pin its key.
-            if !spec.key_source().is_known_after_rewording(&challenge.scenario.strategy) {
-                spec = spec.edited(SpecParts::pin_key);
-            }
+            spec = with_reworded_retry(&spec, &challenge.scenario.strategy, rewording);
         }
         Self::new(challenge, spec, rules)
     }
+}
+
+fn with_reworded_retry(spec: &RunSpec, strategy: &Strategy, rewording: Circumstance) -> RunSpec {
+    let reworded = spec.edited(|parts| parts.add_circumstance(rewording));
+
+    // `"key": "per-intent"` alone does not say whether the key changes with the words, so a rewording could not be
+    // simulated. Read it as a pinned key. Any other strategy, including one without a key, stays as it is.
+    let is_ambiguous_per_intent_key = !reworded.key_source().is_known_after_rewording(strategy);
+    if is_ambiguous_per_intent_key { reworded.edited(SpecParts::pin_key) } else { reworded }
 }
 
 /// The name in [`FILES`] of the file that this challenge is a copy of, if any.

@@ -7,107 +7,48 @@
 //! | `break` | The *claim* that no run breaks the strategy | A search, in [`claim`] |
 //! | `mend` | A retry policy, the *fix* | A search, in [`fix`] |
 //!
-//! Each fault or circumstance that the player adds to a run is one *move*, which a level calls a trick.
-//! The *par* is the fewest moves that win.
-//!
-//! A submission gets one of three grades: unsolved, solved, or solved with the *best mark*. A run must be at par to
-//! earn the best mark. If the par is 1, a duplicate after two faults solves the challenge, but without the best mark.
+//! Each fault or circumstance that the player adds to a run is one *move*, which a level calls a trick. The *par* is
+//! the fewest moves that win. If the par is 1, a duplicate after two moves solves the challenge, but does not earn the
+//! *best mark*.
 
 mod claim;
 mod fix;
+mod grade;
+
+pub use grade::{Grade, GradedSubmission, Score};
 
 use super::Kind;
 use super::exclusion::Exclusion;
 use super::search::Moves;
 use super::spec::ChallengeSpec;
+use crate::model::Text;
 use crate::model::kind::words;
 use crate::model::number::counted;
 use crate::model::spec::{HasSpec as _, RunSpec};
-use crate::model::{FaultPlan, Text};
 use crate::search::fix::is_unsafe;
-use crate::search::safety::Failure;
 use crate::trace::{OutcomeKind, Snapshot, Trace};
 
-/// The quality of a solution. Lower is better.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Score {
-    /// In a `mend` challenge, the number of tested runs in which the fix asks a person. Otherwise 0.
-    pub escalations: u64,
-    /// In a `mend` challenge, the most calls that the fix makes in a run without an added circumstance. In other
-    /// challenges, the number of faults injected.
-    pub cost: u32,
-}
+impl ChallengeSpec {
+    /// Grades a submission in any kind of challenge, as when the player presses `=` to claim that nothing breaks a
+    /// strategy. For a claim or a fix, this searches all moves.
+    pub fn judge_fix_or_claim(&self, spec: &RunSpec) -> GradedSubmission {
+        // `spec` includes the player's moves so far. If those already win, the submission is that run.
+        if let Ok(trace) = spec.simulate()
+            && let Some(grade) = self.judge_run(&trace)
+            && grade.is_solved()
+        {
+            return grade.into();
+        }
 
-impl Score {
-    pub(super) fn with_cost(cost: usize) -> Self {
-        Self { escalations: 0, cost: u32::try_from(cost).unwrap_or(u32::MAX) }
-    }
-}
-
-/// The result of grading a solution.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Grade {
-    /// `None` if the challenge is not solved.
-    pub score: Option<Score>,
-    /// Whether the solution earns the best mark.
-    pub at_par: bool,
-    /// The feedback for the player.
-    pub told: String,
-    /// The faults of the run that broke the fix. Set only if the moves that the challenge offers broke it.
-    pub counterexample: Option<FaultPlan>,
-}
-
-impl Grade {
-    const fn is_solved(&self) -> bool {
-        self.score.is_some()
-    }
-
-    /// The grade of a run that solves the challenge in this many `moves`. If no par is known, it earns the best mark.
-    pub(super) fn solved(score: Score, feedback: String, moves: usize, par: Option<usize>) -> Self {
-        match par {
-            Some(par) if par < moves => Self::short_of_best(score, format!("{feedback} It can be done with {par}.")),
-            _ => Self::best(score, feedback),
+        match self.challenge.kind {
+            Kind::Break => self.judge_claim(spec).into(),
+            Kind::Mend => self.judge_fix(spec),
+            Kind::Read => {
+                Grade::unsolved("Keep trying until your ledger and reports match the target.".to_owned()).into()
+            }
         }
     }
 
-    fn best(score: Score, feedback: String) -> Self {
-        Self { score: Some(score), at_par: true, told: feedback, counterexample: None }
-    }
-
-    fn short_of_best(score: Score, feedback: String) -> Self {
-        Self { at_par: false, ..Self::best(score, feedback) }
-    }
-
-    fn unsolved(feedback: String) -> Self {
-        Self { score: None, at_par: false, told: feedback, counterexample: None }
-    }
-
-    fn inconclusive(skipped_runs: u64) -> Self {
-        Self::unsolved(format!("Unknown: {} had too many events to simulate.", counted(skipped_runs, "run")))
-    }
-}
-
-/// The grade of a fix or a claim, with the failing run to show to the player.
-///
-/// A fix is tested in two rounds. The first round tries the moves that the challenge offers. The second round tries
-/// other trouble, such as a crash or a 503. Each round has its own field for a failing run, and at most one is set.
-#[derive(Clone, Debug, PartialEq)]
-pub struct GradedSubmission {
-    pub grade: Grade,
-    /// The faults and circumstances that broke the fix in the first round. `grade.counterexample` repeats just the
-    /// faults, because [`Grade`] is released and cannot gain a field for circumstances.
-    pub failing_moves: Option<Moves>,
-    /// The run that broke the fix in the second round.
-    pub failure_outside_moves: Option<Failure>,
-}
-
-impl From<Grade> for GradedSubmission {
-    fn from(grade: Grade) -> Self {
-        Self { grade, failing_moves: None, failure_outside_moves: None }
-    }
-}
-
-impl ChallengeSpec {
     /// Grades the current run of a `break` or `read` challenge. `None` if there is no feedback yet, because the run
     /// does no harm (`break`) or differs from the target (`read`).
     ///
@@ -130,7 +71,7 @@ impl ChallengeSpec {
             return Some(Grade::unsolved(format!("That works too. Now do it without {excluded}.")));
         }
 
-        // The released `Score` counts only faults, while the par also counts circumstances.
+        // The released `Score` counts only faults. A lost response and a restart are 2 moves, but have a cost of 1.
         let score = Score::with_cost(plan.len());
         if self.rules.discouraged_faults.iter().any(|exclusion| exclusion.occurs_in(plan)) {
             let excluded = Exclusion::describe(&self.rules.discouraged_faults);
@@ -198,24 +139,6 @@ impl ChallengeSpec {
                 circumstances: self.rules.chosen_circumstances_in(&self.spec).cloned().collect(),
             }),
             Kind::Mend => None,
-        }
-    }
-
-    /// Searches all moves to grade the player's fix, or the claim that nothing breaks a strategy.
-    pub fn judge_fix_or_claim(&self, spec: &RunSpec) -> GradedSubmission {
-        // `spec` includes the player's faults so far. If those already win, grade that run instead of a claim.
-        if let Ok(trace) = spec.simulate()
-            && let Some(grade) = self.judge_run(&trace)
-            && grade.is_solved()
-        {
-            return grade.into();
-        }
-        match self.challenge.kind {
-            Kind::Break => self.judge_claim(spec).into(),
-            Kind::Mend => self.judge_fix(spec),
-            Kind::Read => {
-                Grade::unsolved("Keep trying until your ledger and reports match the target.".to_owned()).into()
-            }
         }
     }
 }

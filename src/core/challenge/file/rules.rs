@@ -1,4 +1,4 @@
-//! Validates the `rules` of a challenge file, and fills in their defaults.
+//! Reads the `rules` of a challenge file, and fills in their defaults.
 //!
 //! The kinds of challenge are `break` (cause harm), `mend` (fix the strategy) and `read` (reproduce a given run).
 //!
@@ -9,11 +9,11 @@
 //! { "circumstances": ["agent-restarts"] }   The player may inject faults, and switch the restart on before the run.
 //! ```
 
+mod check;
+
 use serde::Deserialize;
 
-use crate::challenge::buttons::{BUTTONS_MAX, count_buttons};
 use crate::challenge::exclusion::Exclusion;
-use crate::challenge::game::LATENCY_MIN;
 use crate::challenge::rules::{ChallengeRules, Goal};
 use crate::challenge::trick::Trick;
 use crate::challenge::{Challenge, Kind};
@@ -23,8 +23,6 @@ use crate::model::json::{Error, Errors};
 use crate::model::number::WholeNumber;
 use crate::model::spec::RunSpec;
 
-/// The most entries in each list other than `tricks`. Grading tries every combination of circumstances and lifetimes.
-const CHOICES_MAX: usize = 6;
 /// The most moves in one run. With a fourth, grading could take minutes.
 const MOVES_MAX: u32 = 3;
 
@@ -62,30 +60,29 @@ impl RulesFile {
     pub(super) fn resolve(self, challenge: &Challenge, spec: &RunSpec) -> Result<ChallengeRules, Errors> {
         self.check_fields(challenge.kind)?;
         self.check_tricks(challenge.kind, spec)?;
+
         // `restart_after` becomes part of the offered restart, so the rules need no field for it.
         let offered_circumstances = self.offered_circumstances(challenge.kind, spec)?;
+        let forbidden_faults = self.stated_or_implied_exclusions();
+        let available_faults =
+            if forbidden_faults.contains(&Exclusion::AllFaults) { 0 } else { challenge.faults.get() };
+        let move_limit = self.move_limit(challenge, available_faults, offered_circumstances.len())?;
 
-        let Self { goal, moves, tricks, par, mut forbidden_faults, discouraged_faults, mut key_lifetimes, .. } = self;
-        let lists_tricks_but_no_fault = !tricks.is_empty() && !tricks.iter().any(|trick| trick.is_fault());
-        if lists_tricks_but_no_fault {
-            forbidden_faults.push(Exclusion::AllFaults);
-        }
-        let par = par.map(|par| par.get() as usize);
+        let mut key_lifetimes = self.key_lifetimes;
         key_lifetimes.sort_unstable();
         key_lifetimes.dedup();
-        let mut rules = ChallengeRules {
-            goal,
-            tricks,
-            par,
+
+        Ok(ChallengeRules {
+            goal: self.goal,
+            move_limit,
+            tricks: self.tricks,
+            par: self.par.map(|par| par.get() as usize),
             offered_circumstances,
             forbidden_faults,
-            discouraged_faults,
+            discouraged_faults: self.discouraged_faults,
             key_lifetimes,
-            ..ChallengeRules::default()
-        };
-        let fault_limit = challenge.faults.get();
-        rules.move_limit = move_limit(moves.map(WholeNumber::get), fault_limit, &rules)?;
-        Ok(rules)
+            reference_fix_avoids_lookup_by_arguments: false,
+        })
     }
 
     /// The circumstances that the player can add, from `circumstances` or from `tricks`.
@@ -106,96 +103,32 @@ impl RulesFile {
         Ok(offered)
     }
 
-    /// Refuses a list that is too long, and a field that this kind of challenge would ignore.
-    fn check_fields(&self, kind: Kind) -> Result<(), Error> {
-        let lengths = [
-            ("circumstances", self.circumstances.len()),
-            ("keyLifetimes", self.key_lifetimes.len()),
-            ("without", self.forbidden_faults.len()),
-            ("bestWithout", self.discouraged_faults.len()),
-        ];
-        if let Some((path, length)) = lengths.into_iter().find(|(_, length)| *length > CHOICES_MAX) {
-            return Err(Error::at_path(path, format!("found {length} entries, allowed: at most {CHOICES_MAX}")));
-        }
-
-        let misplaced = |path, needed| Error::at_path(path, format!("this rule only applies if kind is \"{needed}\""));
-        if kind != Kind::Break && self.goal.is_some() {
-            return Err(misplaced("goal", "break"));
-        }
-        if kind != Kind::Break && !self.discouraged_faults.is_empty() {
-            return Err(misplaced("bestWithout", "break"));
-        }
-        if kind != Kind::Mend && !self.key_lifetimes.is_empty() {
-            return Err(misplaced("keyLifetimes", "mend"));
-        }
-        Ok(())
+    /// The faults that a solution must not use.
+    ///
+    /// A file with `tricks` states none, because its list already limits the player. But a list without any fault,
+    /// such as `["crash"]`, implies `AllFaults`, so that the move limit and the grader leave no room for faults.
+    fn stated_or_implied_exclusions(&self) -> Vec<Exclusion> {
+        let lists_tricks_but_no_fault = !self.tricks.is_empty() && !self.tricks.iter().any(|trick| trick.is_fault());
+        if lists_tricks_but_no_fault { vec![Exclusion::AllFaults] } else { self.forbidden_faults.clone() }
     }
 
-    /// Refuses a field that needs `tricks` or conflicts with it, and a list of tricks that cannot be played.
-    fn check_tricks(&self, kind: Kind, spec: &RunSpec) -> Result<(), Error> {
-        let refuse = |path: &str, message: &str| Err(Error::at_path(path.to_owned(), message.to_owned()));
-        if self.restart_after.is_some() && !self.tricks.contains(&Trick::Crash) {
-            return refuse("restartAfter", "this rule only applies if rules.tricks has \"crash\"");
-        }
-        if self.tricks.is_empty() {
-            if self.par.is_some() {
-                return refuse("par", "this rule only applies beside rules.tricks");
-            }
-            return Ok(());
-        }
-
-        if kind == Kind::Mend {
-            return refuse("tricks", "this rule only applies if kind is \"break\" or \"read\"");
-        }
-        let replaced_by_tricks = [
-            ("circumstances", self.circumstances.len()),
-            ("without", self.forbidden_faults.len()),
-            ("bestWithout", self.discouraged_faults.len()),
-        ];
-        if let Some((path, _)) = replaced_by_tricks.into_iter().find(|(_, length)| *length > 0) {
-            return refuse(
-                path,
-                "this rule does not apply beside rules.tricks, which lists all that the player can do",
-            );
+    /// The most moves in one run: the number that the file asks for, unless the player does not have that many.
+    fn move_limit(
+        &self,
+        challenge: &Challenge,
+        available_faults: u32,
+        circumstance_count: usize,
+    ) -> Result<u32, Error> {
+        // Each circumstance can be added once.
+        let available_moves = available_faults + u32::try_from(circumstance_count).unwrap_or(0);
+        if available_moves == 0 {
+            return Err(Error::at_path("without", "without faults, the player has no move; add rules.circumstances"));
         }
 
-        for (index, trick) in self.tricks.iter().enumerate() {
-            if self.tricks[..index].contains(trick) {
-                return refuse(&format!("tricks[{index}]"), "found this trick again, allowed: each trick once");
-            }
-        }
-        // The screen offers the tricks in one row of buttons. `reword` is offered separately, so it does not count.
-        let buttons = count_buttons(&self.tricks);
-        if buttons > BUTTONS_MAX {
-            return refuse(
-                "tricks",
-                &format!("found {buttons} tricks, allowed: at most {BUTTONS_MAX}, and \"reword\""),
-            );
-        }
-
-        // The game stops each message halfway, so that the player can make a trick. Time passes in whole milliseconds,
-        // so a message that takes 1 ms has no halfway point.
-        let latency = spec.settings().network.latency;
-        if latency < LATENCY_MIN {
-            let message =
-                format!("found a latency of {latency}, allowed: at least {LATENCY_MIN}, so that messages can stop");
-            return refuse("tricks", &message);
-        }
-        Ok(())
+        // The default leaves room for one circumstance besides the faults.
+        let requested = self.moves.map_or(challenge.faults.get() + 1, WholeNumber::get);
+        Ok(requested.min(available_moves).min(MOVES_MAX))
     }
-}
-
-/// The most moves in one run: the `requested` number, unless the player does not have that many.
-fn move_limit(requested: Option<u32>, fault_limit: u32, rules: &ChallengeRules) -> Result<u32, Error> {
-    let available_faults = if rules.allows_faults() { fault_limit } else { 0 };
-    // Each circumstance can be added once.
-    let available_moves = available_faults + u32::try_from(rules.offered_circumstances.len()).unwrap_or(0);
-    if available_moves == 0 {
-        return Err(Error::at_path("without", "without faults, the player has no move; add rules.circumstances"));
-    }
-
-    // The default leaves room for one circumstance besides the faults.
-    Ok(requested.unwrap_or(fault_limit + 1).min(available_moves).min(MOVES_MAX))
 }
 
 /// Checks that a circumstance can be offered together with the `earlier` ones, and returns the version to offer.

@@ -1,39 +1,31 @@
-//! Lists the moves that the player has, and applies the chosen one.
+//! Lists the moves that the player has at a *stop*, an instant at which the game pauses.
 //!
-//! The game pauses at *stops*, for example when a message is halfway. A move there changes the simulator's input, and
-//! the run is simulated again. So no move may change an event that the player has already seen.
+//! For example, with a latency of 2 s, request 1 is sent at 00:00 and stops halfway at 00:01. The player can let it
+//! proceed, or use a trick to lose, hold or copy it. A held message occupies one of the player's two *hands*, and later
+//! stops offer to release it.
 //!
-//! A *slot* names a message, and its *fate* is what the player did to it. The player has two *hands*, and each can hold
-//! one message. For example, with a latency of 2 s, request 1 is sent at 00:00 and stops at 00:01:
-//!
-//! | Move | Effect |
-//! |---|---|
-//! | `Trick(Hold)` at 00:01 | `fates` maps `PlanSlot::Request(1)` to `Held`. Hand 0 now holds it. |
-//! | `Release(0)` at 00:36 | The hand is free again. The request needs 1 s more, so its fate is a delay of 37 s. |
-//!
-//! Other tricks add a circumstance instead of a fate. For example, `Trick(Crash)` at 00:01 adds a restart at that time.
-//! A challenge that lists no tricks lets the player *toggle* its circumstances before the run instead.
+//! A [`PlanSlot`] names a message as a fault plan does, such as `Request(1)`.
 
-use super::slot::{MessageFate, PlanSlot};
-use super::{Game, HANDS, LATENCY_MIN, Move, PlayedMove, StopReason};
+use super::slot::PlanSlot;
+use super::{Game, HANDS, LATENCY_MIN, Move, StopReason};
 use crate::challenge::buttons::held_messages_max;
 use crate::challenge::exclusion::Exclusion;
 use crate::challenge::trick::Trick;
-use crate::model::circumstance::Circumstance;
 use crate::model::{AgentId, Time};
-use crate::sim::TooManyEvents;
-use crate::trace::{EventKind, Message, steps};
+use crate::trace::{EventKind, Message};
 
 impl Game {
     /// The moves at this stop. [`Move::Proceed`] comes first, if it is allowed.
     pub fn legal_moves(&self) -> Vec<Move> {
         let proceed = std::iter::once(Move::Proceed);
         match self.stop_reason {
+            // A message is halfway, or something else has just happened, such as a timeout.
             StopReason::MessageInFlight(_) | StopReason::BetweenMessages => {
                 proceed.chain(self.tricks_and_releases()).collect()
             }
             // Nothing else happens until a held message is released, so the player cannot just proceed.
             StopReason::Idle => self.tricks_and_releases().collect(),
+            // A challenge that lists no tricks lets the player choose its circumstances before the run.
             StopReason::Opening => proceed.chain(self.toggles()).collect(),
             StopReason::BeforeSecondCall(_) => vec![Move::Proceed, Move::Trick(Trick::Reword)],
             StopReason::End => Vec::new(),
@@ -47,41 +39,6 @@ impl Game {
         self.possible_tricks(&[Trick::Lose, Trick::Hold]).chain(releases).chain(other_tricks)
     }
 
-    /// The game at its next stop, after the player has made one of [`Game::legal_moves`].
-    pub fn after_move(&self, player_move: Move) -> Result<Self, TooManyEvents> {
-        let mut game = Self { previous_stop_at: self.now, ..self.clone() };
-        match player_move {
-            Move::Proceed => game.record_proceed(),
-            Move::Trick(trick) => game.make_trick(trick),
-            Move::Release(hand) => {
-                game.played_moves.push(PlayedMove { at: game.now, player_move, slot: game.hands[hand] });
-                game.release(hand);
-            }
-            Move::ToggleCircumstance(index) => game.toggle_circumstance(index),
-        }
-        game.update_trace()?;
-
-        // After a toggle, the game stays at the opening, so that the player can toggle other circumstances too.
-        if !matches!(player_move, Move::ToggleCircumstance(_)) {
-            game.advance_to_next_choice()?;
-        }
-        Ok(game)
-    }
-
-    /// Proceeds until an agent or the service changes state, as at a timeout, a report or the expiry of a key.
-    pub fn after_skipping_to_timer(&self) -> Result<Self, TooManyEvents> {
-        let mut game = self.clone();
-        while game.legal_moves().first() == Some(&Move::Proceed) {
-            game = game.after_move(Move::Proceed)?;
-            // The player has not seen the stops in between.
-            game.previous_stop_at = self.now;
-            if game.state_change_times().any(|at| self.now < at && at <= game.now) {
-                break;
-            }
-        }
-        Ok(game)
-    }
-
     /// The moves that turn a circumstance on or off before the run. Once no trick is left, they can only turn one off.
     fn toggles(&self) -> impl Iterator<Item = Move> {
         let rules = self.challenge.rules();
@@ -89,6 +46,14 @@ impl Game {
         (0..rules.offered_circumstances.len())
             .map(Move::ToggleCircumstance)
             .filter(move |toggle| can_turn_on || self.has_played(*toggle))
+    }
+
+    fn possible_tricks(&self, tricks: &[Trick]) -> impl Iterator<Item = Move> {
+        tricks.iter().copied().filter(|trick| self.fits_stop(*trick) && self.has_trick_left(*trick)).map(Move::Trick)
+    }
+
+    pub(super) fn may_reword(&self) -> bool {
+        !self.has_decided_rewording && self.has_trick_left(Trick::Reword)
     }
 
     /// Whether the rules offer a trick, and the player has one left.
@@ -106,14 +71,12 @@ impl Game {
             return false;
         }
 
+        // Faults also have a limit of their own. With limits of two tricks and one fault, the player may lose a message
+        // and crash the agent, but may not lose two messages.
         let fault_limit = self.challenge.fault_limit() as usize;
         let moves = self.played_moves.iter().map(|played| played.player_move);
         let faults = moves.filter(|played| matches!(played, Move::Trick(earlier) if earlier.is_fault()));
         faults.count() < fault_limit
-    }
-
-    fn possible_tricks(&self, tricks: &[Trick]) -> impl Iterator<Item = Move> {
-        tricks.iter().copied().filter(|trick| self.fits_stop(*trick) && self.has_trick_left(*trick)).map(Move::Trick)
     }
 
     /// Whether a trick can be carried out at this stop. For example, `Lose` needs a message.
@@ -143,7 +106,10 @@ impl Game {
             PlanSlot::Request(_) => !self.challenge.rules().forbidden_faults.contains(&Exclusion::LateRequests),
             // A fault plan has one delay for the responses to a request and to its copy, so the player could not
             // release them separately.
-            PlanSlot::Response(call) => !self.fates.contains_key(&PlanSlot::Copy(call)),
+            PlanSlot::Response(call) => {
+                let was_request_copied = self.fates.contains_key(&PlanSlot::Copy(call));
+                !was_request_copied
+            }
             PlanSlot::Copy(_) | PlanSlot::Lookup(_) | PlanSlot::LookupResult(_) => true,
         }
     }
@@ -186,121 +152,16 @@ impl Game {
         PlanSlot::of_message(message, &self.trace).is_none_or(|slot| self.fates.contains_key(&slot))
     }
 
-    fn slot_at_stop(&self) -> Option<PlanSlot> {
+    /// The message that is halfway at this stop, if there is one.
+    pub(super) fn slot_at_stop(&self) -> Option<PlanSlot> {
         let StopReason::MessageInFlight(id) = self.stop_reason else { return None };
         PlanSlot::of_message(self.trace.message(id), &self.trace)
     }
 
-    fn free_hand(&self) -> Option<usize> {
+    pub(super) fn free_hand(&self) -> Option<usize> {
         // Holding a second message needs a Release button beside Hold. If the level's tricks already fill the row of
         // buttons, only one hand is usable.
         let usable_hands = held_messages_max(&self.challenge.rules().tricks);
         self.hands[..usable_hands].iter().position(Option::is_none)
-    }
-
-    /// Records that the player makes no trick at this stop, so that the game does not ask again. The clock stays put.
-    pub(super) fn record_proceed(&mut self) {
-        match self.stop_reason {
-            StopReason::MessageInFlight(_) => self.deliver_stopped_message(),
-            StopReason::BeforeSecondCall(_) => self.has_decided_rewording = true,
-            StopReason::Opening | StopReason::BetweenMessages | StopReason::Idle | StopReason::End => {}
-        }
-    }
-
-    pub(super) fn deliver_stopped_message(&mut self) {
-        if let Some(slot) = self.slot_at_stop() {
-            self.fates.insert(slot, MessageFate::Delivered);
-        }
-    }
-
-    fn make_trick(&mut self, trick: Trick) {
-        let slot = if trick.is_fault() { self.slot_at_stop() } else { None };
-        match (trick, slot) {
-            (Trick::Lose, Some(slot)) => {
-                self.fates.insert(slot, MessageFate::Lost);
-            }
-            (Trick::Hold, Some(slot)) => self.hold(slot),
-            (Trick::Copy, Some(PlanSlot::Request(call))) => {
-                self.fates.insert(PlanSlot::Request(call), MessageFate::Delivered);
-                self.hold(PlanSlot::Copy(call));
-            }
-            _ => self.circumstances.extend(self.circumstance_starting_now(trick)),
-        }
-        self.has_decided_rewording |= trick == Trick::Reword;
-        self.played_moves.push(PlayedMove { at: self.now, player_move: Move::Trick(trick), slot });
-    }
-
-    /// The circumstance of a trick, as early as it can happen without changing what the player has seen.
-    ///
-    /// | Trick | It happens now, or half a latency later if |
-    /// |---|---|
-    /// | `Crash` | Something else has happened at this instant |
-    /// | `SecondWorker` | The player can still reword a call |
-    /// | `SecondOperation` | The player has added a second worker |
-    fn circumstance_starting_now(&self, trick: Trick) -> Option<Circumstance> {
-        let now = self.now.since(Time::ZERO);
-        let half_latency_later = now + self.time_from_halfway();
-        let mut circumstance = self.challenge.rules().circumstance_of(trick)?.clone();
-        match &mut circumstance {
-            Circumstance::Restart { crash, .. } => {
-                // The simulator handles a crash before anything else at the same instant. A crash at 00:30 would erase
-                // a timeout at 00:30 that the player has already seen. In that case, the crash must come later.
-                //
-                // The player sees events, such as that timeout, and steps inside the harness, such as saving a key.
-                let has_harness_step = steps::all(&self.trace).iter().any(|step| step.at == self.now);
-                let has_shown_something_now = has_harness_step || !self.trace.events_at(self.now).is_empty();
-                crash.at = if has_shown_something_now { half_latency_later } else { now };
-            }
-            // The player may still want to reword the new worker's call. That takes a stop before the call, so the
-            // worker must then start a little later.
-            Circumstance::SecondWorker(starts_at) => {
-                *starts_at = if self.may_reword() { half_latency_later } else { now }
-            }
-            // Agents must start in the order in which the player added them. If an earlier move added a worker, that
-            // worker may start as late as half a latency from now.
-            Circumstance::SecondOperation(starts_at) => {
-                let has_worker = self.has_played(Move::Trick(Trick::SecondWorker));
-                *starts_at = if has_worker { half_latency_later } else { now };
-            }
-            _ => {}
-        }
-        Some(circumstance)
-    }
-
-    pub(super) fn may_reword(&self) -> bool {
-        !self.has_decided_rewording && self.has_trick_left(Trick::Reword)
-    }
-
-    fn hold(&mut self, slot: PlanSlot) {
-        if let Some(hand) = self.free_hand() {
-            self.hands[hand] = Some(slot);
-            self.fates.insert(slot, MessageFate::Held);
-        }
-    }
-
-    fn release(&mut self, hand: usize) {
-        let Some(sent_at) = self.message_in_hand(hand).map(|held| held.sent_at) else { return };
-        let delay = (self.now + self.time_from_halfway()).since(sent_at);
-        if let Some(slot) = self.hands[hand].take() {
-            self.fates.insert(slot, MessageFate::Released(delay));
-        }
-    }
-
-    pub(super) fn release_all(&mut self) {
-        for hand in 0..HANDS {
-            self.release(hand);
-        }
-    }
-
-    fn toggle_circumstance(&mut self, index: usize) {
-        let player_move = Move::ToggleCircumstance(index);
-        let circumstance = self.challenge.rules().offered_circumstances[index].clone();
-        if self.has_played(player_move) {
-            self.played_moves.retain(|played| played.player_move != player_move);
-            self.circumstances.retain(|other| *other != circumstance);
-        } else {
-            self.played_moves.push(PlayedMove { at: self.now, player_move, slot: None });
-            self.circumstances.push(circumstance);
-        }
     }
 }

@@ -1,133 +1,39 @@
-//! The player of `retryscope challenge` has made a move, such as holding a request. This file runs the clock to the
-//! next *stop*: an instant at which the game waits for another move.
+//! Finds the game's next *stop*: an instant at which the player may want to make a move.
 //!
 //! `self.trace` already holds the whole run, as it goes on if the player makes no further trick. So the next stop is
 //! found by looking ahead in that trace. For example, with a latency of 2 s and a timeout of 30 s:
 //!
 //! | Time | Stop | Reason |
 //! |---|---|---|
-//! | 00:01 | `MessageInFlight` | Request 1 is halfway. The player holds it. |
-//! | 00:30 | `BetweenMessages` | The agent has timed out, so the player may want to release the request. |
+//! | 00:01 | `MessageInFlight` | Request 1 is halfway. The player holds it there. |
+//! | 00:30 | `BetweenMessages` | The agent has timed out. If the player releases the request, it arrives at 00:31. |
 //! | Before the retry | `BeforeSecondCall` | The player can let the model reword its call, if the challenge has that trick. |
-//! | After the last event | `Idle` | Nothing else happens until the player releases the request. |
 //!
-//! A held message waits halfway, so it arrives `time_from_halfway()` after its release. If request 1 is released at
-//! 00:30, it arrives at 00:31.
-//!
-//! If a duplicate wins the challenge, the game ends at the first duplicate, and skips all later stops.
+//! `time_to_halfway()` and `time_from_halfway()` are both half of the latency. They differ only in rounding.
 
 use super::slot::PlanSlot;
 use super::{Game, StopReason};
 use crate::challenge::Kind;
-use crate::challenge::rules::Goal;
 use crate::model::Time;
 use crate::model::spec::HasSpec as _;
-use crate::sim::TooManyEvents;
 use crate::trace::event::any_event;
 use crate::trace::steps::{self, HarnessStep, StepKind};
 use crate::trace::{Event, EventKind, Message};
 
 #[derive(Clone, Copy)]
-struct TimedStop {
-    at: Time,
-    reason: StopReason,
+pub(super) struct TimedStop {
+    pub(super) at: Time,
+    pub(super) reason: StopReason,
 }
 
 impl Game {
-    /// Moves on to the next stop that offers more than one move, or to the end of the game.
-    pub(super) fn advance_to_next_choice(&mut self) -> Result<(), TooManyEvents> {
-        loop {
-            let next = self.next_stop();
-            if let Some(won_at) = self.winning_duplicate_at()
-                && next.is_none_or(|next| won_at <= next.at)
-            {
-                self.now = self.now.max(won_at);
-                return self.finish();
-            }
-            let Some(TimedStop { at, reason }) = next else { return self.idle_or_finish() };
-
-            self.now = self.now.max(at);
-            self.stop_reason = reason;
-            if self.is_stopped_at_abandoned_response() {
-                // The agent no longer waits for this response, so deliver it without asking the player.
-                self.deliver_stopped_message();
-                if !self.needs_stop_for_release() {
-                    continue;
-                }
-                // The player holds another message, and may want to release it now. So stop here after all.
-                self.stop_reason = StopReason::BetweenMessages;
-            }
-
-            let has_choice = self.legal_moves().len() > 1;
-            if has_choice {
-                return Ok(());
-            }
-            // The player could only let the run proceed, so do that without asking.
-            self.record_proceed();
-        }
-    }
-
-    /// Whether the stopped message is a response for which its agent no longer waits, as after a timeout.
-    fn is_stopped_at_abandoned_response(&self) -> bool {
-        let StopReason::MessageInFlight(id) = self.stop_reason else { return false };
-        let message = self.trace.message(id);
-        let Some(request) = message.answers() else { return false };
-
-        let past = self.trace.during(Time::ZERO, self.now).iter();
-        let mut since_request =
-            past.skip_while(|event| !matches!(event.what, EventKind::Sent(sent) if sent.id == request));
-        since_request.any(|event| {
-            event.agent == message.agent
-                && matches!(event.what, any_event!(TimedOut | LookupTimedOut | Resending | HarnessCrashed | Reported))
-        })
-    }
-
-    /// Whether the game needs an extra stop now, so that the player can release a held message. No extra stop is needed
-    /// if another message is halfway now, because the player can make the release at that message's stop.
-    fn needs_stop_for_release(&self) -> bool {
-        let is_holding = self.held_messages().next().is_some();
-        let stops_now_anyway = self.next_message_stop().is_some_and(|next| next.at <= self.now);
-        is_holding && !stops_now_anyway
-    }
-
-    /// After the last event, only a held request or lookup can still change anything.
-    fn idle_or_finish(&mut self) -> Result<(), TooManyEvents> {
-        let last_event = self.trace.events().iter().rfind(|event| !matches!(event.what, EventKind::Ended { .. }));
-        self.now = self.now.max(last_event.map_or(Time::ZERO, |event| event.at));
-        if self.held_messages().any(Message::is_outbound) {
-            self.stop_reason = StopReason::Idle;
-            return Ok(());
-        }
-        self.finish()
-    }
-
-    /// Delivers everything that is left, so that the verdict is that of a complete run.
-    fn finish(&mut self) -> Result<(), TooManyEvents> {
-        self.release_all();
-        self.update_trace()?;
-        self.now = self.trace.end();
-        self.stop_reason = StopReason::End;
-        Ok(())
-    }
-
-    /// The time of the first duplicate, if a duplicate wins this challenge. Nothing can undo it, so the game ends then.
-    fn winning_duplicate_at(&self) -> Option<Time> {
-        // In a `break` challenge, the player must cause a duplicate, unless its goal is a false report of success.
-        let duplicate_wins =
-            self.challenge.kind() == Kind::Break && self.challenge.rules().goal != Some(Goal::FalseSuccess);
-        if !duplicate_wins {
-            return None;
-        }
-        self.trace.ledger().iter().find(|charge| charge.nth > 1).map(|duplicate| duplicate.at)
-    }
-
     /// The earliest stop to come. If several are at the same instant, the first in this list wins.
-    fn next_stop(&self) -> Option<TimedStop> {
+    pub(super) fn next_stop(&self) -> Option<TimedStop> {
         let stops = [self.next_message_stop(), self.next_stop_between_messages(), self.rewording_stop()];
         stops.into_iter().flatten().min_by_key(|stop| stop.at)
     }
 
-    fn next_message_stop(&self) -> Option<TimedStop> {
+    pub(super) fn next_message_stop(&self) -> Option<TimedStop> {
         // Skip a message that a circumstance has already lost, because the player has no choice about it.
         let message = self
             .trace
@@ -180,7 +86,7 @@ impl Game {
         let is_service_slow = !self.trace.scenario().contract.processing.is_zero();
         let events = self.trace.events().iter().filter(move |event| deserves_stop(event, is_service_slow));
 
-        // Ignore expiries in the last moments of the run, when less than one latency is left.
+        // Stop at an expiry only if a message still has time to arrive between that expiry and the end of the run.
         let until = self.trace.end().back(self.latency());
         let key_and_lock_expiries = self.trace.expiries(until).iter().map(|(at, _)| *at);
         events.map(|event| event.at).chain(key_and_lock_expiries)
@@ -193,8 +99,8 @@ impl Game {
             return None;
         }
         let target_plan = &self.challenge.spec().base_scenario().fault.plan;
-        let slot = PlanSlot::of_message(held, &self.trace)?;
-        let target_arrival = held.sent_at + slot.delay_in(target_plan, self.latency())?;
+        let entry_in_plan = PlanSlot::of_message(held, &self.trace)?;
+        let target_arrival = held.sent_at + entry_in_plan.delay_in(target_plan, self.latency())?;
         Some(target_arrival.back(self.time_from_halfway()))
     }
 }

@@ -5,7 +5,7 @@
 //! playback waits for the speaker.
 
 use super::stop::PlayingPage;
-use super::{ErrorReported, Resolver, RunIndex};
+use super::{Resolver, RunIndex};
 use crate::lesson::BeatStaging;
 use crate::lesson::form::{Question, ScreenName};
 use crate::lesson::{Choice, ResolvedQuestion, limits};
@@ -14,6 +14,9 @@ use crate::model::number::counted;
 use crate::model::spec::RunSpec;
 
 const OPTION_COUNT_RANGE: std::ops::RangeInclusive<usize> = 2..=4;
+
+/// The question is invalid, and its error is in [`Resolver::errors`].
+pub(super) struct ErrorReported;
 
 impl Resolver {
     /// The checks that do not need the question's run.
