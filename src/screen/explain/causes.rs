@@ -21,7 +21,7 @@ mod wait;
 use retry::Repeat;
 use retryscope_core::internal::steps::HarnessStep;
 use retryscope_core::model::text::capital;
-use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{ChargeId, Event, EventKind, Message, MessageId, Payload, Snapshot, Trace};
 
@@ -175,6 +175,12 @@ impl<'a> RunHistory<'a> {
     fn arrived_during_outage(self, id: MessageId) -> bool {
         let arrival = self.trace.message(id).arrives_at().filter(|at| *at <= self.snapshot.at);
         arrival.is_some_and(|at| self.trace.scenario().fault.plan.outage(at).is_some())
+    }
+
+    /// The agent's events at the instant of its report.
+    fn events_at_report(self, agent: AgentId) -> impl Iterator<Item = &'a Event> {
+        let reported_at = self.snapshot.report_of(agent).map(|(at, _)| at);
+        reported_at.into_iter().flat_map(|at| self.trace.events_at(at)).filter(move |event| event.agent == agent)
     }
 
     /// The events of a message's agent, from just after the message was sent up to the time on the clock.

@@ -1,6 +1,6 @@
 //! The fix that the Why screen describes and plays.
 //!
-//! A fix is a changed run and three lines of text: the change that is needed, further changes, and a closing remark.
+//! A fix is a changed run and three lines of text: the main change, further changes, and a closing remark.
 //! The core finds the changes by simulation. For example, a recorded client without a key may get:
 //!
 //! ```text
@@ -27,57 +27,52 @@ pub(crate) struct Fix {
 /// The three lines of a fix.
 #[derive(Clone, Copy)]
 struct FixText<'a> {
-    needed_change: &'a str,
+    main_change: &'a str,
     further_changes: &'a str,
     closing_remark: &'a str,
 }
 
 impl Fix {
     fn new(spec: RunSpec, text: FixText<'_>) -> Self {
-        Self { text: [text.needed_change, text.further_changes, text.closing_remark].join("\n"), spec }
+        Self { text: [text.main_change, text.further_changes, text.closing_remark].join("\n"), spec }
     }
 }
 
 /// `None` if no fix could be confirmed by simulation.
 pub(crate) fn find(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<Fix> {
-    if history.trace.observed().is_some() {
-        return for_recording(history, duplicate);
-    }
-    let simulated = fix::find(history.trace.spec())?;
+    let is_recorded = history.trace.observed().is_some();
+    if is_recorded { for_recording(history, duplicate) } else { for_simulation(history.trace.spec()) }
+}
 
-    // If changing the client is enough for this run, changes to the service are *postponed*. The service may still need
-    // them to withstand other faults. That warning goes in the second line, because a small window leaves out the
-    // third.
+/// The core finds three kinds of change. Suppose that a client retries, and its service ignores keys:
+///
+/// | Kind | Meaning | Example |
+/// |---|---|---|
+/// | Needed | It corrects this run. | Send once. |
+/// | Precautionary | Only other faults need it. | Drop a cache that takes equal arguments for a repeat. |
+/// | Postponed | It is not applied, because the client can correct this run alone. | Make the service honour keys. |
+fn for_simulation(run: &RunSpec) -> Option<Fix> {
+    let simulated = fix::find(run)?;
+
     let mut further = simulated.precautionary_changes;
     if !simulated.postponed_changes.is_empty() {
+        // This warning goes in the second line, because a small window leaves out the third.
         further.push("A risk remains.".to_owned());
         further.extend(simulated.postponed_changes);
     }
     let text = FixText {
-        needed_change: &simulated.needed_changes.join(" "),
+        main_change: &simulated.needed_changes.join(" "),
         further_changes: &further.join(" "),
         closing_remark: simulated.closing_remark,
     };
     Some(Fix::new(simulated.spec, text))
 }
 
-/// The fix for a real client, whose code is unknown. It starts from a simulated client that follows the recipe, with
-/// the recorded timing, and finds the changes that even such a client would need.
-///
-/// | First case that applies | Needed change |
-/// |---|---|
-/// | The service stores no keys, and the fix leaves the service alone. | Send once. |
-/// | Even the simulated client needs changes. | Those changes |
-/// | The duplicate had the same key as the original. | The service must save each key with its effect. |
-/// | The outcome is a false failure. | Report "unknown". |
-/// | Otherwise | Pin the key. |
+/// The fix for a real client, whose code is unknown. It starts from a simulated client that follows the recipe, and
+/// finds the changes that even such a client would need. The text leaves out postponed changes.
 fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<Fix> {
     let recorded = history.trace.scenario();
-    let Strategy { max_attempts, timeout, backoff, .. } = recorded.strategy;
-    let strategy = Strategy { max_attempts, timeout, backoff, ..Policy::pinned_key_preset().strategy.clone() };
-    // A `Scenario` cannot say that its key is pinned.
-    let run_with_recipe = RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_pinned_key();
-    let simulated = fix::find(&run_with_recipe)?;
+    let simulated = fix::find(&with_client_following_recipe(recorded))?;
 
     let pin_the_key = recipe::PINNING_SUMMARY;
     let [.., ask_a_person] = recipe::STEPS;
@@ -85,7 +80,7 @@ fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<
     // If the service keeps no keys, and the fix does not change that, the client must never resend.
     if !recorded.contract.stores_keys() && !simulated.changes_service {
         let text = FixText {
-            needed_change: "Send once.",
+            main_change: "Send once.",
             further_changes: ask_a_person,
             closing_remark: simulated.closing_remark,
         };
@@ -99,12 +94,12 @@ fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<
     let closing_remark =
         if history.trace.knows_contract() { simulated.closing_remark } else { "The service must honour the key." };
 
-    // If even the recipe is not enough, the other changes come first.
+    // Any changes beyond the recipe share the first line, which leaves the second line for the recipe itself.
     let changes_beyond_recipe = [simulated.needed_changes, simulated.precautionary_changes].concat().join(" ");
     if !changes_beyond_recipe.is_empty() {
         // A client that already resends its key need not be told to pin it.
         let further_changes = if both_effects_had_same_key { "" } else { pin_the_key };
-        let text = FixText { needed_change: &changes_beyond_recipe, further_changes, closing_remark };
+        let text = FixText { main_change: &changes_beyond_recipe, further_changes, closing_remark };
         return Some(Fix::new(simulated.spec, text));
     }
 
@@ -112,7 +107,7 @@ fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<
     // duplicate, the real service is at fault.
     if both_effects_had_same_key {
         let text = FixText {
-            needed_change: "The service must save each key atomically with its effect, and keep it.",
+            main_change: "The service must save each key atomically with its effect, and keep it.",
             further_changes: "",
             closing_remark: "The client had one key already.",
         };
@@ -122,14 +117,22 @@ fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<
     let text = if history.trace.worst() == OutcomeKind::FalseFailure {
         // The client reported "failed", although its request took effect.
         FixText {
-            needed_change: recipe::REPORT_UNKNOWN,
+            main_change: recipe::REPORT_UNKNOWN,
             further_changes: "",
             closing_remark: "Retry only with a pinned key.",
         }
     } else {
-        FixText { needed_change: pin_the_key, further_changes: ask_a_person, closing_remark }
+        FixText { main_change: pin_the_key, further_changes: ask_a_person, closing_remark }
     };
     Some(Fix::new(simulated.spec, text))
+}
+
+/// The recorded run, with a client that pins its key. The client keeps its number of attempts and its timing.
+fn with_client_following_recipe(recorded: &Scenario) -> RunSpec {
+    let Strategy { max_attempts, timeout, backoff, .. } = recorded.strategy;
+    let strategy = Strategy { max_attempts, timeout, backoff, ..Policy::pinned_key_preset().strategy.clone() };
+    // A `Scenario` cannot say that its key is pinned.
+    RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_pinned_key()
 }
 
 /// The same run against the default service, which honours keys. The processing time and the initial ledger are kept.

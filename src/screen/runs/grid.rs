@@ -1,47 +1,39 @@
 //! The grid of runs: every strategy under every fault.
 //!
 //! Strategies are the columns, and faults are the rows. Each cell runs the grid's `base` scenario, with the column's
-//! strategy and the row's fault.
-//!
-//! A grid is built *around* the user's scenario, which means that `base` starts as a copy of that scenario. If the
-//! scenario has a custom strategy or fault, the grid gets another column or row.
+//! strategy and the row's fault. If the user's scenario has a custom strategy or fault, that adds a column or a row.
 //!
 //! ```text
-//!             naive retry   …   pinned key   mine      `strategies`
+//!             naive retry   …   pinned key   mine
 //! none             1                1          1
 //! lost-ack         2                1         [2]      `chosen`: the user has opened "mine" under lost-ack
-//! …
 //! ```
 //!
-//! The *current run* is the one that the user has opened. It is normally the run of the `chosen` cell, but it can also
-//! be a run that was recorded from a real client.
-//!
 //! Building a grid computes the outcome of every cell. A cell's full trace is simulated only when it is shown.
-//!
-//! The user can also select another contract for all cells, such as a service that ignores keys. That changes `base`,
-//! while `own` keeps the user's scenario, so that its contract can be selected again.
 
 mod build;
 mod circumstances;
 mod column;
 mod column_list;
+mod contracts;
 mod same_runs;
+mod selection;
 mod specs;
 mod summary;
+mod user_specs;
 mod what_if;
 
 use std::sync::{Arc, OnceLock};
 
 use circumstances::GridCircumstances;
 use column::ColumnKey;
+pub use contracts::{named_contracts, own_first};
 use retryscope_core::internal::names;
-use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
-use retryscope_core::model::by_name::Preset;
-use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Strategy, Time};
+use retryscope_core::internal::spec::{Policy, RunSpec};
+use retryscope_core::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope_core::trace::{OutcomeKind, Tally, Trace};
-use specs::UserSpecs;
-
-use super::clock;
+use specs::OtherAgentsKeys;
+use user_specs::UserSpecs;
 
 /// A position in the grid, as indices into [`Grid::strategies`] and [`Grid::faults`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,7 +64,7 @@ impl Default for Sets {
 
 /// Variations of one scenario by strategy and fault, and optionally a recorded run.
 ///
-/// The public fields are released, and cannot be renamed. Accessors such as `cursor()` give them clearer names.
+/// The public fields are released, and cannot be renamed.
 #[derive(Clone, Debug)]
 pub struct Grid {
     // ── The parts of each cell's run ──
@@ -85,15 +77,15 @@ pub struct Grid {
 
     /// How each of `strategies` makes its key. A `Strategy` alone cannot say whether its key is hashed or pinned.
     column_keys: Vec<ColumnKey>,
-    /// Tells each cell how any further agents, such as a second worker, make their keys. Nothing else in it is used.
-    other_agents_keys: RunSpec,
+    /// How any further agents, such as a second worker, make their keys.
+    other_agents_keys: OtherAgentsKeys,
 
     // ── What the user can select, so that a rebuilt grid offers the same. No cell reads these. ──
     pub sets: Sets,
     /// The user's own scenario, `[as opened, as last edited]`. Selecting another contract does not change it.
     pub own: [Scenario; 2],
     /// The two scenarios of `own`, together with their keys and circumstances.
-    user_specs: UserSpecs,
+    own_as_specs: UserSpecs,
 
     // ── The selection ──
     /// The cell whose run the user has opened.
@@ -104,6 +96,9 @@ pub struct Grid {
     pub seen: Option<Arc<Trace>>,
     /// Whether the current run is the recorded one, `seen`.
     pub shows_seen: bool,
+    /// The times `[requested, shown]` at the last switch of cell. For example, a switch at 90 s to a run that ends at
+    /// 34 s gives `[90 s, 34 s]`.
+    pub clock: [Time; 2],
 
     // ── Settings that the columns share ──
     /// What happens in every cell besides its fault, such as a restart of the agent.
@@ -119,11 +114,6 @@ pub struct Grid {
     /// The summary also shows how a hashed and a pinned key cope if a response is lost and the model rewords its retry.
     /// These are the outcomes of those two runs, which belong to no cell. They are simulated on first use.
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
-
-    // ── Playback ──
-    /// The times `[requested, shown]` at the last switch of cell. They differ if, for example, the new run ends
-    /// earlier. `select_cell` has an example.
-    pub clock: [Time; 2],
 }
 
 impl Grid {
@@ -161,63 +151,6 @@ impl Grid {
         self.traces[self.index(cell)].get_or_init(simulated).as_ref()
     }
 
-    pub(crate) fn current_run(&self) -> &Arc<Trace> {
-        match &self.seen {
-            Some(recorded) if self.shows_seen => recorded,
-            _ => self.run(self.chosen).expect("a run with too many events is never opened"),
-        }
-    }
-
-    pub(crate) fn current_spec(&self) -> &RunSpec {
-        self.current_run().spec()
-    }
-
-    /// Makes `cell` the chosen cell, and returns the time at which to show its run.
-    ///
-    /// The *requested* time is normally `time_before_switch`. The time that is *shown* can be earlier, because it is
-    /// limited to the end of the new run, and rounded down to a whole second or an event.
-    ///
-    /// Both times are remembered, so that a short run does not make the user lose their place. Suppose that they switch
-    /// at 90 s to a run that ends at 34 s. Then 90 s is requested, and 34 s is shown. If they switch again without
-    /// moving the clock, 90 s is requested again.
-    pub(crate) fn select_cell(&mut self, cell: Cell, time_before_switch: Time) -> Time {
-        self.chosen = cell;
-        self.shows_seen = false;
-
-        let [last_requested, last_shown] = self.clock;
-        let has_clock_moved = time_before_switch != last_shown;
-        let requested = if has_clock_moved { time_before_switch } else { last_requested };
-
-        let run = self.current_run();
-        let shown = clock::stop_at_or_before(&[run], requested.min(run.end()));
-        self.clock = [requested, shown];
-        shown
-    }
-
-    /// Replaces both the requested and the shown time that [`Self::select_cell`] remembers.
-    pub(crate) const fn set_requested_time(&mut self, at: Time) {
-        self.clock = [at; 2];
-    }
-
-    /// The cell of `other` with this grid's chosen strategy and fault.
-    pub(crate) fn chosen_cell_in(&self, other: &Self) -> Cell {
-        self.matching_cell_in(other, self.chosen)
-    }
-
-    /// The cell of `other` with the same strategy and fault as `cell`. If the strategy is missing there, this falls
-    /// back to the chosen column of `other`. A missing fault falls back to its chosen row.
-    fn matching_cell_in(&self, other: &Self, cell: Cell) -> Cell {
-        let strategy = other.column_of(&self.strategies[cell.strategy]);
-        let fault = other.faults.iter().position(|fault| *fault == self.faults[cell.fault]);
-        Cell { strategy: strategy.unwrap_or(other.chosen.strategy), fault: fault.unwrap_or(other.chosen.fault) }
-    }
-
-    /// The column with this strategy. If there is none, `pinned-key` also matches its older name, `pinned-intent-key`.
-    fn column_of(&self, strategy: &Strategy) -> Option<usize> {
-        let exact = self.strategies.iter().position(|other| other == strategy);
-        exact.or_else(|| self.strategies.iter().position(|other| Policy::is_same_strategy(other, strategy)))
-    }
-
     /// The first column that has this name, or holds the preset of this name. So a lesson that asks for `pinned-key`
     /// also finds `pinned-intent-key`.
     pub(crate) fn column_named(&self, name: &str) -> Option<usize> {
@@ -234,69 +167,16 @@ impl Grid {
     const fn index(&self, cell: Cell) -> usize {
         cell.fault * self.strategies.len() + cell.strategy
     }
-
-    /// Whether the user has switched to a contract that the scenario does not state, either as opened or as edited.
-    pub(crate) fn is_contract_switched(&self) -> bool {
-        self.own.iter().all(|scenario| scenario.contract != self.base.contract)
-    }
-
-    /// The selectable contracts: that of the scenario as opened, that of the edited scenario, and then the presets.
-    pub fn contracts(&self) -> Vec<Contract> {
-        let [opened, edited] = &self.own;
-        let presets = named_contracts(&edited.contract);
-        let edited_and_presets = own_first(&edited.contract, presets);
-        own_first(&opened.contract, edited_and_presets)
-    }
-
-    /// The index of the current contract in [`Self::contracts`].
-    pub fn contract_index(&self) -> usize {
-        self.contracts().iter().position(|contract| *contract == self.base.contract).unwrap_or(0)
-    }
-}
-
-// Clearer names for the released fields.
-impl Grid {
-    /// The cell under the cursor on the Summary screen.
-    pub(crate) const fn cursor(&self) -> Cell {
-        self.choice
-    }
-
-    pub(crate) const fn set_cursor(&mut self, cell: Cell) {
-        self.choice = cell;
-    }
-
-    pub(crate) const fn move_cursor_to_column(&mut self, column: usize) {
-        self.choice.strategy = column;
-    }
-
-    /// Whether the grid holds a run that was recorded from a real client, even if another run is on screen.
-    pub(crate) const fn has_recorded_run(&self) -> bool {
-        self.seen.is_some()
-    }
-
-    pub(crate) fn inherit_recorded_run(&mut self, other: &Self) {
-        self.seen.clone_from(&other.seen);
-    }
-
-    pub(crate) const fn scenario_as_opened(&self) -> &Scenario {
-        let [opened, _edited] = &self.own;
-        opened
-    }
 }
 
 // Released methods that wrap the internal ones.
 impl Grid {
-    /// Whether the cells use the contract of the user's scenario, either as opened or as edited.
-    pub fn has_own_contract(&self) -> bool {
-        !self.is_contract_switched()
-    }
-
-    /// The standard grid around a scenario, whose cell is chosen. The presets keep their default settings.
+    /// The standard grid for a scenario, whose cell is chosen. The presets keep their default settings.
     pub fn new(own: Scenario) -> Self {
         Self::with_unchanged_presets(&RunSpec::from_scenario(own))
     }
 
-    /// The standard grid around an edited scenario.
+    /// The standard grid for an edited scenario.
     pub fn edited(&self, edited: Scenario) -> Self {
         self.around_edited_spec(&RunSpec::from_scenario(edited))
     }
@@ -305,47 +185,5 @@ impl Grid {
     /// different run. Use [`Self::run`] for the cell's trace.
     pub fn scenario(&self, cell: Cell) -> Scenario {
         Scenario::clone(self.spec(cell).settings())
-    }
-}
-
-/// The preset contracts. A contract also lists the effects that exist before the run, and each preset takes that list
-/// from `own`.
-pub fn named_contracts(own: &Contract) -> Vec<Contract> {
-    Contract::all().into_iter().map(|named| Contract { ledger: own.ledger.clone(), ..named }).collect()
-}
-
-/// Moves or inserts `own` at the front.
-pub fn own_first<T: Clone + PartialEq>(own: &T, mut all: Vec<T>) -> Vec<T> {
-    all.retain(|one| one != own);
-    all.insert(0, own.clone());
-    all
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn base() -> Scenario {
-        Scenario::new(Strategy::presets()[1].clone(), Fault::presets()[2].clone())
-    }
-
-    #[test]
-    fn the_scenarios_own_contract_comes_first_and_each_other_once() {
-        assert_eq!(Grid::new(base()).contracts().len(), Contract::names().len());
-        let mine = Contract { name: retryscope_core::model::Text::new("mine"), ..Contract::default() };
-        let grid = Grid::new(Scenario { contract: mine.clone(), ..base() });
-        assert_eq!(grid.contracts().len(), Contract::names().len() + 1);
-        assert_eq!((&grid.contracts()[0], grid.contract_index()), (&mine, 0));
-    }
-
-    #[test]
-    fn a_custom_strategy_survives_a_change_of_contract() {
-        let mine = Strategy { name: retryscope_core::model::Text::new("mine"), ..Strategy::presets()[1].clone() };
-        let mut grid = Grid::new(Scenario { strategy: mine, ..base() });
-        grid.chosen.strategy = 0;
-        for contract in [&grid.contracts()[3], &grid.base.contract] {
-            let again = grid.with_contract_and_sets(contract.clone(), Sets::default());
-            assert_eq!((again.chosen, &again.strategies), (grid.chosen, &grid.strategies));
-        }
     }
 }

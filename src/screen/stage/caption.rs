@@ -10,23 +10,23 @@
 //!
 //! `snapshot` is the state of the run at the clock's time.
 
+mod ending;
 mod moment;
+mod wrong_belief;
 
 use moment::{describe_activity, describe_moment};
 use retryscope_core::internal::DisplayedArgument;
-use retryscope_core::internal::names::{Vocabulary, status_word};
+use retryscope_core::internal::names::status_word;
 use retryscope_core::model::text::capital;
 use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::Payload;
 use retryscope_core::trace::world::Gap;
-use retryscope_core::trace::{Belief, Key, Payload, Snapshot};
 
 use super::opening;
 use super::scene::Scene;
-use crate::explain::causes::{Explanation, RunHistory};
-use crate::explain::wording::{agent_name, distinguishing_operation_id, key_name, message_name};
+use crate::explain::wording::agent_name;
 use crate::theme::StyleRole;
 use crate::widgets::lines::{self, fitting_sentences, wrap};
-use crate::widgets::outcome::{WITH_CAVEAT, outcome_style};
 
 pub(crate) struct Caption {
     pub(crate) role: StyleRole,
@@ -45,11 +45,11 @@ impl Caption {
     }
 }
 
-/// The caption at the current time.
+/// The caption at the current time. The first kind of caption that applies is the only one shown.
 pub(crate) fn for_scene(scene: &Scene<'_>) -> Caption {
     let Scene { trace, snapshot, .. } = scene;
     if snapshot.ended {
-        return at_end(scene);
+        return ending::caption(scene);
     }
 
     let is_lesson_page = scene.page_end.is_some();
@@ -57,22 +57,8 @@ pub(crate) fn for_scene(scene: &Scene<'_>) -> Caption {
         let headline = [opening::job_sentence(trace), opening::fault_sentence(trace)].join(" ").trim_end().to_owned();
         return Caption { role: StyleRole::Title, headline, details: vec![opening::strategy_sentence(trace)] };
     }
-    if let Some(agent) = mistaken_agent(scene) {
-        return about_mistaken_agent(scene, agent);
-    }
-    if let Some(texts) = describe_request_after_report(scene) {
-        return Caption::from_texts(StyleRole::Title, &texts);
-    }
 
-    let moment = describe_moment(scene);
-    let unawaited_message = describe_unawaited_message(scene).unwrap_or_default();
-    let is_between_events = trace.events_at(snapshot.at).is_empty();
-    if is_between_events {
-        let unseen_effect = describe_unseen_effect(scene).unwrap_or_default();
-        Caption::from_texts(StyleRole::Text, &[moment, unseen_effect, unawaited_message])
-    } else {
-        Caption::from_texts(StyleRole::Title, &[moment, unawaited_message])
-    }
+    wrong_belief::caption(scene).or_else(|| about_request_after_report(scene)).unwrap_or_else(|| about_moment(scene))
 }
 
 /// The caption's style, and its text wrapped to at most `rows` lines, with as many whole sentences as fit.
@@ -84,121 +70,41 @@ pub(crate) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRol
     (role, lines::wrap_to_rows(scene.appearance, shown, columns, rows))
 }
 
-/// The caption of a run that has ended.
-///
-/// | Ledger and report | Duplicate | Caption |
-/// |---|---|---|
-/// | Both known | No | The explanation: its headline and its detail |
-/// | Both known | Yes | The explanation, naming the duplicating request. Only its headline until keys are introduced. |
-/// | Not both known | No | The explanation's headline, and the last event |
-/// | Not both known | Yes | An agent's wrong belief, or else the explanation |
-fn at_end(scene: &Scene<'_>) -> Caption {
+/// The caption about a request that is still in flight although the run's only agent has reported.
+fn about_request_after_report(scene: &Scene<'_>) -> Option<Caption> {
     let Scene { trace, snapshot, .. } = scene;
-    let history = RunHistory { trace, snapshot };
-    let is_outcome_known = trace.incomplete_outcome().is_none();
-    if is_outcome_known {
-        let Explanation { headline, detail, .. } = history.explain();
-        // A caveat is a problem that the count does not show, such as a single charge of the wrong amount.
-        let style = if scene.caveat().is_some() { WITH_CAVEAT } else { outcome_style(trace.worst()) };
-        // The reason for a duplicate is about keys, so a lesson omits the reason until it has introduced keys.
-        if snapshot.is_duplicate() && !scene.mentions_keys {
-            return Caption::from_texts(style.role, &[headline]);
-        }
-        return Caption::from_texts(style.role, &[headline, with_duplicating_request(scene, detail)]);
+    if trace.agents().len() != 1 {
+        return None;
     }
 
-    // The ledger or the client's report is unknown, so only a duplicate is certain to be bad.
-    if !snapshot.is_duplicate() {
-        return Caption::from_texts(StyleRole::Unknown, &[history.explain().headline, describe_moment(scene)]);
+    let (reported_at, report) = snapshot.report?;
+    let request =
+        snapshot.wire.iter().find(|in_flight| matches!(in_flight.message.payload, Payload::Request { .. }))?;
+    let name = trace.message_label(request.message.id);
+    if snapshot.at == reported_at {
+        let text = format!("The agent reports \"{}\", but {name} is still in flight.", status_word(report));
+        return Some(Caption::from_texts(StyleRole::Title, &[text]));
     }
-    if let Some(agent) = mistaken_agent(scene) {
-        return about_mistaken_agent(scene, agent);
+    if !trace.events_at(snapshot.at).is_empty() {
+        // Another event happens now, and the caption describes that event instead.
+        return None;
     }
-    let Explanation { headline, detail, .. } = history.explain();
-    Caption::from_texts(StyleRole::Bad, &[headline, detail])
+    let texts = [format!("{} is still in flight.", capital(&name)), describe_activity(scene)];
+    Some(Caption::from_texts(StyleRole::Title, &texts))
 }
 
-fn about_mistaken_agent(scene: &Scene<'_>, agent: AgentId) -> Caption {
+/// The ordinary caption: what happens now, and then anything that the agent overlooks.
+fn about_moment(scene: &Scene<'_>) -> Caption {
     let Scene { trace, snapshot, .. } = scene;
-    // A live run does not pause at a duplicate, so keep showing the duplicate's cause.
-    let shows_cause = scene.is_real_client() && snapshot.is_duplicate();
-    let cause = if shows_cause { RunHistory { trace, snapshot }.explain().detail } else { String::new() };
-    Caption::from_texts(StyleRole::Bad, &[describe_wrong_belief(scene, agent), cause, describe_moment(scene)])
-}
-
-/// Extends or replaces the `reason` for an outcome, to name the request that made the last duplicate, if any:
-/// `Without an idempotency key, request 2 made a second charge.` If request 1 arrives late, request 1 is named.
-fn with_duplicating_request(scene: &Scene<'_>, reason: String) -> String {
-    let Scene { trace, snapshot, .. } = scene;
-    // `nth` counts the effects of one operation from 1.
-    let Some(duplicate) = snapshot.ledger.iter().rfind(|effect| effect.nth > 1) else { return reason };
-    let Some(request) = duplicate.request else { return reason };
-    let Some(original) = RunHistory { trace, snapshot }.earlier_effect_to_compare(duplicate) else { return reason };
-
-    let name = message_name(trace, trace.message(request));
-    let noun = &trace.task_of(duplicate.agent).effect().noun;
-    let result = if duplicate.nth == 2 { format!("a second {noun}") } else { format!("another {noun}") };
-
-    // A missing or different key is to blame only if the service is known to store keys.
-    let keys_decide = !scene.is_real_client() && trace.scenario().contract.stores_keys();
-    match (original.key, duplicate.key) {
-        (None, None) if keys_decide => format!("Without an idempotency key, {name} made {result}."),
-        (Some(Key::Attempt(..)), Some(Key::Attempt(..))) if keys_decide && original.key != duplicate.key => {
-            format!("The requests had different keys, so {name} made {result}.")
-        }
-        _ => format!("{reason} {} made {result}.", capital(&name)),
+    let moment = describe_moment(scene);
+    let unawaited_message = describe_unawaited_message(scene).unwrap_or_default();
+    let is_between_events = trace.events_at(snapshot.at).is_empty();
+    if is_between_events {
+        let unseen_effect = describe_unseen_effect(scene).unwrap_or_default();
+        Caption::from_texts(StyleRole::Text, &[moment, unseen_effect, unawaited_message])
+    } else {
+        Caption::from_texts(StyleRole::Title, &[moment, unawaited_message])
     }
-}
-
-/// The caption names agents and keys as the stage does.
-impl Vocabulary for Scene<'_> {
-    fn agent(&self, agent: AgentId) -> String {
-        distinguishing_operation_id(self.trace, agent).map_or_else(|| agent.to_string(), str::to_owned)
-    }
-
-    /// The stage's short name for a key, such as `25D8`. If this returns `None`, the key is quoted in full.
-    fn key(&self, key: Key) -> Option<String> {
-        // Short names are used only once a lesson has introduced keys. A `Given` key, which comes from a real client or
-        // is a hash of the arguments, is always quoted in full.
-        let has_short_name = self.mentions_keys && !matches!(key, Key::Given(_));
-        if has_short_name { Some(key_name(self.trace, key)) } else { None }
-    }
-
-    fn mentions_missing_key(&self) -> bool {
-        self.mentions_keys
-    }
-}
-
-/// The agent whose wrong belief the caption should point out, such as "one charge" when the ledger holds two.
-///
-/// In a simulation, a wrong belief is pointed out at the instant when it becomes wrong, and at the end. With a real
-/// client, it is pointed out for as long as it is wrong.
-fn mistaken_agent(scene: &Scene<'_>) -> Option<AgentId> {
-    let Scene { trace, snapshot, .. } = scene;
-    let just_before = snapshot.at.as_ms().checked_sub(1).map(|ms| Snapshot::at(trace, Time::from_ms(ms)));
-    trace.agents().find(|&agent| {
-        // The *gap* is the difference between the agent's belief and the ledger.
-        let is_wrong = snapshot.gap_of(agent) == Gap::Wrong;
-        let was_wrong = just_before.as_ref().is_some_and(|before| before.gap_of(agent) == Gap::Wrong);
-        is_wrong && (!was_wrong || snapshot.ended || scene.is_real_client())
-    })
-}
-
-/// `The agent believes there is one charge, but the ledger holds 2 charges.`
-fn describe_wrong_belief(scene: &Scene<'_>, agent: AgentId) -> String {
-    let effect = scene.trace.task_of(agent).effect();
-    let truth = match scene.snapshot.charged_for(agent) {
-        0 => "the ledger holds none".to_owned(),
-        n if scene.trace.has_more_tasks() => format!("the ledger holds {} for one operation", effect.counted(n)),
-        n => format!("the ledger holds {}", effect.counted(n)),
-    };
-    let name = capital(&agent_name(scene.trace, agent));
-    let believed = match scene.snapshot.belief_of(agent) {
-        Belief::Done => "one",
-        Belief::Several => "more than one",
-        Belief::Waiting | Belief::Unknown | Belief::Refused => "no",
-    };
-    format!("{name} believes there is {believed} {}, but {truth}.", effect.noun)
 }
 
 /// `The ledger already holds a charge of $49.00, which the agent cannot see.`
@@ -219,28 +125,7 @@ fn describe_unseen_effect(scene: &Scene<'_>) -> Option<String> {
     ))
 }
 
-/// A whole caption about a request that is still in flight although the run's only agent has reported.
-fn describe_request_after_report(scene: &Scene<'_>) -> Option<Vec<String>> {
-    let Scene { trace, snapshot, .. } = scene;
-    if trace.agents().len() != 1 {
-        return None;
-    }
-
-    let (reported_at, report) = snapshot.report?;
-    let request =
-        snapshot.wire.iter().find(|in_flight| matches!(in_flight.message.payload, Payload::Request { .. }))?;
-    let name = trace.message_label(request.message.id);
-    if snapshot.at == reported_at {
-        return Some(vec![format!("The agent reports \"{}\", but {name} is still in flight.", status_word(report))]);
-    }
-    if !trace.events_at(snapshot.at).is_empty() {
-        // Another event happens now, and the caption describes that event instead.
-        return None;
-    }
-    Some(vec![format!("{} is still in flight.", capital(&name)), describe_activity(scene)])
-}
-
-/// A last sentence for another caption, about a message that is in flight although the agent no longer waits for it.
+/// A sentence about a message that is in flight although the agent no longer waits for it.
 fn describe_unawaited_message(scene: &Scene<'_>) -> Option<String> {
     let in_flight = scene.snapshot.wire.iter().find(|in_flight| !in_flight.awaited)?;
     Some(format!("{} is still in flight.", capital(&scene.trace.message_label(in_flight.message.id))))

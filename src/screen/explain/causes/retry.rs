@@ -8,17 +8,17 @@
 //! | Two agents each sent a request | `agent 1 and agent 2 both worked on task-42` |
 //! | One agent sent two requests | `response 1 was lost, so the agent retried` |
 
-use retryscope_core::internal::spec::HasSpec as _;
-use retryscope_core::internal::steps;
-use retryscope_core::model::{AgentId, SimDuration, Time};
-use retryscope_core::trace::world::Charge;
-use retryscope_core::trace::{Event, EventKind, Message, MessageId};
+mod same_agent;
 
-use super::initiator::{Interval, RetryInitiator};
+use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::world::Charge;
+use retryscope_core::trace::{Message, MessageId};
+use same_agent::FirstRequest;
+
 use super::lookup::LookupMiss;
-use super::wait::{ObstacleKind, RequestObstacle};
+use super::wait::ObstacleKind;
 use super::{Cause, RunHistory, StageAnchor};
-use crate::explain::wording::{agent_name, message_name};
+use crate::explain::wording::message_name;
 
 /// Why a task reached the service once more.
 pub(super) struct Repeat {
@@ -60,37 +60,20 @@ pub(super) enum RepeatReasonKind {
     NeedlessRepeat { has_succeeded: bool },
 }
 
-/// Of two requests that both took effect, the one that the agent sent first.
-struct FirstRequest<'a> {
-    request: &'a Message,
-    effect: &'a Charge,
-    /// Whether the service forgot the request's pinned key while the harness still relied on it.
-    key_expired_early: bool,
-}
-
-impl<'a> RunHistory<'a> {
-    /// Explains two effects of one task. `original` comes before `duplicate` in the ledger.
+impl RunHistory<'_> {
+    /// Explains two effects of one task.
     pub(super) fn explain_repeat(self, original: &Charge, duplicate: &Charge) -> Repeat {
-        // Each effect names the message that caused it. That message is either a request as the agent sent it, or a
-        // copy that the network made of such a request.
-        let (Some(message_of_original), Some(message_of_duplicate)) = (original.request, duplicate.request) else {
+        // Each effect names the delivery that made it: a request of an agent, or the network's copy of a request.
+        let (Some(original_delivery), Some(duplicate_delivery)) = (original.request, duplicate.request) else {
             return Repeat::unexplained();
         };
-        let request_of_original = self.request_as_sent(message_of_original);
-        let request_of_duplicate = self.request_as_sent(message_of_duplicate);
+        let [first, second] = self.requests_in_sending_order(original_delivery, duplicate_delivery);
 
-        if request_of_original.id == request_of_duplicate.id {
+        if first.id == second.id {
             // Messages are numbered in the order of sending, so the higher ID belongs to a copy.
-            let copy = message_of_original.max(message_of_duplicate);
-            return self.explain_redelivery(request_of_original, copy);
+            let copy = original_delivery.max(duplicate_delivery);
+            return self.explain_redelivery(first, copy);
         }
-
-        let (first, second, effect_of_first) = if request_of_original.id < request_of_duplicate.id {
-            (request_of_original, request_of_duplicate, original)
-        } else {
-            // The request that was sent first was delayed, and took effect last.
-            (request_of_duplicate, request_of_original, duplicate)
-        };
         if first.agent != second.agent {
             let task = &self.trace.task_of(second.agent).id;
             let clause = format!("{} and {} both worked on {task}", first.agent, second.agent);
@@ -98,8 +81,10 @@ impl<'a> RunHistory<'a> {
             return Repeat::new(second.agent, RepeatReasonKind::OtherAgent, clause, causes);
         }
 
+        // If the first request was delayed, it may be the one that made the duplicate.
+        let effect = if self.request_as_sent(duplicate_delivery).id == first.id { duplicate } else { original };
         let key_expired_early = self.has_key_expired_early(original, duplicate);
-        self.explain_retry(&FirstRequest { request: first, effect: effect_of_first, key_expired_early }, second)
+        self.explain_retry(&FirstRequest { request: first, effect, key_expired_early }, second)
     }
 
     fn explain_redelivery(self, request: &Message, copy: MessageId) -> Repeat {
@@ -129,153 +114,6 @@ impl<'a> RunHistory<'a> {
         messages
             .filter(|message| self.request_as_sent(message.id).id == request.id && self.has_arrived(message))
             .count()
-    }
-
-    /// Why an agent sent `second` after `first`. Both requests took effect.
-    ///
-    /// An *interval* is the agent's events from one request to the next. Usually one interval leads from `first`
-    /// to `second`. There are more if a request between them had no effect:
-    ///
-    /// ```text
-    /// request 1 charges      `first`, and the first interval's `previous`
-    ///   response 1 is lost     first interval
-    /// request 2 is lost      the first interval's `retry`, and the last interval's `previous`
-    ///   the agent restarts     last interval
-    /// request 3 charges      `second`, and the last interval's `retry`
-    /// ```
-    fn explain_retry(self, first: &FirstRequest<'a>, second: &Message) -> Repeat {
-        let mut intervals = self.intervals_after(first.request).take_while(|interval| interval.retry.id <= second.id);
-        let Some(first_interval) = intervals.next() else { return Repeat::unexplained() };
-        let mut repeat = self.explain_interval(first, &first_interval);
-
-        // In the example, the agent's retry loop initiates request 2, but a restart initiates request 3. Give both
-        // reasons.
-        if let Some(last_interval) = intervals.last()
-            && last_interval.initiator != first_interval.initiator
-        {
-            let mut later = self.explain_interval(first, &last_interval);
-            // An interval's last cause is always the decision to send again.
-            let decision_to_resend = later.causes.pop();
-            repeat.causes.extend(decision_to_resend);
-            repeat.reason.clause = format!("{}; later, {}", repeat.reason.clause, later.reason.clause);
-        }
-        repeat
-    }
-
-    /// Why the agent sent `interval.retry` after `interval.previous`.
-    ///
-    /// The causes start with the obstacle, if any, that kept the previous request from getting a successful
-    /// response. They end with the decision to send again.
-    ///
-    /// Several reasons can apply, and the first of these wins: a person's decision, a restart, a lookup, the obstacle.
-    /// For example, if a request is delayed and a lookup then misses it, the reason is the lookup.
-    fn explain_interval(self, first: &FirstRequest<'a>, interval: &Interval<'a>) -> Repeat {
-        let Interval { previous, retry, initiator, .. } = *interval;
-        let agent_id = first.request.agent;
-        let agent = agent_name(self.trace, agent_id);
-        let first_name = self.trace.message_label(first.request.id);
-        let obstacle = self.obstacle(previous);
-        let mut causes = Vec::from_iter(obstacle.as_ref().map(RequestObstacle::cause));
-
-        // The agent may have reported "unknown", after which a person told it to run the operation again.
-        if let Some(decision) = self.person_decision_between(previous, retry) {
-            let clause = format!("the person looked before {first_name} took effect, and chose \"failed\"");
-            causes.push(Cause::new(decision.at, StageAnchor::Step(*decision), &clause));
-            return Repeat::new(agent_id, RepeatReasonKind::Person, clause, causes);
-        }
-
-        if let Some(restart) = interval.restart {
-            if self.end_of_wait(previous).is_some_and(|end| matches!(end.what, EventKind::HarnessCrashed { .. })) {
-                // The obstacle is the crash itself, which the restart's clause already covers.
-                causes.clear();
-            }
-            let clause = self.restart_clause(restart, &first_name, first.key_expired_early);
-            causes.push(Cause::of_agent(restart, &clause));
-            return Repeat::new(agent_id, RepeatReasonKind::Restart, clause, causes);
-        }
-
-        // The agent looked for the effect, but the lookup failed or found nothing.
-        if let Some(lookup_end) = interval.lookup_end {
-            let miss = self.lookup_miss(lookup_end, first.effect);
-            let effect_name = self.trace.effect_id(first.effect.id);
-            let clause = format!("{}, so {agent} retried", miss.clause(&first_name, &effect_name));
-            causes.push(Cause::of_agent(lookup_end, &clause));
-            return Repeat::new(agent_id, RepeatReasonKind::Lookup(miss), clause, causes);
-        }
-
-        let is_sdk_retry = initiator == RetryInitiator::Sdk;
-        let sender = if is_sdk_retry { "the SDK" } else { &agent };
-        if let Some(obstacle) = obstacle {
-            causes.extend(self.decision_after_obstacle(first, interval));
-            let kind = RepeatReasonKind::Obstacle { kind: obstacle.kind, is_sdk_retry };
-            return Repeat::new(agent_id, kind, format!("{}, so {sender} retried", obstacle.clause), causes);
-        }
-
-        // The previous request met no obstacle. So if its wait had ended before the retry, it had succeeded.
-        let has_succeeded = self.end_of_wait(previous).is_some_and(|end| end.at <= retry.sent_at);
-        let when = if has_succeeded { "although it had succeeded" } else { "without waiting for its response" };
-        let clause = format!("{sender} repeated {} {when}", self.trace.message_label(previous.id));
-        causes.push(Cause::of_sender(retry, &clause));
-        Repeat::new(agent_id, RepeatReasonKind::NeedlessRepeat { has_succeeded }, clause, causes)
-    }
-
-    /// The decision to retry, as a cause. For an agent, the cause points at the end of the agent's wait. An SDK's
-    /// decision is not visible, so that cause points at the sending of the retry.
-    fn decision_after_obstacle(self, first: &FirstRequest<'a>, interval: &Interval<'a>) -> Option<Cause> {
-        let agent = agent_name(self.trace, first.request.agent);
-        if interval.initiator == RetryInitiator::Sdk {
-            let clause = format!("the SDK sent the request again, without telling {agent}");
-            return Some(Cause::of_sender(interval.retry, &clause));
-        }
-
-        let clause = if first.key_expired_early {
-            "the harness trusted the service to remember the key, and resent".to_owned()
-        } else {
-            let first_name = self.trace.message_label(first.request.id);
-            format!("{agent} could not know whether {first_name} had taken effect, and retried")
-        };
-        Some(Cause::of_agent(self.end_of_wait(interval.previous)?, &clause))
-    }
-
-    /// Why an agent that had restarted sent its request again.
-    ///
-    /// A restart follows a crash, or is a *repeated turn*: a later step failed, and the agent runs the operation again.
-    /// Only an agent with a pinned key keeps a record of its request across a restart.
-    fn restart_clause(self, restart: &Event, request_name: &str, key_expired_early: bool) -> String {
-        let agent = agent_name(self.trace, restart.agent);
-        let repeats_turn = steps::repeats_turn(self.trace, restart.agent, restart.at);
-        let has_record = self.trace.spec().key_source_of(restart.agent).pin_options().is_some();
-        if !has_record {
-            return if repeats_turn {
-                format!("a later step failed, so {agent} ran the operation again")
-            } else {
-                format!("{agent} crashed and forgot {request_name}, so it started over")
-            };
-        }
-
-        let restarted = if repeats_turn { "repeated its turn" } else { "restarted" };
-        if key_expired_early {
-            format!("{agent} {restarted} and resent the key, trusting the service to remember it")
-        } else {
-            format!("{agent} {restarted}, and its record had no response to {request_name}")
-        }
-    }
-
-    /// Whether the service had forgotten a pinned key between two effects, sooner than the harness assumed.
-    ///
-    /// For example, the harness assumes that keys last 24 h (`key_lifetime`), and resends after 2 h. The service keeps
-    /// them for only 1 h (`retention`). A service that stores no keys counts as forgetting them at once.
-    fn has_key_expired_early(self, original: &Charge, duplicate: &Charge) -> bool {
-        let Some(pin) = self.trace.spec().key_source_of(duplicate.agent).pin_options() else { return false };
-        let contract = &self.trace.scenario().contract;
-        let limit = if contract.stores_keys() { contract.retention.limit() } else { Some(SimDuration::ZERO) };
-        // Without a limit, the service keeps its keys for ever.
-        let Some(retention) = limit else { return false };
-
-        let time_between = original.at.max(duplicate.at).since(original.at.min(duplicate.at));
-        let has_expired = retention <= time_between;
-        let is_shorter_than_assumed = retention < pin.key_lifetime;
-        original.key == duplicate.key && has_expired && is_shorter_than_assumed
     }
 }
 

@@ -1,24 +1,18 @@
-//! A strategy as pseudocode, generated from its data.
-//!
-//! With a pinned key, the code also shows the record, `op`. This is the code for a single agent with a pinned key:
+//! A strategy as pseudocode, generated from its data. For example, a strategy with a new key per attempt can give:
 //!
 //! ```text
-//! op = pin("task-42", args)
-//! for attempt in 1 to 3:
-//!   if amount changed or key too old: break
-//!   send(op.key, op.args)  # waits 30 s
-//!   if success: return "completed"
-//!   if all attempts refused: return "failed"
-//!   if refused: return "unknown: escalate"
-//!   sleep(1s)
-//! return "unknown: escalate"
+//! for attempt in 1 to 3:              Loop
+//!   key = new_key()                   KeyInLoop
+//!   send(key, args)  # waits 30 s     Call
+//!   if success: return "completed"    Complete
+//!   if refused: return "failed"       Fail
+//!   sleep(1s)                         Backoff
+//! return "failed"                     Exhausted
 //! ```
 //!
-//! A refusal of only the latest attempt gives "unknown", because an earlier attempt may have charged.
-//!
-//! Each line is generated with a [`HarnessLineId`], which decides its position and its indentation. A `Reaction` is
-//! what the strategy does about the result of a call: retry, or report one of the three statuses.
+//! Each line has a [`HarnessLineId`], shown on the right, which decides its position and its indentation.
 
+mod exits;
 mod position;
 mod record;
 mod return_line;
@@ -39,7 +33,7 @@ use super::Statement;
 pub(super) enum HarnessLineId {
     /// The SDK's own retries: `sdk.max_retries = 2`.
     SdkRetries,
-    /// `op = pin("task-42", args)`, or another key that is made once.
+    /// A key that is made once. For a pinned key, the line is `op = pin("task-42", args)`, and `op` is the record.
     KeyBeforeLoop,
     Loop,
     /// The model changes the arguments of a retry: `if attempt >= 2: args = new_args()`.
@@ -90,7 +84,6 @@ impl HarnessLineId {
 /// A condition that would be wider than this uses short names, such as `429` for `rate limited`.
 const CONDITION_COLUMNS: usize = 32;
 const TIMEOUT: MessageNames = single_name("timeout");
-const LOOKUP_FAILED: MessageNames = single_name("lookup failed");
 /// The most columns of an operation ID in the code.
 const ID_COLUMNS: usize = 24;
 
@@ -136,9 +129,11 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<HarnessLineId
     if let Some(query) = lookup_query(strategy.verify) {
         lines.push((HarnessLineId::Verify, format!("if lookup({query}): return \"completed\"")));
     }
-    match run.key_source().pin_options() {
-        Some(pin) => lines.extend(record::lines(run, pin)),
-        None => lines.extend(exits_without_record(strategy)),
+    if let Some(pin) = run.key_source().pin_options() {
+        lines.extend(record::checks_before_attempt(run, pin));
+        lines.extend(exits::with_record(strategy, pin));
+    } else {
+        lines.extend(exits::without_record(strategy));
     }
 
     lines.sort_by_key(|(id, _)| *id);
@@ -147,32 +142,22 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<HarnessLineId
 
 fn indented_statement(run: &RunSpec, id: HarnessLineId, text: String) -> Statement<HarnessLineId> {
     let text = if id.is_in_loop() { format!("  {text}") } else { text };
-    let is_hidden_first = run.key_source().pin_options().is_some_and(|pin| record::is_hidden_first(id, pin));
-    Statement { id, text, flaw: None, is_hidden_first }
+    Statement { id, text, flaw: None, is_hidden_first: is_dropped_first_if_crowded(run, id) }
 }
 
-/// The lines that end the task without a success.
-fn exits_without_record(strategy: &Strategy) -> Vec<(HarnessLineId, String)> {
-    let mut lines = Vec::new();
-    for (id, reaction) in [(HarnessLineId::Fail, Reaction::Fail), (HarnessLineId::Escalate, Reaction::Escalate)] {
-        let results = results_leading_to(strategy, &[reaction]);
-        if !results.is_empty() {
-            lines.push((id, exit_line(&results, reaction)));
-        }
+/// A pinned key makes the listing long, so its less important lines give way if the listing does not fit its area.
+fn is_dropped_first_if_crowded(run: &RunSpec, id: HarnessLineId) -> bool {
+    let Some(pin) = run.key_source().pin_options() else { return false };
+    match id {
+        // If the strategy sets a lifetime other than the default, the reader needs to see where it is checked.
+        HarnessLineId::CannotResend => pin.key_lifetime == PinOptions::DEFAULT_KEY_LIFETIME,
+        HarnessLineId::ArgsChanged
+        | HarnessLineId::RecordCompleted
+        | HarnessLineId::RecordFailed
+        | HarnessLineId::Escalate
+        | HarnessLineId::Backoff => true,
+        _ => false,
     }
-    if let Some(reaction) = after_failed_lookup(strategy) {
-        lines.push((HarnessLineId::LookupFailed, exit_line(&[LOOKUP_FAILED], reaction)));
-    }
-    lines.push((HarnessLineId::Exhausted, code_for(after_last_attempt(strategy)).to_owned()));
-    lines
-}
-
-/// How a failed lookup ends the task, if it does.
-fn after_failed_lookup(strategy: &Strategy) -> Option<Reaction> {
-    if strategy.verify == Verify::None || strategy.on_unverified == Reaction::Retry {
-        return None;
-    }
-    Some(strategy.on_unverified)
 }
 
 const fn after_last_attempt(strategy: &Strategy) -> Reaction {

@@ -54,7 +54,7 @@ impl RunFacts<'_> {
     }
 
     /// Whether the operation would have had more effects with a hashed key instead of the pinned key.
-    pub(super) fn pinning_prevents_duplicate(self) -> bool {
+    pub(super) fn hash_would_make_more_effects(self) -> bool {
         self.holds_with_hashed_key(|hashed| hashed.effect_count() > self.effect_count())
     }
 
@@ -64,7 +64,7 @@ impl RunFacts<'_> {
     }
 
     /// Whether more requests would have been sent with a hashed key instead of the pinned key.
-    pub(super) fn pinning_prevents_request(self) -> bool {
+    pub(super) fn hash_would_send_more_requests(self) -> bool {
         self.holds_with_hashed_key(|hashed| hashed.total_request_count() > self.total_request_count())
     }
 

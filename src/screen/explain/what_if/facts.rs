@@ -152,7 +152,7 @@ impl<'a> RunFacts<'a> {
     }
 
     /// Whether every operation has as many effects as in the other run, and every agent the same outcome.
-    pub(super) fn ends_like(self, other: Self) -> bool {
+    pub(super) fn has_same_counts_and_outcomes_as(self, other: Self) -> bool {
         self.trace.tally().by_task == other.trace.tally().by_task && self.trace.kinds() == other.trace.kinds()
     }
 

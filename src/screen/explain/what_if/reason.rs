@@ -8,6 +8,8 @@
 mod agents;
 mod keys;
 mod responses;
+mod rewording;
+mod second_operation;
 
 use retryscope_core::internal::caveat::Caveat;
 use retryscope_core::internal::spec::HasSpec as _;
@@ -35,9 +37,9 @@ pub(crate) fn of_run(question: WhatIfQuestion, original: &Trace, changed: &Trace
         WhatIfQuestion::Restart => agents::restart_reason(before, after),
         WhatIfQuestion::IgnoredKeys => keys::ignored_keys(before, after),
         WhatIfQuestion::SlowService => responses::slow_service(after),
-        WhatIfQuestion::Rewording => keys::rewording_reason(before, after),
+        WhatIfQuestion::Rewording => rewording::reason(before, after),
         WhatIfQuestion::KeyExpiry => keys::key_expiry(before, after),
-        WhatIfQuestion::SecondOperation => agents::second_operation_reason(after),
+        WhatIfQuestion::SecondOperation => second_operation::reason(after),
         WhatIfQuestion::SecondWorker => agents::second_worker_reason(after),
         WhatIfQuestion::ErrorAfterEffect => responses::error_after_effect(after),
         WhatIfQuestion::LongerTimeout => responses::longer_timeout(before, after),

@@ -6,26 +6,92 @@
 //! The presets wait 30 s, so they might look safer than "mine" for that reason alone. For a fair comparison, a grid can
 //! *share* three settings of the user's strategy with the presets: its timeout, whether the agent crashes, and whether
 //! the model rewords a retry. If the timeout is shared, all five columns wait 10 s.
-//!
-//! | Constructor | Shares |
-//! |---|---|
-//! | `with_unchanged_presets` | Nothing |
-//! | `around` | The timeout |
-//! | `with_presets_adapted_to`, `around_edited_spec` | All three settings |
 
 use std::sync::{Arc, OnceLock};
 
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec, crash_and_rewording_of_strategy};
 use retryscope_core::model::by_name::Preset as _;
-use retryscope_core::model::{Contract, Fault, SimDuration, Time};
+use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Time};
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::Trace;
 
 use super::circumstances::GridCircumstances;
 use super::column::StrategyColumn;
 use super::column_list::list_columns;
-use super::specs::UserSpecs;
+use super::specs::OtherAgentsKeys;
+use super::user_specs::UserSpecs;
 use super::{Cell, Grid, Sets};
+
+impl Grid {
+    /// The grid for `spec` in which the presets keep their own settings, as in a lesson's summary.
+    pub(crate) fn with_unchanged_presets(spec: &RunSpec) -> Self {
+        GridBuilder::new(spec).build(spec)
+    }
+
+    /// The grid for `spec` that shares its timeout, crash and rewording with the presets.
+    pub(crate) fn with_presets_adapted_to(spec: &RunSpec) -> Self {
+        GridBuilder::new(spec).share_timeout(spec).share_crash_and_rewording(spec).build(spec)
+    }
+
+    /// The grid for an existing run, either simulated or recorded from a real client. It shares only the timeout.
+    ///
+    /// The app starts with this grid. Unless it shows a lesson page or a recording, the walkthrough then shares the
+    /// other two settings by calling `with_shared_crash_and_rewording`.
+    pub fn around(run: Trace) -> Self {
+        let spec = run.spec();
+        let mut grid = GridBuilder::new(spec).share_timeout(spec).build(spec);
+        let is_recorded = run.observed().is_some();
+        if is_recorded {
+            grid.seen = Some(Arc::new(run));
+            grid.shows_seen = true;
+        } else {
+            // Cache the trace, so that its cell need not be simulated again.
+            let index = grid.index(grid.chosen);
+            grid.traces[index] = Some(Arc::new(run)).into();
+        }
+        grid
+    }
+
+    /// The grid for an edited scenario, which shares all three settings. The scenario as opened stays selectable.
+    pub(crate) fn around_edited_spec(&self, latest: &RunSpec) -> Self {
+        let mut builder = GridBuilder::new(latest).share_timeout(latest).share_crash_and_rewording(latest);
+        let opened = self.user_specs().opened;
+        builder.user_specs.opened = replace_parts_with_same_name(&opened, latest);
+        builder.build(latest)
+    }
+
+    pub(super) fn to_builder(&self) -> GridBuilder {
+        GridBuilder {
+            preset_sets: self.sets.clone(),
+            user_specs: self.user_specs(),
+            circumstances: self.circumstances.clone(),
+            preset_timeout: self.preset_timeout,
+        }
+    }
+
+    /// Rebuilds this grid with another contract or other presets. The selection is kept if possible.
+    ///
+    /// Like every rebuilt grid, the result holds no recorded run. The app hands that run over whenever it replaces a
+    /// grid, so the flag `shows_seen` is kept.
+    pub(crate) fn with_contract_and_sets(&self, contract: Contract, preset_sets: Sets) -> Self {
+        let chosen_run =
+            self.spec_without_circumstances(self.chosen).edited(|parts| parts.base_scenario.contract = contract);
+        let grid = GridBuilder { preset_sets, ..self.to_builder() }.build(&chosen_run);
+        let cursor = self.matching_cell_in(&grid, self.cursor());
+        Self { choice: cursor, shows_seen: self.shows_seen, ..grid }
+    }
+
+    /// Rebuilds this grid to share the chosen strategy's crash and rewording. `None` if the grid stays as it is.
+    pub(crate) fn with_shared_crash_and_rewording(&self) -> Option<Self> {
+        let chosen_run = self.spec_without_circumstances(self.chosen);
+        let is_already_shared = self.circumstances.has_any_from_user_strategy();
+        let has_nothing_to_share = crash_and_rewording_of_strategy(chosen_run.base_scenario()).is_empty();
+        if self.has_recorded_run() || is_already_shared || has_nothing_to_share {
+            return None;
+        }
+        Some(self.to_builder().share_crash_and_rewording(&chosen_run).build(&chosen_run))
+    }
+}
 
 /// The inputs of a grid. To change one, take them out with `Grid::to_builder`, and `build` a new grid.
 pub(super) struct GridBuilder {
@@ -56,7 +122,7 @@ impl GridBuilder {
     }
 
     fn share_crash_and_rewording(mut self, spec: &RunSpec) -> Self {
-        self.circumstances.from_user_strategy = crash_and_rewording_of_strategy(spec.base_scenario());
+        self.circumstances.share_from_strategy_of(spec);
         self
     }
 
@@ -85,32 +151,26 @@ impl GridBuilder {
         };
         let cell_count = strategies.len() * faults.len();
 
-        // The terse field names, such as `own` and `seen`, are released.
+        let cursor = chosen_cell;
+        let recorded_run = None;
         let mut grid = Grid {
             base: chosen_run.base_scenario().clone(),
-            other_agents_keys: without_drift(chosen_run),
-
-            // The user's scenario is stored twice: as plain scenarios for the public API, and as whole specs.
-            own: [&user_specs.opened, &user_specs.latest].map(|spec| spec.base_scenario().clone()),
-            user_specs,
-
-            sets: preset_sets,
             strategies,
             column_keys,
             faults,
+            other_agents_keys: OtherAgentsKeys::of(chosen_run),
             circumstances,
             preset_timeout,
 
-            // The cell whose run is open.
-            chosen: chosen_cell,
-            // The cursor on the Summary screen.
-            choice: chosen_cell,
-            // The time that was requested at the last switch between cells, and the time that was then shown.
-            clock: [Time::ZERO; 2],
+            sets: preset_sets,
+            own: user_specs.scenarios().map(Scenario::clone),
+            own_as_specs: user_specs,
 
-            // A real client's recorded run, and whether that run is on screen.
-            seen: None,
+            chosen: chosen_cell,
+            choice: cursor,
+            seen: recorded_run,
             shows_seen: false,
+            clock: [Time::ZERO; 2],
 
             // `outcomes` is filled below. The other two fields are caches, which are filled on first use.
             outcomes: Vec::new(),
@@ -120,74 +180,6 @@ impl GridBuilder {
         let mut simulator = Simulator::default();
         grid.outcomes = grid.cells().map(|cell| grid.spec(cell).outcome_with(&mut simulator).ok()).collect();
         grid
-    }
-}
-
-impl Grid {
-    /// The grid for `spec` in which the presets keep their own settings, as in a lesson's summary.
-    pub(crate) fn with_unchanged_presets(spec: &RunSpec) -> Self {
-        GridBuilder::new(spec).build(spec)
-    }
-
-    /// The grid for `spec` that shares its timeout, crash and rewording with the presets.
-    pub(crate) fn with_presets_adapted_to(spec: &RunSpec) -> Self {
-        GridBuilder::new(spec).share_timeout(spec).share_crash_and_rewording(spec).build(spec)
-    }
-
-    /// The grid for an existing run, either simulated or recorded from a real client. It shares only the timeout.
-    pub fn around(run: Trace) -> Self {
-        let spec = run.spec();
-        let mut grid = GridBuilder::new(spec).share_timeout(spec).build(spec);
-        let is_recorded = run.observed().is_some();
-        if is_recorded {
-            grid.seen = Some(Arc::new(run));
-            grid.shows_seen = true;
-        } else {
-            // Cache the trace, so that its cell need not be simulated again.
-            let index = grid.index(grid.chosen);
-            grid.traces[index] = Some(Arc::new(run)).into();
-        }
-        grid
-    }
-
-    /// The grid for an edited scenario, which shares all three settings. The scenario as opened stays selectable.
-    pub(crate) fn around_edited_spec(&self, latest: &RunSpec) -> Self {
-        let mut builder = GridBuilder::new(latest).share_timeout(latest).share_crash_and_rewording(latest);
-        let opened = self.current_user_specs().opened;
-        builder.user_specs.opened = replace_parts_with_same_name(&opened, latest);
-        builder.build(latest)
-    }
-
-    pub(super) fn to_builder(&self) -> GridBuilder {
-        GridBuilder {
-            preset_sets: self.sets.clone(),
-            user_specs: self.current_user_specs(),
-            circumstances: self.circumstances.clone(),
-            preset_timeout: self.preset_timeout,
-        }
-    }
-
-    /// Rebuilds this grid with another contract or other presets. The selection is kept if possible.
-    ///
-    /// Like every rebuilt grid, the result holds no recorded run. The app hands that run over whenever it replaces a
-    /// grid, so the flag `shows_seen` is kept.
-    pub(crate) fn with_contract_and_sets(&self, contract: Contract, preset_sets: Sets) -> Self {
-        let chosen_run =
-            self.spec_without_circumstances(self.chosen).edited(|parts| parts.base_scenario.contract = contract);
-        let grid = GridBuilder { preset_sets, ..self.to_builder() }.build(&chosen_run);
-        let cursor = self.matching_cell_in(&grid, self.cursor());
-        Self { choice: cursor, shows_seen: self.shows_seen, ..grid }
-    }
-
-    /// Rebuilds this grid to share the chosen strategy's crash and rewording. `None` if the grid stays as it is.
-    pub(crate) fn with_shared_crash_and_rewording(&self) -> Option<Self> {
-        let chosen_run = self.spec_without_circumstances(self.chosen);
-        let is_already_shared = !self.circumstances.from_user_strategy.is_empty();
-        let has_nothing_to_share = crash_and_rewording_of_strategy(chosen_run.base_scenario()).is_empty();
-        if self.has_recorded_run() || is_already_shared || has_nothing_to_share {
-            return None;
-        }
-        Some(self.to_builder().share_crash_and_rewording(&chosen_run).build(&chosen_run))
     }
 }
 
@@ -206,17 +198,11 @@ fn replace_parts_with_same_name(opened: &RunSpec, latest: &RunSpec) -> RunSpec {
     })
 }
 
-/// Makes `spec` cheaper to clone. Each cell clones it to get the other agents' keys.
-fn without_drift(spec: &RunSpec) -> RunSpec {
-    // A drift can hold long arguments, which are slow to clone. It can go, because each cell replaces the strategy.
-    spec.edited(|parts| parts.base_scenario.strategy.drift = None)
-}
-
 /// The preset faults, and then any other fault of the user's scenarios.
 fn list_rows(sets: &Sets, user_specs: &UserSpecs) -> Vec<Fault> {
     let mut faults = sets.faults.clone();
     let extra_presets = if sets.every_fault { Fault::known() } else { &[] };
-    let user_faults = [&user_specs.opened, &user_specs.latest].map(|spec| &spec.base_scenario().fault);
+    let user_faults = user_specs.scenarios().map(|scenario| &scenario.fault);
     for fault in extra_presets.iter().chain(user_faults) {
         find_or_push(&mut faults, fault);
     }

@@ -1,13 +1,8 @@
 //! The circumstances that a grid of strategies and faults adds to every one of its runs.
 //!
-//! They have two sources. Most are *chosen*, in a file or on the "What if" screen. The others are *shared* from the
-//! user's strategy, to make the comparison fair. For example, if that strategy crashes after 10 s, every other strategy
-//! does too. The user's strategy stays as it is, and the other strategies get the closest circumstance:
-//!
-//! | The user's strategy has | The other strategies get |
-//! |---|---|
-//! | A `crash` | `Circumstance::Restart` |
-//! | A `drift` that rewords retries | `Circumstance::Rewording`, which also rewords the first call after a restart |
+//! Most are *chosen*, in a file or on the "What if" screen. A crash or a rewording can also be *shared* from the user's
+//! strategy, to make the comparison fair. For example, if that strategy has a `crash` after 10 s, every other strategy
+//! gets a `Circumstance::Restart` after 10 s.
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{RunSpec, SpecParts, crash_and_rewording_of_strategy};
@@ -17,17 +12,25 @@ use super::Grid;
 #[derive(Clone, Debug)]
 pub(super) struct GridCircumstances {
     chosen: Vec<Circumstance>,
-    /// The candidates for sharing, already converted to circumstances. `should_share` decides on each.
-    /// The list is empty until `GridBuilder` fills it.
-    pub(super) from_user_strategy: Vec<Circumstance>,
+    /// The crash and the rewording of the user's strategy. `should_share` decides on each.
+    from_user_strategy: Vec<Circumstance>,
     /// Whether runs lose their `expect`, the result that the user's file predicts. A change on the What if screen sets
     /// this, because the prediction may no longer hold.
     pub(super) clears_expectation: bool,
 }
 
 impl GridCircumstances {
+    /// Takes the circumstances of `spec` as chosen, and shares nothing.
     pub(super) fn of(spec: &RunSpec) -> Self {
         Self { chosen: spec.circumstances().to_vec(), from_user_strategy: Vec::new(), clears_expectation: false }
+    }
+
+    pub(super) fn share_from_strategy_of(&mut self, user_spec: &RunSpec) {
+        self.from_user_strategy = crash_and_rewording_of_strategy(user_spec.base_scenario());
+    }
+
+    pub(super) const fn has_any_from_user_strategy(&self) -> bool {
+        !self.from_user_strategy.is_empty()
     }
 
     /// Adds a circumstance, in place of any earlier one of its kind.
@@ -76,8 +79,8 @@ impl GridCircumstances {
             return false;
         }
 
-        // A `Rewording` changes an agent's first call after starting over, but the user's `drift` does not. Sharing
-        // would then give the other strategies a harder test than the user's.
+        // A rewording is shared only if no agent starts over. As a circumstance, it would also reword that agent's
+        // first call, which the user's strategy does not. The other strategies would then face a harder test.
         if matches!(candidate, Circumstance::Rewording(_)) {
             let agent_starts_over = self.from_user_strategy.iter().chain(&self.chosen).any(starts_operation_over);
             return !agent_starts_over;

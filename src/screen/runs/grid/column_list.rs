@@ -2,18 +2,6 @@
 //!
 //! For example, the user's strategy "mine" gives five columns: four presets and "mine". If "mine" times out after 10 s,
 //! the presets can be given that timeout too, so that none looks safe by waiting longer. This is the *shared timeout*.
-//!
-//! A [`StrategyColumn`] holds a strategy, and the kind of its key, such as hashed or pinned. No strategy is listed
-//! twice. If one is added again, the new column *replaces* the existing column, in the same position:
-//!
-//! | Existing column | New column | Result |
-//! |---|---|---|
-//! | "mine" with a hashed key | "mine" with a pinned key | Replaced, if the name and all other settings are equal |
-//! | `pinned-key` | `hashed-key` | Two columns, because the names differ |
-//! | `naive-retry` with 30 s | `naive-retry` with 10 s | Two columns, because the timeouts differ |
-//!
-//! There is one exception. `pinned-key` and its older form, `pinned-intent-key`, count as one preset despite their
-//! names.
 
 use retryscope_core::internal::spec::Policy;
 use retryscope_core::model::by_name::Preset as _;
@@ -36,33 +24,32 @@ pub(super) fn list_columns(
     shared_timeout: Option<SimDuration>,
 ) -> Vec<StrategyColumn> {
     let mut columns = preset_columns(presets, shared_timeout);
-
-    // If a `PerIntent` key is neither hashed nor pinned, a reworded retry could carry the old key or a new one. Such a
-    // column's outcomes would be guesses, so it is left out if the model rewords.
-    let is_left_out = |column: &StrategyColumn| model_rewords && column.is_ambiguous_under_rewording();
-    columns.retain(|column| !is_left_out(column));
+    let mut user_columns: Vec<&StrategyColumn> = user_columns.iter().collect();
 
     if model_rewords {
+        // If a `PerIntent` key is neither hashed nor pinned, a reworded retry could carry the old key or a new one.
+        // Such a column's outcomes would be guesses, so it is left out.
+        columns.retain(|column| !column.is_ambiguous_under_rewording());
+        user_columns.retain(|column| *column == chosen || !column.is_ambiguous_under_rewording());
+
         // A rewording breaks a hashed key but not a pinned one. To show that, the grid needs a hashed key.
-        let has_hashed_key = columns.iter().chain(user_columns).chain([chosen]).any(StrategyColumn::is_hashed);
+        let has_hashed_key =
+            columns.iter().chain(user_columns.iter().copied()).chain([chosen]).any(StrategyColumn::is_hashed);
         if !has_hashed_key {
             columns.push(StrategyColumn::hashed().with_timeout(shared_timeout));
         }
     }
 
     for column in user_columns {
-        if column == chosen {
-            // This only reserves the chosen column's position. The column is added again after the loop.
-            replace_or_push(&mut columns, column.clone());
-        } else if !is_left_out(column) {
-            // A preset gets the shared timeout even if the user opened it. Otherwise, `naive-retry` could appear twice:
-            // with the shared 10 s, and with its own 30 s.
-            let new_timeout = if is_preset(presets, &column.strategy) { shared_timeout } else { None };
-            replace_or_push(&mut columns, column.clone().with_timeout(new_timeout));
-        }
+        // A preset gets the shared timeout even if the user opened it. Otherwise, `naive-retry` could appear twice:
+        // with the shared 10 s, and with its own 30 s.
+        let is_unchosen_preset = column != chosen && is_unchanged_preset(presets, &column.strategy);
+        let column = if is_unchosen_preset { column.clone().with_timeout(shared_timeout) } else { column.clone() };
+        replace_or_push(&mut columns, column);
     }
 
-    // Add the chosen column last, so that no other column can replace it.
+    // Add the chosen column last, because the loop may have replaced it. For example, the user has chosen "mine" as it
+    // was opened, with a hashed key, and the edited version differs only by a pinned key.
     replace_or_push(&mut columns, chosen.clone());
     columns
 }
@@ -80,9 +67,7 @@ fn preset_columns(presets: &ShownPresets, timeout: Option<SimDuration>) -> Vec<S
     columns
 }
 
-/// Whether `strategy` is one of the `presets`, with none of its settings changed.
-fn is_preset(presets: &ShownPresets, strategy: &Strategy) -> bool {
-    // Unlike `==`, this comparison also matches `pinned-key` with `pinned-intent-key`.
+fn is_unchanged_preset(presets: &ShownPresets, strategy: &Strategy) -> bool {
     presets.strategies.iter().any(|preset| Policy::is_same_strategy(preset, strategy))
 }
 
@@ -94,8 +79,10 @@ fn replace_or_push(columns: &mut Vec<StrategyColumn>, column: StrategyColumn) {
     }
 }
 
-/// Finds the column whose strategy has the same name and settings. Failing that, `pinned-key` and `pinned-intent-key`
-/// match each other, if their timeouts are equal.
+/// Finds the column whose strategy has the same name and settings, whether its key is hashed or pinned.
+///
+/// Failing that, `pinned-key` matches its older form, `pinned-intent-key`, if their timeouts are equal.
+/// `Policy::is_same_strategy` would match those two only with their default timeout, and not with a shared one.
 fn index_of_same_strategy(columns: &[StrategyColumn], column: &StrategyColumn) -> Option<usize> {
     let exact_match = columns.iter().position(|other| other.strategy == column.strategy);
     exact_match.or_else(|| columns.iter().position(|other| other.is_same_pinned_key_preset(column)))

@@ -1,19 +1,10 @@
-//! A [`Grid`] stores only the parts of its specs. This file puts them together.
+//! Puts together the spec of one cell of a [`Grid`], which has a column for each strategy and a row for each fault.
 //!
-//! A grid has a column for each strategy, and a row for each fault. A cell's spec has these parts:
-//!
-//! | Part | Comes from |
-//! |---|---|
-//! | The scenario | The grid's `base` scenario, with the column's strategy and the row's fault |
-//! | The first agent's *key source*, which says how it makes its key | The column |
-//! | The key sources of any other agents | The grid's `other_agents_keys`, a spec that is stored only for them |
-//! | The circumstances, such as a restart | The grid. They are the same for every cell. |
-//!
-//! `spec.edited(|parts| …)` returns a copy of a spec, in which the closure has changed some parts.
-//!
-//! The end of the file has [`UserSpecs`], in which the grid keeps the user's own scenario.
+//! For example, the cell for `hashed-key` under `lost-ack` takes its strategy and its hashed key from the column, and
+//! its fault from the row. Everything else is the same in all cells: the rest of the `base` scenario, the keys of any
+//! other agents, and the circumstances.
 
-use retryscope_core::internal::spec::{KeySource, Policy, RunSpec};
+use retryscope_core::internal::spec::{KeySource, Policy, RunSpec, SpecParts};
 use retryscope_core::model::{Scenario, Strategy};
 
 use super::circumstances::GridCircumstances;
@@ -26,26 +17,24 @@ impl Grid {
     }
 
     pub(super) fn spec_without_circumstances(&self, cell: Cell) -> RunSpec {
-        let strategy = &self.strategies[cell.strategy];
+        self.other_agents_keys
+            .spec_for(self.base_scenario_of(cell), |parts| self.set_key_of_column(cell.strategy, parts))
+    }
 
-        // Only the other agents' key sources are kept from this spec. Everything else is replaced.
-        self.other_agents_keys.edited(|parts| {
-            parts.base_scenario = self.base_scenario_of(cell);
-            parts.circumstances.clear();
-
-            match self.column_keys.get(cell.strategy) {
-                // A pinned key's source lists the material arguments, which depend on the run. So the column
-                // `pinned-key` stores no source, and `pin_key` makes one for this run.
-                Some(ColumnKey::PinnedKeyPreset) => parts.pin_key(),
-                // Every other column stores one key source for all its runs.
-                Some(ColumnKey::Source(source)) if makes_key_for(source, strategy) => {
-                    parts.set_key_source(source.clone());
-                }
-                // If the column's key does not suit the strategy, or is missing, derive a key from the strategy. This
-                // happens if a user of the library changes the public `strategies` after the grid was built.
-                Some(ColumnKey::Source(_)) | None => parts.set_key_source(Policy::from_strategy(strategy.clone()).key),
+    fn set_key_of_column(&self, column: usize, parts: &mut SpecParts) {
+        let strategy = &self.strategies[column];
+        match self.column_keys.get(column) {
+            // A pinned key's source lists the material arguments, which depend on the run. So the column
+            // `pinned-key` stores no source, and `pin_key` makes one for this run.
+            Some(ColumnKey::PinnedKeyPreset) => parts.pin_key(),
+            // Every other column stores one key source for all its runs.
+            Some(ColumnKey::Source(source)) if makes_key_for(source, strategy) => {
+                parts.set_key_source(source.clone());
             }
-        })
+            // If the column's key does not suit the strategy, or is missing, derive a key from the strategy. This
+            // happens if a user of the library changes the public `strategies` after the grid was built.
+            Some(ColumnKey::Source(_)) | None => parts.set_key_source(Policy::from_strategy(strategy.clone()).key),
+        }
     }
 
     fn base_scenario_of(&self, cell: Cell) -> Scenario {
@@ -73,8 +62,8 @@ impl Grid {
         }
         spec.edited(|parts| {
             circumstances.add_to(parts);
-            // List the material arguments again, because the circumstances can change them. The task's free text is
-            // never material, and another text stops being material if the model only rewords it.
+            // List the material arguments again, because the circumstances can change them. For example, an e-mail's
+            // `subject` stops being material if the model only rewords it.
             if self.column_keys.get(cell.strategy) == Some(&ColumnKey::PinnedKeyPreset) {
                 parts.pin_key();
             }
@@ -95,40 +84,24 @@ impl Grid {
     }
 }
 
-/// The scenario that the user gave to the program, as it was opened and after the latest edit.
-///
-/// The grid's `base` starts as a copy of that scenario, but changes if the user selects another contract, for example.
-/// These specs keep the user's own settings available.
+/// How the agents after the first make their keys. The core lets us copy those keys only as part of a whole spec.
 #[derive(Clone, Debug)]
-pub(super) struct UserSpecs {
-    pub(super) opened: RunSpec,
-    pub(super) latest: RunSpec,
-}
+pub(super) struct OtherAgentsKeys(RunSpec);
 
-impl Grid {
-    /// The user's specs, including any change that was made through the public API.
-    ///
-    /// The grid stores them twice: as plain scenarios in the public `Grid::own`, and as whole specs in the private
-    /// `Grid::user_specs`. Code outside this crate can change only `Grid::own`, so the scenarios are taken from there.
-    pub(super) fn current_user_specs(&self) -> UserSpecs {
-        let [opened, latest] = &self.own;
-        UserSpecs {
-            opened: with_scenario(&self.user_specs.opened, opened),
-            latest: with_scenario(&self.user_specs.latest, latest),
-        }
+impl OtherAgentsKeys {
+    pub(super) fn of(spec: &RunSpec) -> Self {
+        // Every cell clones this spec. Its drift is never read, and can hold long arguments that are slow to clone.
+        Self(spec.edited(|parts| parts.base_scenario.strategy.drift = None))
     }
 
-    /// Replaces the opened version of the user's scenario, after its file was reloaded. The latest edit stays.
-    pub(crate) fn set_scenario_from_file(&mut self, reloaded: RunSpec) {
-        // `own` and `user_specs` each hold a copy, so update both.
-        let [opened, _latest] = &mut self.own;
-        *opened = reloaded.base_scenario().clone();
-        self.user_specs.opened = reloaded;
+    /// The spec of `scenario` with these keys, and without circumstances.
+    fn spec_for(&self, scenario: Scenario, set_first_agents_key: impl FnOnce(&mut SpecParts)) -> RunSpec {
+        self.0.edited(|parts| {
+            parts.base_scenario = scenario;
+            parts.circumstances.clear();
+            set_first_agents_key(parts);
+        })
     }
-}
-
-fn with_scenario(spec: &RunSpec, scenario: &Scenario) -> RunSpec {
-    spec.edited(|parts| parts.base_scenario = scenario.clone())
 }
 
 /// Whether `source` makes the kind of key that the strategy asks for, such as a new key per attempt.

@@ -1,15 +1,11 @@
 //! Divides playback into *holds*, in which the simulated clock stands still, and *movements*, in which it advances.
 //!
-//! The *range* is the period of simulated time that plays. Playback goes from one [`PlaybackInstant`] to the next.
-//! There is an instant at each end of the range, at each event, and at the *stop*, where a lesson page waits for the
-//! speaker. The first hold is the *lead-in*, and the last is the *lead-out*.
+//! ```text
+//! 00:00 request sent               00:02 charge made          00:04 end
+//! lead-in, hold ---- movement ---> hold ------ movement ----> lead-out
+//! ```
 //!
 //! Each hold or movement is a [`Segment`], and the [`Pace`] says how long it plays.
-//!
-//! ```text
-//! 00:00 request sent               00:02 charge made                00:04 end
-//! lead-in, hold ---- movement ---> stop, hold ------ movement ----> lead-out
-//! ```
 
 use std::time::Duration;
 
@@ -27,10 +23,13 @@ use crate::runs::pace::{Pace, Picture};
 /// Playback is scaled so that one latency always plays for the same time. On a very fast network, even a gap of 10 ms
 /// would then seem long, and be fast-forwarded. So any lower latency counts as this much.
 const LATENCY_MIN: SimDuration = SimDuration::ms(100);
-/// A stop plays for a moment, so that playback does not count as finished while it waits at the end of the range.
+/// A *stop* is the point at which a lesson page waits for the speaker. It plays for a moment, so that playback does not
+/// count as finished while it waits at the very end.
 const STOP_LENGTH: Duration = Duration::from_millis(1);
 
-/// The segments of a range, in order and without gaps.
+/// The segments that play a range of simulated time, in order and without gaps.
+///
+/// Playback moves from instant to instant. An instant combines all events and harness steps that have the same time.
 pub(super) fn divide_range(runs: &[&Trace], pace: &Pace, range: PlaybackRange) -> Vec<Segment> {
     if range.start == range.end && range.stop.is_none() {
         return Vec::new();
@@ -47,14 +46,15 @@ pub(super) fn divide_range(runs: &[&Trace], pace: &Pace, range: PlaybackRange) -
         // Only the lead-out follows the last instant.
         let Some(next) = instants.get(index + 1) else { break };
 
-        if instant.has_activity {
+        // The range's start and its stop are instants even if nothing happens then, as in the middle of a wait.
+        if instant.has_event_or_step {
             segments.push(hold_at(instant, pace, range));
         }
 
         let mut movements = movements(instant, next, pace, latency);
         // If a request with a key leaves at the stop, playback pauses just before the request arrives. The audience can
-        // then compare its key with the earlier one. Any activity at the stop is taken to be that request's departure.
-        let keyed_request_leaves = instant.has_activity && next.keyed_request_arrives;
+        // then compare its key with the earlier one. Anything that happens at the stop counts as that departure.
+        let keyed_request_leaves = instant.has_event_or_step && next.keyed_request_arrives;
         if is_stop && keyed_request_leaves {
             hold_before_arrival(&mut movements, pace.key_comparison_hold);
         }

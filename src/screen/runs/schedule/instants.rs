@@ -20,7 +20,7 @@ use crate::runs::pace::Pace;
 pub(super) struct PlaybackInstant {
     pub(super) at: Time,
     /// False if nothing happens, as when playback starts in the middle of a wait.
-    pub(super) has_activity: bool,
+    pub(super) has_event_or_step: bool,
     /// How long playback holds the clock still for the events.
     pub(super) hold_duration: Duration,
     pub(super) has_caption: bool,
@@ -54,7 +54,7 @@ pub(super) fn in_range(runs: &[&Trace], pace: &Pace, range: PlaybackRange) -> Ve
             let hold_duration = if is_decision { pace.turning_point_hold } else { Duration::ZERO };
             let harness_blocks_call = matches!(step.kind, StepKind::BlocksRepeat | StepKind::BlocksChangedCall(_));
             instants.push(PlaybackInstant {
-                has_activity: true,
+                has_event_or_step: true,
                 hold_duration,
                 has_caption: is_decision || harness_blocks_call,
                 ..PlaybackInstant::empty(step.at)
@@ -72,7 +72,7 @@ impl PlaybackInstant {
     const fn empty(at: Time) -> Self {
         Self {
             at,
-            has_activity: false,
+            has_event_or_step: false,
             hold_duration: Duration::ZERO,
             has_caption: false,
             has_departure: false,
@@ -92,7 +92,7 @@ impl PlaybackInstant {
         };
         Self {
             at: event.at,
-            has_activity: true,
+            has_event_or_step: true,
             hold_duration,
             has_caption: has_caption(event),
             keyed_request_arrives: is_arrival_of_key(run, event),
@@ -104,7 +104,7 @@ impl PlaybackInstant {
     fn merged(self, other: Self) -> Self {
         Self {
             at: self.at,
-            has_activity: self.has_activity || other.has_activity,
+            has_event_or_step: self.has_event_or_step || other.has_event_or_step,
             hold_duration: self.hold_duration.max(other.hold_duration),
             has_caption: self.has_caption || other.has_caption,
             keyed_request_arrives: self.keyed_request_arrives || other.keyed_request_arrives,

@@ -7,14 +7,14 @@
 //!
 //! `snapshot` is the state of the run at the clock's time.
 
-use retryscope_core::internal::names::headline_in;
+use retryscope_core::internal::names::{Vocabulary, headline_in};
 use retryscope_core::internal::steps;
 use retryscope_core::model::AgentId;
 use retryscope_core::model::text::capital;
 use retryscope_core::trace::world::Activity;
-use retryscope_core::trace::{Delivery, EventKind, Payload};
+use retryscope_core::trace::{Delivery, EventKind, Key, Payload};
 
-use crate::explain::wording::{agent_name, message_name};
+use crate::explain::wording::{agent_name, distinguishing_operation_id, key_name, message_name};
 use crate::stage::scene::Scene;
 
 /// What happens at the clock's time or, between events, what the agent is doing.
@@ -124,5 +124,24 @@ pub(super) fn describe_activity(scene: &Scene<'_>) -> String {
             .event_before(snapshot.at)
             .map_or_else(String::new, |previous_at| headline_in(trace, previous_at, scene)),
         Activity::Nothing => String::new(),
+    }
+}
+
+/// Makes `headline_in` name agents and keys as the stage does.
+impl Vocabulary for Scene<'_> {
+    fn agent(&self, agent: AgentId) -> String {
+        distinguishing_operation_id(self.trace, agent).map_or_else(|| agent.to_string(), str::to_owned)
+    }
+
+    /// The stage's short name for a key, such as `25D8`. If this returns `None`, the key is quoted in full.
+    fn key(&self, key: Key) -> Option<String> {
+        // Short names are used only once a lesson has introduced keys. A `Given` key, which comes from a real client or
+        // is a hash of the arguments, is always quoted in full.
+        let has_short_name = self.mentions_keys && !matches!(key, Key::Given(_));
+        if has_short_name { Some(key_name(self.trace, key)) } else { None }
+    }
+
+    fn mentions_missing_key(&self) -> bool {
+        self.mentions_keys
     }
 }

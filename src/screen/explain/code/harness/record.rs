@@ -1,59 +1,34 @@
-//! Writes the lines of the harness's pseudocode that use a pinned key's record. The pseudocode calls the record `op`.
+//! The lines of the harness's pseudocode that check a pinned key's record, `op`, before each attempt.
 //!
-//! Before an attempt, the harness checks the record, and may return a saved result or stop the call. After an attempt,
-//! it reports "failed" only with proof that no attempt took effect. Without that proof, the report is "unknown".
-//!
-//! A check appears only if the run can need it. Here is the pseudocode of an agent that can restart. Each line that
-//! this file writes has its [`HarnessLineId`] on the right. The caller sorts all lines by those IDs.
+//! A check returns a saved result, or stops the call. It appears only if the run can need it. For example, an agent
+//! that can restart gets three checks. The caller sorts all lines by the [`HarnessLineId`] shown on the right.
 //!
 //! ```text
 //! for attempt in 1 to 3:
-//!   if amount changed: break                     ArgsChanged
-//!   if op has succeeded: return "completed"      RecordCompleted
-//!   if key too old: break                        CannotResend
-//!   send(op.key, op.args)  # waits 30 s
-//!   if success: return "completed"
-//!   if all attempts refused: return "failed"     Fail
-//!   if refused: return "unknown: escalate"       Escalate
-//!   sleep(1s)
-//! return "unknown: escalate"                     Exhausted
+//!   if amount changed: break                   ArgsChanged
+//!   if op has succeeded: return "completed"    RecordCompleted
+//!   if key too old: break                      CannotResend
+//!   …
+//! return "unknown: escalate"                   Exhausted
 //! ```
-//!
-//! "Refused" means that the service answered and rejected the request. A key is "too old" once the service may have
-//! forgotten it.
-//!
-//! A `Reaction` is what a strategy does about an attempt's result. It retries, or reports "completed", "failed"
-//! (`Fail`) or "unknown" (`Escalate`). `code_for` turns a reaction into pseudocode, such as `return "failed"`.
-//!
-//! The end of the file says which of these lines the screen hides or highlights.
 
 use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};
-use retryscope_core::internal::names::{MessageNames as AttemptResult, RATE_LIMITED, REFUSED, RESET};
 use retryscope_core::internal::spec::{PinOptions, RunSpec};
 use retryscope_core::internal::steps::wait_before_resend;
 use retryscope_core::model::strategy::Reaction;
 use retryscope_core::model::text::{fit, truncated_name};
 
-use super::{
-    HarnessLineId, LOOKUP_FAILED, after_failed_lookup, after_last_attempt, any_of, code_for, exit_line,
-    results_leading_to,
-};
+use super::{HarnessLineId, after_last_attempt, code_for};
 
 const AMOUNT: &str = "amountCents";
 /// The most columns of an argument's name.
 const NAME_COLUMNS: usize = 16;
-/// How the pseudocode says that no attempt can have taken effect.
-const NO_EFFECT: &str = "nothing can have run";
 
-/// `pin` holds the options of the pinned key, such as its lifetime and its material arguments.
-pub(super) fn lines(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
-    [before_attempt(spec, pin), after_attempt(spec, pin), after_loop(spec)].concat()
-}
-
-fn before_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
+pub(super) fn checks_before_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
     let stop_statement = if stops_with_break(spec) { "break" } else { code_for(Reaction::Escalate) };
     let args_changed = material_name(spec, pin).map(|name| format!("{name} changed"));
     // If the service takes no keys, the harness *sends once*: it never repeats a request that may have taken effect.
+    // Otherwise, it resends until the service may have forgotten the key.
     let cannot_resend = if pin.sends_once() { "already sent" } else { "key too old" };
 
     let mut lines = Vec::new();
@@ -79,9 +54,8 @@ fn before_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, Strin
         lines.push((HarnessLineId::CannotResend, format!("if {condition}: {stop_statement}")));
     }
 
-    // A strategy that does not fail on a refusal gets a check that the example above lacks:
-    // `if op was always refused: return "failed"`
-    // Once every attempt so far has been refused, the record holds "failed", so a retry returns that without sending.
+    // Once every attempt so far has been refused, the record holds "failed", and a retry returns that without sending.
+    // A strategy that fails on a refusal already has a line for that case, after its attempt.
     if !fails_on_refusal(spec) {
         lines.push((HarnessLineId::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
     }
@@ -112,68 +86,6 @@ fn has_circumstance(spec: &RunSpec, kind: CircumstanceKind) -> bool {
     spec.circumstances().iter().any(|circumstance| circumstance.kind() == kind)
 }
 
-fn after_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
-    let strategy = &spec.settings().strategy;
-    let failed = code_for(Reaction::Fail);
-    let mut lines = Vec::new();
-
-    // Suppose that the strategy fails on a refusal or on a connection error ("reset"). The record adds a condition:
-    // `if refused or reset, and nothing can have run: return "failed"`
-    let mut provable_failures = results_leading_to(strategy, &[Reaction::Fail]);
-    provable_failures.retain(|result| may_prove_no_effect(result, pin));
-    if provable_failures == [REFUSED] {
-        // This is the usual case, which has a shorter wording for "refused, and nothing can have run".
-        lines.push((HarnessLineId::Fail, format!("if all attempts refused: {failed}")));
-    } else if !provable_failures.is_empty() {
-        lines.push((HarnessLineId::Fail, format!("if {}, and {NO_EFFECT}: {failed}", any_of(&provable_failures))));
-    }
-
-    // If an attempt may have run, the results on which the strategy fails give "unknown" instead. They share a line
-    // with the results on which it escalates:
-    // `if refused or reset: return "unknown: escalate"`
-    let results_reported_as_unknown = results_leading_to(strategy, &[Reaction::Fail, Reaction::Escalate]);
-    if !results_reported_as_unknown.is_empty() {
-        lines.push((HarnessLineId::Escalate, exit_line(&results_reported_as_unknown, Reaction::Escalate)));
-    }
-
-    // A failed lookup follows the same rule: "failed" needs proof.
-    if let Some(reaction) = after_failed_lookup(strategy) {
-        if reaction == Reaction::Fail {
-            let text = format!("if lookup failed, and {NO_EFFECT}: {failed}");
-            lines.push((HarnessLineId::LookupFailedWithoutEffect, text));
-        }
-        lines.push((HarnessLineId::LookupFailed, exit_line(&[LOOKUP_FAILED], failure_as_unknown(reaction))));
-    }
-    lines
-}
-
-/// Whether this result can ever prove that its attempt had no effect. A timeout, for example, never can.
-fn may_prove_no_effect(result: &AttemptResult, pin: &PinOptions) -> bool {
-    match *result {
-        // A refusal is proof. So is one kind of reset: a failure to connect.
-        REFUSED | RESET => true,
-        // HTTP 429 is proof only for a harness that sends once, which assumes that its SDK never resends. Otherwise,
-        // the SDK's first request may have charged, and only its second request got the 429.
-        RATE_LIMITED => pin.sends_once(),
-        _ => false,
-    }
-}
-
-fn after_loop(spec: &RunSpec) -> Vec<(HarnessLineId, String)> {
-    let reaction = after_last_attempt(&spec.settings().strategy);
-    let mut lines = Vec::new();
-    if reaction == Reaction::Fail {
-        lines.push((HarnessLineId::ExhaustedWithoutEffect, format!("if {NO_EFFECT}: {}", code_for(reaction))));
-    }
-    lines.push((HarnessLineId::Exhausted, code_for(failure_as_unknown(reaction)).to_owned()));
-    lines
-}
-
-/// What becomes of a reaction if an attempt may have taken effect.
-fn failure_as_unknown(reaction: Reaction) -> Reaction {
-    if reaction == Reaction::Fail { Reaction::Escalate } else { reaction }
-}
-
 /// The name to show in a check such as `if amount changed`. `None` if no argument is material.
 ///
 /// The check names only one material argument. It prefers an argument that this run changes, then the amount, and then
@@ -193,22 +105,6 @@ fn material_name(spec: &RunSpec, pin: &PinOptions) -> Option<String> {
     }
     // `truncated_name` applies the general limit for names on screen. A line of code has even less room.
     Some(fit(&truncated_name(name), NAME_COLUMNS, "…"))
-}
-
-// ── Hiding and highlighting the lines ──
-
-/// Whether a line is among the first to be hidden if the listing is too long for its area.
-pub(super) fn is_hidden_first(id: HarnessLineId, pin: &PinOptions) -> bool {
-    match id {
-        // If the strategy sets a lifetime other than the default, the reader needs to see where it is checked.
-        HarnessLineId::CannotResend => pin.key_lifetime == PinOptions::DEFAULT_KEY_LIFETIME,
-        HarnessLineId::ArgsChanged
-        | HarnessLineId::RecordCompleted
-        | HarnessLineId::RecordFailed
-        | HarnessLineId::Escalate
-        | HarnessLineId::Backoff => true,
-        _ => false,
-    }
 }
 
 /// The `return` to highlight after `if key too old` or `if already sent` has stopped a call.

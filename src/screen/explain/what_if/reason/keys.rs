@@ -1,12 +1,11 @@
-//! Explains the answers to the "What if" questions about a key that is ignored, expires or changes with the wording.
+//! Explains the answers to the "What if" questions about a service that ignores keys, or forgets them early.
 //!
 //! `before` is the original run, and `after` is the run with the question's change. Each function returns the first
-//! sentence that is true of the runs, or `None`. After `None`, `reason::of_run` gives a general explanation.
+//! sentence that is true of the runs, or `None` to fall back on the run's general explanation.
 //!
-//! Checks such as `same_key_would_help` confirm a cause by simulating the run once more. That is slow, so they come
-//! last in a condition.
+//! For example, a new key per attempt charges twice after a lost response, both before and after the service ignores
+//! keys. The sentence must then say that the change makes no difference, instead of blaming it for the duplicate.
 
-use retryscope_core::internal::steps::StepKind;
 use retryscope_core::trace::{Refusal, Response};
 
 use crate::explain::what_if::counterfactual::OutcomeWithTrueLifetime;
@@ -18,10 +17,10 @@ pub(super) fn ignored_keys(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<
     if before.has_received(|response| response == Response::Refused(Refusal::KeyMissing)) {
         return Some(format!("The service no longer refuses a request without a key. {}", after.general_explanation()));
     }
+
+    let ends_as_before = after.has_same_counts_and_outcomes_as(before);
     if after.has_no_key() {
-        return after
-            .ends_like(before)
-            .then(|| "This strategy sends no key, so the service has none to ignore.".to_owned());
+        return ends_as_before.then(|| "This strategy sends no key, so the service has none to ignore.".to_owned());
     }
 
     let ignoring_adds_duplicate = after.is_duplicated_by_retry()
@@ -35,9 +34,9 @@ pub(super) fn ignored_keys(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<
         return Some(format!("The harness resends its key, but the service ignores it and acts again.{fix}"));
     }
 
-    let sentence = if after.effect_count() == 1 && after.delivered_requests().count() == 1 && after.ends_like(before) {
+    let sentence = if after.effect_count() == 1 && after.delivered_requests().count() == 1 && ends_as_before {
         "Only one request reaches the service, so the key has nothing to prevent in this run."
-    } else if after.is_duplicated_by_retry() && after.ends_like(before) && !after.has_effects_with_same_key() {
+    } else if after.is_duplicated_by_retry() && ends_as_before && !after.has_effects_with_same_key() {
         "The retry has a new key, so it makes no difference whether the service honours keys."
     } else if after.is_duplicated_by_copy() && !after.has_retry() && after.trace.agents().len() == 1 {
         "The network delivers the request twice, and only a service that honours keys can stop that."
@@ -50,7 +49,7 @@ pub(super) fn ignored_keys(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<
 /// What if the key expires early?
 pub(super) fn key_expiry(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<String> {
     let retention = after.trace.scenario().contract.retention.limit()?.human();
-    let ends_as_before = after.ends_like(before);
+    let ends_as_before = after.has_same_counts_and_outcomes_as(before);
     if after.has_no_key() {
         return ends_as_before.then(|| "This strategy sends no key, so none can expire.".to_owned());
     }
@@ -95,42 +94,4 @@ fn advice_to_stop_resending(after: RunFacts<'_>) -> Option<String> {
     let limit = if sends_once { "send once" } else { "stop in time" };
     let person = if asks_person { " and ask a person" } else { "" };
     Some(format!("tell the harness to {limit}{person}"))
-}
-
-/// What if the model rewords its retry?
-pub(super) fn rewording_reason(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<String> {
-    const TRY_HASHED_KEY: &str = "New words break a hashed key: open the run, and compare.";
-    let task = &after.trace.scenario().task;
-    if !after.has_changed_call() {
-        return Some("The model writes no retry in this run, so it has nothing to reword.".to_owned());
-    }
-    // The original retry already has other arguments, such as another amount. The sentences below would blame the new
-    // words for the result of that.
-    if before.has_changed_call() {
-        let ends_as_before = after.ends_like(before);
-        return ends_as_before
-            .then(|| "The retry changes its arguments anyway, so new words make no difference.".to_owned());
-    }
-
-    let has_reworded_duplicate = after.is_duplicated_by_retry()
-        && after.trace.ledger().iter().any(|effect| *after.trace.args_of(effect) != task.args);
-    let sentence = if after.has_harness_step(|step| matches!(step, StepKind::BlocksChangedCall(_))) {
-        "This harness counts those words as material, so it asks a person. State `material` to let it resend."
-            .to_owned()
-    } else if after.has_resent_saved_args() && after.pinning_prevents_duplicate() {
-        "The harness resends the saved key with the first arguments, so the new words are never sent.".to_owned()
-    } else if after.has_resent_saved_args() {
-        format!("The new words are never sent. {}", after.general_explanation())
-    } else if after.pinning_prevents_request() {
-        "The harness finds the call by its operation ID, whatever its words, and sends nothing more.".to_owned()
-    } else if after.has_effects_with_different_hashes() && after.same_key_would_help() {
-        "New words make a new hash, so the service sees a new key.".to_owned()
-    } else if after.has_no_key() && has_reworded_duplicate && after.same_key_would_help() {
-        format!("Without a key, a retry looks new in any words. {TRY_HASHED_KEY}")
-    } else if after.has_key_per_attempt() && has_reworded_duplicate && after.same_key_would_help() {
-        format!("With a new key, a retry looks new in any words. {TRY_HASHED_KEY}")
-    } else {
-        return None;
-    };
-    Some(sentence)
 }

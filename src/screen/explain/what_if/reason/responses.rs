@@ -75,7 +75,7 @@ pub(super) fn error_after_effect(after: RunFacts<'_>) -> Option<String> {
 
 /// What if we wait longer?
 pub(super) fn longer_timeout(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<String> {
-    let ends_as_before = after.ends_like(before);
+    let ends_as_before = after.has_same_counts_and_outcomes_as(before);
     if !has_timeout_or_sdk_retry(before) {
         if ends_as_before {
             return Some("Nothing times out in this run, so the length of the timeout does not matter.".to_owned());
@@ -126,7 +126,7 @@ fn has_timeout_or_sdk_retry(run: RunFacts<'_>) -> bool {
 pub(super) fn no_retry(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<String> {
     let noun = after.effect_noun();
     let is_alone = after.trace.agents().len() == 1;
-    if !before.has_retry() && after.ends_like(before) {
+    if !before.has_retry() && after.has_same_counts_and_outcomes_as(before) {
         let copy =
             if after.is_duplicated_by_copy() && is_alone { ", and it is the network that repeats it" } else { "" };
         return Some(format!("The agent sends only one request anyway{copy}."));

@@ -1,0 +1,100 @@
+//! The lines of the harness's pseudocode that end an operation without a successful response.
+//!
+//! A strategy has a `Reaction` to each result of an attempt. For example, it may react to a refusal with `Fail`, which
+//! gives the line `if refused: return "failed"`.
+//!
+//! That report is false if an earlier attempt has charged. So a harness with a pinned key reports "failed" only if its
+//! record proves that no attempt took effect. Each `return "failed"` then becomes two lines:
+//!
+//! ```text
+//! if all attempts refused: return "failed"
+//! if refused: return "unknown: escalate"
+//! ```
+
+use retryscope_core::internal::names::{MessageNames, RATE_LIMITED, REFUSED, RESET};
+use retryscope_core::internal::spec::PinOptions;
+use retryscope_core::model::Strategy;
+use retryscope_core::model::strategy::{Reaction, Verify};
+
+use super::{HarnessLineId, after_last_attempt, any_of, code_for, exit_line, results_leading_to, single_name};
+
+const LOOKUP_FAILED: MessageNames = single_name("lookup failed");
+/// How the pseudocode says that no attempt can have taken effect.
+const NO_EFFECT: &str = "nothing can have run";
+
+pub(super) fn without_record(strategy: &Strategy) -> Vec<(HarnessLineId, String)> {
+    let mut lines = Vec::new();
+    for (id, reaction) in [(HarnessLineId::Fail, Reaction::Fail), (HarnessLineId::Escalate, Reaction::Escalate)] {
+        let results = results_leading_to(strategy, &[reaction]);
+        if !results.is_empty() {
+            lines.push((id, exit_line(&results, reaction)));
+        }
+    }
+    if let Some(reaction) = after_failed_lookup(strategy) {
+        lines.push((HarnessLineId::LookupFailed, exit_line(&[LOOKUP_FAILED], reaction)));
+    }
+    lines.push((HarnessLineId::Exhausted, code_for(after_last_attempt(strategy)).to_owned()));
+    lines
+}
+
+pub(super) fn with_record(strategy: &Strategy, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
+    let return_failed = code_for(Reaction::Fail);
+    let mut lines = Vec::new();
+
+    // After an attempt, a failure without proof falls through to the line on which the strategy escalates.
+    if let Some(condition) = proven_failure_condition(strategy, pin) {
+        lines.push((HarnessLineId::Fail, format!("if {condition}: {return_failed}")));
+    }
+    let unknown_results = results_leading_to(strategy, &[Reaction::Fail, Reaction::Escalate]);
+    if !unknown_results.is_empty() {
+        lines.push((HarnessLineId::Escalate, exit_line(&unknown_results, Reaction::Escalate)));
+    }
+
+    if let Some(reaction) = after_failed_lookup(strategy) {
+        if reaction == Reaction::Fail {
+            let text = format!("if lookup failed, and {NO_EFFECT}: {return_failed}");
+            lines.push((HarnessLineId::LookupFailedWithoutEffect, text));
+        }
+        lines.push((HarnessLineId::LookupFailed, exit_line(&[LOOKUP_FAILED], failure_as_unknown(reaction))));
+    }
+
+    let reaction = after_last_attempt(strategy);
+    if reaction == Reaction::Fail {
+        lines.push((HarnessLineId::ExhaustedWithoutEffect, format!("if {NO_EFFECT}: {return_failed}")));
+    }
+    lines.push((HarnessLineId::Exhausted, code_for(failure_as_unknown(reaction)).to_owned()));
+    lines
+}
+
+/// Such as `refused or reset, and nothing can have run`. Returns `None` if the strategy fails only on results that
+/// prove nothing, such as a timeout.
+fn proven_failure_condition(strategy: &Strategy, pin: &PinOptions) -> Option<String> {
+    let mut results = results_leading_to(strategy, &[Reaction::Fail]);
+    results.retain(|result| match *result {
+        // A refusal rejects the request itself, as for a declined card. A reset is proof if no connection was made.
+        REFUSED | RESET => true,
+        // A rate limit can hit a valid request, so it may answer an SDK's hidden retry of a request that has charged.
+        // Only a harness that sends once assumes that its SDK never retries.
+        RATE_LIMITED => pin.sends_once(),
+        _ => false,
+    });
+
+    match results[..] {
+        [] => None,
+        // The usual case has a shorter wording.
+        [REFUSED] => Some("all attempts refused".to_owned()),
+        _ => Some(format!("{}, and {NO_EFFECT}", any_of(&results))),
+    }
+}
+
+/// How a failed lookup ends the task, if it does.
+fn after_failed_lookup(strategy: &Strategy) -> Option<Reaction> {
+    if strategy.verify == Verify::None || strategy.on_unverified == Reaction::Retry {
+        return None;
+    }
+    Some(strategy.on_unverified)
+}
+
+fn failure_as_unknown(reaction: Reaction) -> Reaction {
+    if reaction == Reaction::Fail { Reaction::Escalate } else { reaction }
+}

@@ -1,0 +1,70 @@
+//! Explains the answer to "What if the customer buys it again?"
+//!
+//! The changed run has one more agent, with an operation of its own, so two charges are right. The danger is that the
+//! second operation is taken for a retry. For example, two equal purchases have the same hashed key, so the service
+//! replays the first charge, and the second is lost.
+
+use retryscope_core::model::AgentId;
+
+use crate::explain::what_if::facts::RunFacts;
+
+/// The first sentence that is true of the run, or `None` to fall back on its general explanation.
+pub(super) fn reason(changed: RunFacts<'_>) -> Option<String> {
+    let noun = changed.effect_noun();
+    let second_agent = changed.trace.agents().last()?;
+    let second_id = &changed.trace.task_of(second_agent).id;
+    let first_id = &changed.trace.scenario().task.id;
+    if changed.has_hashed_key() && changed.key_suppresses_effect_of(second_agent) {
+        return Some(format!(
+            "Equal arguments give an equal hash, so the service takes {second_id} for a retry of {first_id}, and its {noun} is lost."
+        ));
+    }
+
+    // The remaining sentences apply only if the second operation took effect exactly once. An effect without a request
+    // does not count, because it was in the ledger before the run.
+    let new_effect_count =
+        changed.trace.ledger().iter().filter(|effect| effect.agent == second_agent && effect.request.is_some()).count();
+    if new_effect_count != 1 {
+        return None;
+    }
+    if changed.trace.task_of(second_agent).args != changed.trace.scenario().task.args {
+        return Some(format!(
+            "{second_id} is a new operation with its own ID in its arguments, so its {noun} is no duplicate."
+        ));
+    }
+
+    Some(effect_despite_equal_arguments(changed, second_agent))
+}
+
+/// Why the second operation took effect, although it looks like a retry of the first.
+fn effect_despite_equal_arguments(changed: RunFacts<'_>, second_agent: AgentId) -> String {
+    let noun = changed.effect_noun();
+    let second_id = &changed.trace.task_of(second_agent).id;
+
+    let because_of_id =
+        |result: &str| format!("{second_id} has its own operation ID, so {result}, although the arguments are equal.");
+
+    // A harness that sends each operation only once would block a repeat. Only the new ID lets this call through.
+    if changed.harness_sends_once() {
+        return because_of_id("the harness sends it");
+    }
+
+    // A hashed key ignores the operation ID. So the ID is the cause if a hashed key would lose the second effect.
+    if changed.has_pinned_key() && changed.hash_would_suppress_effect_of(second_agent) {
+        // A hashed key also has no record, which can change what the harness sends. So the two runs can differ even
+        // if the service stores no keys, and the sentence must then not credit the key.
+        return if changed.trace.scenario().contract.stores_keys() {
+            because_of_id(&format!("it gets its own key and its own {noun}"))
+        } else {
+            because_of_id("the harness sends it")
+        };
+    }
+
+    if changed.has_duplicate() {
+        let first_id = &changed.trace.scenario().task.id;
+        return format!(
+            "{second_id} is a new operation, so its {noun} is no duplicate. The service cannot tell it from the repeat of {first_id}."
+        );
+    }
+    format!("{second_id} is a new operation, so its {noun} is no duplicate, although the arguments are equal.")
+}
