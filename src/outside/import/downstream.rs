@@ -15,64 +15,67 @@ pub(super) enum Contribution {
         at: u64,
         source: Source,
     },
-    /// It repeated an earlier call under the same idempotency key.
+    /// It has no effect of its own, because it shares the effect of another call, as under one idempotency key.
     Replay,
     Uncertain,
 }
 
 /// One contribution for each call of a downstream task, such as the charge. The task's effects must have been counted.
-/// The deliveries in this task are the arrivals at the payment service.
+///
+/// For example, the shop calls twice with one key and gets two successes, but the payment service has no log. The
+/// first call contributes an `Effect`, and the second a `Replay`.
 pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
     // A task is safe to repeat if it is idempotent, like a `PUT`, or if its calls share an idempotency key.
     let is_safe_to_repeat = task.is_safe_to_repeat();
-    let mut has_effect = task.effect_count() > 0;
+    let source = task.effect_source.unwrap_or(Source::Inferred);
+    let mut task_has_effect = task.effect_count() > 0;
+
     let mut contributions = Vec::with_capacity(task.calls.len());
     for call in &task.calls {
-        let last_effect_at = call.deliveries.iter().flat_map(|delivery| &delivery.effect_times).max();
-        let contribution = if let Some(&at) = last_effect_at {
-            Contribution::Effect { at, source: task.effect_source.unwrap_or(Source::Inferred) }
-        } else if call.deliveries.iter().any(|delivery| delivery.is_replay) {
-            Contribution::Replay
-        } else if !may_have_unlogged_effect(call) {
-            Contribution::Nothing
-        } else if is_safe_to_repeat && has_effect {
-            // The log shows no replay, but one is presumed. This comes before the next case, so that two successes
-            // with one key count as one effect.
-            Contribution::Replay
-        } else if call.deliveries.is_empty() && call.client_view().outcome == Outcome::Success {
-            // The log lacks the downstream service's side, so the successful response counts as the effect.
-            has_effect = true;
-            Contribution::Effect { at: call.ended_at().unwrap_or(call.sent_at), source: Source::Inferred }
-        } else {
-            Contribution::Uncertain
+        let contribution = match known_contribution(call, source) {
+            Some(known) => known,
+            // Such a task is presumed to have only one effect, even if that effect was counted for a later call.
+            None if is_safe_to_repeat && task_has_effect => Contribution::Replay,
+            None => guessed_contribution(call),
         };
+        task_has_effect |= matches!(contribution, Contribution::Effect { .. });
         contributions.push(contribution);
     }
     contributions
 }
 
-fn may_have_unlogged_effect(call: &Call) -> bool {
-    if call.deliveries.is_empty() {
-        // The log lacks the payment service's side, so the only evidence is the response that the shop received.
-        call.client_view().outcome != Outcome::Rejected
+/// `None` if the call may have had an effect that was not counted. Its deliveries are arrivals at the payment service.
+fn known_contribution(call: &Call, source: Source) -> Option<Contribution> {
+    if let Some(&at) = call.deliveries.iter().flat_map(|delivery| &delivery.effect_times).max() {
+        return Some(Contribution::Effect { at, source });
+    }
+    if call.deliveries.iter().any(|delivery| delivery.is_replay) {
+        return Some(Contribution::Replay);
+    }
+
+    let surely_had_no_effect = if call.deliveries.is_empty() {
+        call.client_view().outcome == Outcome::Rejected
     } else {
-        call.deliveries.iter().any(|delivery| delivery.uncertain_effects > 0)
+        call.deliveries.iter().all(|delivery| delivery.uncertain_effects == 0)
+    };
+    surely_had_no_effect.then_some(Contribution::Nothing)
+}
+
+/// If the log lacks the payment service's side, a successful response counts as the effect.
+fn guessed_contribution(call: &Call) -> Contribution {
+    if call.deliveries.is_empty() && call.client_view().outcome == Outcome::Success {
+        Contribution::Effect { at: call.ended_at().unwrap_or(call.sent_at), source: Source::Inferred }
+    } else {
+        Contribution::Uncertain
     }
 }
 
 impl Contribution {
     /// Adds the result of the charge to the delivery of the order.
-    ///
-    /// If the log shows no effect of the order yet, the order gets:
-    ///
-    /// | Charge | The order succeeded | Has no status | Failed |
-    /// |---|---|---|---|
-    /// | `Effect` | An effect | An effect | An uncertain effect |
-    /// | `Uncertain` | Nothing yet: its status decides later | An uncertain effect | An uncertain effect |
     pub(super) fn add_to(self, outer_delivery: &mut Delivery) {
-        // `write_kind` is set if the log shows that the shop wrote to its own database.
-        let log_shows_own_effects = outer_delivery.write_kind.is_some() || outer_delivery.has_explicit_effects;
-        if log_shows_own_effects {
+        // The shop's own effects are better evidence: its database writes, or spans that the user names in `--effect`.
+        let has_database_write = outer_delivery.write_kind.is_some();
+        if has_database_write || outer_delivery.has_explicit_effects {
             return;
         }
 
@@ -80,9 +83,9 @@ impl Contribution {
         match self {
             Self::Nothing => {}
             Self::Replay => outer_delivery.is_replayed_downstream = true,
-            Self::Uncertain => update_uncertain_effect(outer_delivery),
+            Self::Uncertain => note_possible_effect(outer_delivery),
             // If the order failed, even a certain charge may have been only a part of the work.
-            Self::Effect { .. } if has_failed => update_uncertain_effect(outer_delivery),
+            Self::Effect { .. } if has_failed => note_possible_effect(outer_delivery),
             Self::Effect { at, source } => {
                 // All downstream effects of one order count as one effect, with the latest time and the best evidence.
                 // `effect_times` therefore has at most one entry here.
@@ -97,12 +100,11 @@ impl Contribution {
     }
 }
 
-/// Gives the order one uncertain effect, or none if there is better evidence.
-fn update_uncertain_effect(outer_delivery: &mut Delivery) {
+/// Records that the order may have had an effect, unless there is better evidence.
+fn note_possible_effect(outer_delivery: &mut Delivery) {
     let is_proven_by_other_call = !outer_delivery.effect_times.is_empty();
-    // A later pass judges a delivery by its status, but only if it has neither a certain nor an uncertain effect.
-    // So a successful order is left without one.
+    // `count_from_service` will judge a successful order by its status, but would skip one with an uncertain effect.
     let has_succeeded = matches!(outer_delivery.status, Some(..400));
-    let has_better_evidence = is_proven_by_other_call || has_succeeded;
-    outer_delivery.uncertain_effects = usize::from(!has_better_evidence);
+    let is_uncertain = !is_proven_by_other_call && !has_succeeded;
+    outer_delivery.uncertain_effects = usize::from(is_uncertain);
 }

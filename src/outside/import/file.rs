@@ -5,35 +5,27 @@
 //! | File | Result |
 //! |---|---|
 //! | `trace.json`, a list of spans | Its [`FileContents`] |
-//! | `package.json` | A [`ReadError`] without `looks_like_log`, so the caller skips the file |
+//! | `package.json`, with `{"type": "module"}` | A [`ReadError`] without `looks_like_log`, so the caller skips the file |
 //! | `bad.json`, in which a span is invalid | A [`ReadError`] with `looks_like_log`, because skipping it could hide a duplicate |
-//!
-//! [`walk`] goes through the JSON and finds each *record*: a span, a HAR entry, an event, a chat message, or a step
-//! from a tracing tool such as Langfuse. [`FileSink`] passes the record to the reader for its format.
+
+mod sink;
 
 use std::collections::BTreeSet;
 use std::io::Read;
 use std::ops::Range;
 
-use retryscope_core::model::json::Error;
-use serde_json::{Map, Value};
-
+use self::sink::FileSink;
 use super::error::ImportError;
 use super::format::LogFormat;
 use super::input::decode::{DecodeError, open_text, rejoin_with_line_feeds};
-use super::input::kind::RecordKind;
-use super::input::time::LATEST_NS;
 use super::input::unsupported::{self, UnsupportedFormat};
-use super::input::walk::{FormatProblems, RecordLocation, RecordSink, walk};
+use super::input::walk::{FormatProblems, walk};
 use super::memory::MemoryUsage;
 use super::options::TrackedOptions;
 use super::readers::events::EventLog;
-use super::readers::{har, jaeger, otlp, zipkin};
 use super::secrets;
-use super::spans::record::SpanRecord;
-use super::spans::span::{Interner, Span, SpanSource};
+use super::spans::span::Span;
 use super::transcript::Transcripts;
-use crate::evidence::spelling;
 
 /// The contents of one file.
 #[derive(Debug, Default)]
@@ -46,6 +38,10 @@ pub(super) struct FileContents {
     pub transcripts: Transcripts,
     /// The line numbers that were skipped, because their text is not JSON.
     pub damaged_lines: Vec<Range<usize>>,
+    /// Whether the JSON has a part that only logs have, such as `resourceSpans` or a span, even an invalid one.
+    has_log_structure: bool,
+    /// Whether an object has a key such as `type`. That only improves an error message, and is no sign of a log.
+    has_message_like_object: bool,
 }
 
 /// Why a file was not read.
@@ -79,55 +75,61 @@ pub(super) fn read(
     let mut head = Vec::new();
     text.by_ref().take(unsupported::SEARCHED_BYTES).read_to_end(&mut head).map_err(DecodeError::Io)?;
 
-    let mut sink = FileSink {
-        contents: FileContents::default(),
-        file_index,
-        options,
-        strings: Interner::default(),
-        memory: *memory,
-        saw_message_or_step: false,
-        saw_log_structure: false,
-    };
-    let problems =
-        walk(rejoin_with_line_feeds(&head, text), &mut sink).map_err(|error| sink.read_error(error, &head))?;
+    let mut sink = FileSink::new(file_index, options, *memory);
+    let walk_result = walk(rejoin_with_line_feeds(&head, text), &mut sink);
+    let mut contents = sink.contents;
+    let problems = walk_result.map_err(|error| ReadError::new(error, &contents, &head, options))?;
+
     // A Datadog trace, for example, is a log although no reader supports it.
-    if problems.unsupported_format.is_some_and(UnsupportedFormat::may_be_log) {
-        sink.mark_file_as_log();
-    }
-    sink.require_understood(problems).map_err(|error| sink.read_error(error, &head))?;
+    contents.has_log_structure |= problems.unsupported_format.is_some_and(UnsupportedFormat::may_be_log);
+    contents.require_understood(problems).map_err(|error| ReadError::new(error, &contents, &head, options))?;
 
     *memory = sink.memory;
-    Ok(sink.contents)
+    Ok(contents)
 }
 
-struct FileSink<'a> {
-    contents: FileContents,
-    file_index: usize,
-    options: &'a TrackedOptions,
-    strings: Interner,
-    memory: MemoryUsage,
-    /// Whether any object had the keys of a message or a traced step, such as `type`, even if no reader understood it.
-    saw_message_or_step: bool,
-    /// Whether the JSON has a part that only logs have, such as `resourceSpans` or a span, even an invalid one.
-    saw_log_structure: bool,
+impl ReadError {
+    /// Masks the secrets in an error, and looks for signs of a log in the `contents` that were read before it.
+    fn new(mut error: ImportError, contents: &FileContents, head: &[u8], options: &TrackedOptions) -> Self {
+        if let ImportError::Invalid(error) = &mut error
+            && !options.given.show_secrets
+        {
+            error.message = secrets::mask_text(&error.message);
+        }
+
+        let mentions_calls = unsupported::mentions_calls(head) || contents.unread_call_count() > 0;
+        let has_sign_of_log = mentions_calls || contents.has_log_structure || contents.has_understood_record();
+        match error {
+            // The file only seemed empty, because no reader understands its format.
+            ImportError::Empty if mentions_calls => {
+                Self { error: UnsupportedFormat::UNREAD_CALLS.into(), looks_like_log: true }
+            }
+            ImportError::Empty => Self { error, looks_like_log: false },
+            // Both `package.json` and a broken log cause these errors.
+            ImportError::Invalid(_) | ImportError::Unsupported { .. } => {
+                Self { error, looks_like_log: has_sign_of_log }
+            }
+            // Any other error, such as reaching the memory limit, is always reported.
+            _ => Self { error, looks_like_log: true },
+        }
+    }
 }
 
-impl FileSink<'_> {
+impl FileContents {
     /// Refuses a file that was read to its end, if too little of it was understood.
     fn require_understood(&self, problems: FormatProblems) -> Result<(), ImportError> {
         // A tool call is *unread* if no reader understands it. If all calls are unread, the import would pass without
         // having checked any.
-        let transcripts = &self.contents.transcripts;
         let unread_calls = self.unread_call_count();
-        if unread_calls > 0 && !transcripts.has_calls() {
+        if unread_calls > 0 && !self.transcripts.has_calls() {
             return Err(ImportError::UnreadToolCalls(unread_calls));
         }
-        if !self.has_record_of_any_format() {
+        if !self.has_understood_record() {
             return Err(self.why_nothing_was_understood(problems));
         }
 
         // A transcript has many lines that are not messages. In any other log, an unknown line could hide an effect.
-        let is_transcript = transcripts.understood_any_record;
+        let is_transcript = self.transcripts.understood_any_record;
         if is_transcript {
             return Ok(());
         }
@@ -140,7 +142,7 @@ impl FileSink<'_> {
             format.into()
         } else if let Some(error) = problems.unknown_object_error {
             error
-        } else if self.saw_message_or_step {
+        } else if self.has_message_like_object {
             ImportError::Unsupported {
                 found: "JSON objects with a `type` in no known format",
                 advice: "retryscope import --help lists the formats",
@@ -150,262 +152,17 @@ impl FileSink<'_> {
         }
     }
 
-    /// Prepares an error for the user, and decides whether the file is a log. There are three signs of a log: it
-    /// mentions tool calls, it has a log's structure, or one of its records was understood.
-    fn read_error(&self, mut error: ImportError, head: &[u8]) -> ReadError {
-        if let ImportError::Invalid(error) = &mut error
-            && !self.options.given.show_secrets
-        {
-            error.message = secrets::mask_text(&error.message);
-        }
-
-        let mentions_calls = unsupported::mentions_calls(head) || self.unread_call_count() > 0;
-        match error {
-            // The file only seemed empty, because no reader understands its format.
-            ImportError::Empty if mentions_calls => {
-                ReadError { error: UnsupportedFormat::UNREAD_CALLS.into(), looks_like_log: true }
-            }
-            ImportError::Empty => ReadError { error, looks_like_log: false },
-            // Both `package.json` and a broken log cause these errors, so the signs decide.
-            ImportError::Invalid(_) | ImportError::Unsupported { .. } => ReadError {
-                error,
-                looks_like_log: mentions_calls || self.saw_log_structure || self.has_record_of_any_format(),
-            },
-            // Any other error, such as reaching the memory limit, is always reported.
-            _ => ReadError { error, looks_like_log: true },
-        }
-    }
-
-    fn has_record_of_any_format(&self) -> bool {
-        let FileContents { span_count, events, transcripts, .. } = &self.contents;
-        *span_count > 0 || events.len() > 0 || transcripts.understood_any_record
+    fn has_understood_record(&self) -> bool {
+        self.span_count > 0 || self.events.len() > 0 || self.transcripts.understood_any_record
     }
 
     /// An unread call can be noticed in two ways. One call may be noticed in both, so this takes the larger count.
     fn unread_call_count(&self) -> usize {
         // An object looks like a call, as `{"tool": "pay", "args": {}}` does.
-        let noticed_directly = self.contents.transcripts.unread_call_count();
+        let noticed_directly = self.transcripts.unread_call_count();
         // A tool's result was read, but its call was not. Conversations with a session id are left out, because a
         // session may have begun in another file.
-        let noticed_by_result = self.contents.transcripts.sessionless_results_without_call();
+        let noticed_by_result = self.transcripts.sessionless_results_without_call();
         noticed_directly.max(noticed_by_result)
-    }
-
-    fn add_span(&mut self, mut record: SpanRecord, format: LogFormat, line: usize) -> Result<(), ImportError> {
-        if record.start.max(record.end.unwrap_or_default()) > LATEST_NS {
-            return Err(Error::at_path("", "found a time after the year 2261").into());
-        }
-        self.contents.span_count += 1;
-        self.contents.span_formats.insert(format);
-
-        // `--trace ID` limits the import to one trace. The user may give the id in base64, while the span has it in
-        // hexadecimal.
-        let wanted = self.options.given.selection.trace.as_deref();
-        let is_wanted_in_base64 = || wanted.is_some_and(|id| otlp::hex_id(id.to_owned()) == record.id.trace);
-        if !self.options.selects_trace(&record.id.trace) && !is_wanted_in_base64() {
-            return Ok(());
-        }
-
-        record.normalize_spelling(self.options);
-        let source = SpanSource { format, file_index: self.file_index, line };
-        let span = Span::new(&record, source, self.options, &mut self.strings);
-        self.memory.add(span.memory_usage())?;
-        self.contents.spans.push(span);
-        Ok(())
-    }
-
-    /// Fills in the service of the spans from `first_span` on.
-    ///
-    /// The service's name may come later in the file than its spans. Until then, each span has a placeholder: "" in
-    /// OTLP, or a process id such as `p1` in Jaeger. `name_of` maps the placeholder to the name.
-    fn name_services<'n>(&mut self, first_span: usize, name_of: impl Fn(&str) -> Option<&'n str>) {
-        for span in &mut self.contents.spans[first_span..] {
-            if let Some(name) = name_of(&span.service_name) {
-                span.service_name = self.strings.intern(&spelling::normalized_text(name));
-            }
-        }
-    }
-}
-
-impl RecordSink for FileSink<'_> {
-    fn record(
-        &mut self,
-        kind: RecordKind,
-        record: Map<String, Value>,
-        location: RecordLocation<'_>,
-    ) -> Result<(), ImportError> {
-        let line = location.line;
-        self.saw_log_structure |= match kind {
-            // Any JSON file may have an `event` or a `type`, so those alone do not show a log.
-            RecordKind::Event => record.contains_key("call"),
-            RecordKind::Message | RecordKind::TracedStep => false,
-            RecordKind::Span | RecordKind::ZipkinSpan | RecordKind::HarEntry => true,
-        };
-        match kind {
-            // Jaeger spells it `spanID`, and OTLP `spanId`.
-            RecordKind::Span if record.contains_key("spanID") => {
-                self.add_span(jaeger::parse_span(record)?, LogFormat::Jaeger, line)
-            }
-            RecordKind::Span => self.add_span(otlp::parse_span(record)?, LogFormat::Otlp, line),
-            RecordKind::ZipkinSpan => self.add_span(zipkin::parse_span(record)?, LogFormat::Zipkin, line),
-            RecordKind::HarEntry => {
-                let entry_number = self.contents.span_count + 1;
-                self.add_span(har::parse_entry(record, entry_number)?, LogFormat::Har, line)
-            }
-            RecordKind::Event => {
-                let text_bytes = self.contents.events.add(record, line, self.options)?;
-                // Memory is measured by weight, and an ordinary span or event weighs 1.
-                self.memory.add(MemoryUsage { base_weight: 1, text_bytes })
-            }
-            RecordKind::Message => {
-                let usage = self.contents.transcripts.add_message(record, location, self.options);
-                self.saw_message_or_step = true;
-                self.memory.add(usage)
-            }
-            RecordKind::TracedStep => {
-                let usage = self.contents.transcripts.add_traced_step(record, line, self.options);
-                self.saw_message_or_step = true;
-                self.memory.add(usage)
-            }
-        }
-    }
-
-    /// A JSON member that no reader takes may still hold tool calls. They are counted, so that the user is warned.
-    fn on_skipped_member(&mut self, member: &Value) {
-        self.contents.transcripts.count_unread_calls_in(member);
-    }
-
-    fn kept_span_count(&self) -> usize {
-        self.contents.spans.len()
-    }
-
-    /// A *container* is a JSON object around records. Its `metadata` may name their service or session. `first_span` is
-    /// the index of the first span that was read inside it.
-    fn end_container(
-        &mut self,
-        container_id: usize,
-        first_span: usize,
-        metadata: Map<String, Value>,
-    ) -> Result<(), ImportError> {
-        let has_spans = first_span < self.kept_span_count();
-        for (key, value) in metadata {
-            match key.as_str() {
-                // OTLP names one service for all spans of the container.
-                "resource" if has_spans => {
-                    let name = otlp::service_name(value)?;
-                    self.name_services(
-                        first_span,
-                        |placeholder| if placeholder.is_empty() { name.as_deref() } else { None },
-                    );
-                }
-                "resource" => {}
-                // Jaeger has a table from process ids to services.
-                "processes" => self.name_services(first_span, |process| value[process]["serviceName"].as_str()),
-                // The other keys are spellings of the session id, such as `sessionId` and `conversation_id`.
-                _ => {
-                    if let Some(session) = value.as_str() {
-                        self.contents.transcripts.name_conversation(container_id, session);
-                    }
-                }
-            }
-        }
-        Ok(())
-    }
-
-    fn on_damaged_lines(&mut self, lines: Range<usize>, first_span: usize) {
-        // A line is streamed, so it can yield spans before its damage is reached. Those may lack their service names.
-        self.contents.spans.truncate(first_span);
-        match self.contents.damaged_lines.last_mut() {
-            Some(previous) if previous.end >= lines.start => previous.end = lines.end,
-            _ => self.contents.damaged_lines.push(lines),
-        }
-    }
-
-    fn mark_file_as_log(&mut self) {
-        self.saw_log_structure = true;
-    }
-}
-
-/// These tests check how much a file counts towards the memory limit. Memory is measured in units of *weight*. An
-/// ordinary span weighs 1, and every 512 `text_bytes` add 1 more. The limit on the total is 1,200,000.
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-    use crate::import::memory::WEIGHT_MAX;
-
-    #[test]
-    fn a_har_entry_and_a_tool_span_each_weigh_as_much_as_two_spans() {
-        let span = |attributes: Value| json!({"traceId": "1", "spanId": "2", "name": "pay", "startTimeUnixNano": "1", "attributes": attributes});
-        let tool = json!({"gen_ai.operation.name": "execute_tool", "gen_ai.tool.call.arguments": r#"{"cents":1}"#});
-        let entry = json!({
-            "startedDateTime": "2026-01-01T00:00:00Z",
-            "time": 1,
-            "request": {"method": "GET", "url": "http://shop.test/"},
-            "response": {"status": 200},
-        });
-        for (log, base_weight) in [(span(json!({})), 1), (span(tool), 2), (json!({"log": {"entries": [entry]}}), 2)] {
-            assert_eq!(usage_of(&log).base_weight, base_weight, "{log}");
-        }
-    }
-
-    fn usage_of(log: &Value) -> MemoryUsage {
-        let mut usage = MemoryUsage::default();
-        read(log.to_string().as_bytes(), 0, &TrackedOptions::default(), &mut usage).expect("a valid log");
-        usage
-    }
-
-    fn tool_use(name: &str, input: &Value) -> Value {
-        json!({"role": "assistant", "content": [{"type": "tool_use", "id": "1", "name": name, "input": input}]})
-    }
-
-    #[test]
-    fn a_long_text_counts_wherever_it_is_kept() {
-        let long = "z".repeat(5_000);
-        let span = |name: &str| {
-            let attributes = json!({"http.request.method": "POST", name: long});
-            json!({"traceId": "1", "spanId": "2", "kind": 3, "startTimeUnixNano": "1", "attributes": attributes})
-        };
-        for (place, log) in [
-            ("path", span("url.path")),
-            ("span's key", span("idempotency_key")),
-            ("call id", json!({"event": "sent", "at": 0, "call": long})),
-            ("event's key", json!({"event": "sent", "at": 0, "call": "a", "key": long})),
-            ("tool's key", tool_use("pay", &json!({"idempotency_key": long}))),
-            ("error", json!({"id": "1", "run_type": "tool", "name": "pay", "error": long})),
-        ] {
-            assert!(usage_of(&log).text_bytes > 4_800, "{place}");
-        }
-    }
-
-    #[test]
-    fn a_conversation_and_each_write_of_a_command_weigh_as_much_as_two_spans() {
-        for writes in [1, 3] {
-            let base_weight = 2 + 2 * writes;
-            let command: Vec<String> = (0..writes).map(|number| format!("curl -d a=1 shop.test/{number}")).collect();
-            assert_eq!(usage_of(&tool_use("Bash", &json!({"command": command.join("; ")}))).base_weight, base_weight);
-        }
-    }
-
-    fn usage_of_requests_with_attributes(count: usize) -> MemoryUsage {
-        let attributes = json!({"http.request.method": "POST", "url.full": "http://shop.test/", "app.region": "north"});
-        let log = json!({"traceId": "1", "spanId": "2", "kind": 3, "startTimeUnixNano": "1", "attributes": attributes});
-        let request = usage_of(&log);
-        MemoryUsage { base_weight: request.base_weight * count, text_bytes: request.text_bytes * count }
-    }
-
-    #[test]
-    fn a_million_spans_fit_if_every_fourth_is_a_request_with_attributes() {
-        let mut ordinary_spans = MemoryUsage { base_weight: 750_000, text_bytes: 0 };
-        let margin = 5_000;
-        assert!(ordinary_spans.add(usage_of_requests_with_attributes(250_000 + margin)).is_ok());
-    }
-
-    #[test]
-    fn the_text_of_attributes_counts_towards_the_limit() {
-        let requests = usage_of_requests_with_attributes(WEIGHT_MAX);
-        assert_eq!(requests.base_weight, WEIGHT_MAX, "without their text, the requests would just fit");
-        assert!(MemoryUsage::default().add(requests).is_err());
     }
 }

@@ -1,4 +1,4 @@
-//! Guesses from the words in a tool's name whether the tool only reads.
+//! Finds the words in a tool's name which suggest that the tool only reads.
 //!
 //! Many words suggest a read only in some positions: `check_stock` reads, but `cash_check` does not. This module
 //! ignores any signs of a write in the same name, which its caller weighs.
@@ -37,10 +37,6 @@ impl ReadWord {
     }
 }
 
-pub(super) fn looks_like_read(words: &[String]) -> bool {
-    position_of_read_verb(words).is_some() || starts_like_check(words) || words.iter().all(|word| is_topic(word))
-}
-
 /// The index of the first verb such as `list` or `view`: 1 for `slack_list_orders`. Verbs that must come first are left
 /// to [`starts_like_check`].
 pub(super) fn position_of_read_verb(words: &[String]) -> Option<usize> {
@@ -62,7 +58,7 @@ pub(super) fn position_of_read_verb(words: &[String]) -> Option<usize> {
 }
 
 /// Whether a name is like `check_stock`, `test_connection` or `run_speed_test`.
-fn starts_like_check(words: &[String]) -> bool {
+pub(super) fn starts_like_check(words: &[String]) -> bool {
     let (Some(first), Some(last)) = (words.first(), words.last()) else { return false };
     match ReadWord::of(first) {
         Some(ReadWord::VerbIfFirst) => true,
@@ -71,24 +67,15 @@ fn starts_like_check(words: &[String]) -> bool {
     }
 }
 
-/// Whether a name is like `check_refund_status`: it starts like a check, and ends with a topic.
-pub(super) fn is_status_check(words: &[String]) -> bool {
-    starts_like_check(words) && words.last().is_some_and(|last| is_topic(last))
-}
-
-/// A looser test than [`looks_like_read`]. It also accepts a word such as `check`, `test` or `balance` out of position,
-/// as in `deposit_check`.
-pub(super) fn has_any_hint_of_read(words: &[String]) -> bool {
-    let mut read_words = words.iter().filter_map(|word| ReadWord::of(word));
-    position_of_read_verb(words).is_some()
-        || read_words
-            .any(|word| matches!(word, ReadWord::VerbIfFirst | ReadWord::VerbIfAloneOrWithTopic | ReadWord::Topic))
+/// Whether a word such as `check` or `test` can suggest a read, but only at the start of a name.
+pub(super) fn is_check_verb(word: &str) -> bool {
+    matches!(ReadWord::of(word), Some(ReadWord::VerbIfFirst | ReadWord::VerbIfAloneOrWithTopic))
 }
 
 pub(super) fn can_be_read_verb(word: &str) -> bool {
     ReadWord::of(word).is_some_and(|word| word != ReadWord::Topic)
 }
 
-fn is_topic(word: &str) -> bool {
+pub(super) fn is_topic(word: &str) -> bool {
     ReadWord::of(word) == Some(ReadWord::Topic)
 }

@@ -1,11 +1,15 @@
 //! Counts a task's effects if the log has only the client's side.
 //!
-//! Two successes need not be two effects, because the service may have *replayed* its first response. Two successes
-//! prove a duplicate only if they name different objects, such as the charges `ch_1` and `ch_2`.
+//! Two successes need not be two effects, because the service may have *replayed* its first response. So effects are
+//! recorded only if the responses prove a duplicate. Otherwise they all stay *uncertain*, even that of a lone success.
 //!
-//! An effect that is possible, but not proven, is *uncertain*.
+//! | Responses | Recorded effects | Uncertain effects |
+//! |---|--:|--:|
+//! | A timeout, then the charge `ch_1` | 0 | 2 |
+//! | `ch_1`, then `ch_1` again | 0 | 1 |
+//! | A timeout, then `ch_1`, then `ch_2` | 2 | 1 |
 
-use crate::evidence::{self, Outcome, Source};
+use crate::evidence::{self, EffectRange, Outcome, Source};
 use crate::import::access::Access;
 use crate::import::task::{Call, Delivery, Task};
 
@@ -14,33 +18,36 @@ const COMPARED_OBJECTS_MAX: usize = 32;
 
 pub(super) fn count_from_client(task: &mut Task) {
     let responses: Vec<evidence::Response> = task.calls.iter().map(Call::client_view).collect();
-    let effect_bounds = evidence::estimate(&responses);
-
-    // `effect_bounds.max` already leaves out the responses that the service marked as replays. But if two successes in
-    // a row both name `ch_1`, the second is a replay even without a mark.
-    let successes: Vec<&evidence::Response> =
-        responses.iter().filter(|response| response.outcome == Outcome::Success).collect();
-    let unmarked_replays = successes.windows(2).filter(|pair| pair[0].is_surely_same_object(pair[1])).count();
-
-    // At first, every possible effect is uncertain. `add_effect_per_object` subtracts the effects that it proves.
-    task.uncertain_effects = effect_bounds.max as usize - unmarked_replays;
+    let EffectRange { min: proven_effects, max: possible_effects } = evidence::estimate(&responses);
+    task.uncertain_effects = possible_effects as usize - unmarked_replay_count(&responses);
 
     // An idempotent request, such as a `PUT`, is safe to repeat, whatever its responses name.
-    if task.access == Access::Idempotent {
-        return;
-    }
-    let is_duplicate_proven = effect_bounds.min >= 2;
-    if is_duplicate_proven {
-        add_effect_per_object(task, &responses);
+    let is_duplicate = proven_effects >= 2 && task.access != Access::Idempotent;
+    if is_duplicate {
+        let recorded_effects = record_effect_per_object(&mut task.calls, &responses);
+        task.uncertain_effects = task.uncertain_effects.saturating_sub(recorded_effects);
+        task.effect_source = Some(Source::Inferred);
+        task.add_note(format!(
+            "The same request succeeded {recorded_effects} times, with different ids. Each effect is shown at the time \
+             of its response."
+        ));
     }
 }
 
-/// Records a proven effect for each call whose response names a new object.
+/// How many successes name the same object as the success before them.
+///
+/// If the service marks a replay, its outcome is `Replay` instead of `Success`. The estimate has already left it out.
+fn unmarked_replay_count(responses: &[evidence::Response]) -> usize {
+    let successes: Vec<_> = responses.iter().filter(|response| response.outcome == Outcome::Success).collect();
+    successes.windows(2).filter(|pair| pair[0].is_surely_same_object(pair[1])).count()
+}
+
+/// Records an effect for each call whose response names a new object, and returns their number.
 ///
 /// An effect is stored in a `Delivery`. A client's log shows no deliveries, so one is built from the response.
-fn add_effect_per_object(task: &mut Task, responses: &[evidence::Response]) {
+fn record_effect_per_object(calls: &mut [Call], responses: &[evidence::Response]) -> usize {
     let mut distinct: Vec<&evidence::Response> = Vec::new();
-    for (call, response) in task.calls.iter_mut().zip(responses) {
+    for (call, response) in calls.iter_mut().zip(responses) {
         let is_new = distinct
             .iter()
             .rev()
@@ -60,13 +67,7 @@ fn add_effect_per_object(task: &mut Task, responses: &[evidence::Response]) {
             });
         }
     }
-
-    task.uncertain_effects = task.uncertain_effects.saturating_sub(distinct.len());
-    task.effect_source = Some(Source::Inferred);
-    task.add_note(format!(
-        "The same request succeeded {} times, with different ids. Each effect is shown at the time of its response.",
-        distinct.len()
-    ));
+    distinct.len()
 }
 
 /// `same_object` gives `None` unless both sides name an object, so the response is compared with itself.

@@ -9,25 +9,9 @@
 //!  "messages": [{"role": "user", "content": "Hi"}],     a record, passed to `RecordSink::record`
 //!  "version": 2}                                        skipped
 //! ```
-//!
-//! A value's path decides its [`ExpectedContent`]:
-//!
-//! | Path | Expected | An object there is |
-//! |---|---|---|
-//! | Under `spans` | `Records` | A record |
-//! | Under OTLP's `resourceSpans` | `SpanGroups` | A container |
-//! | Under `data` | `Anything` | A record if it has a record's keys, and otherwise a container |
-//! | At the top level, or in an array there | `Document` | A record or a container, again by its keys |
-//!
-//! A `Document` differs from `Anything` in three ways:
-//!
-//! - It must be an object or an array. Where `Anything` is expected, a string or a number is just skipped.
-//! - An array under an unknown key, such as `my_chat`, is searched for records too.
-//! - If it is in no known format, the walk notes an error for the user.
-//!
-//! The outer loop, `read_documents`, is in [`documents`]. It passes each document to `read_value`.
 
 mod documents;
+mod problems;
 
 use std::fmt::Write as _;
 use std::io::Read;
@@ -37,9 +21,9 @@ use retryscope_core::model::json;
 use retryscope_core::model::text::{Text, fit};
 use serde_json::{Map, Value};
 
+pub(in crate::import) use self::problems::FormatProblems;
 use super::kind::{ExpectedContent, RecordKind, record_kind};
 use super::stream::{JsonStream, Position, StreamError, fatal_error_at};
-use super::unsupported::{self, UnsupportedFormat};
 use crate::import::ImportError;
 use crate::import::transcript::unread;
 
@@ -47,6 +31,7 @@ use crate::import::transcript::unread;
 const DEPTH_MAX: usize = 32;
 /// The members of a container that describe its records.
 const METADATA_KEYS: [&str; 5] = ["resource", "processes", "sessionId", "session_id", "conversation_id"];
+/// The members in which OTLP, OpenTelemetry's format, keeps data other than spans.
 const OTLP_NON_SPAN_KEYS: [&str; 6] =
     ["resourceMetrics", "resourceLogs", "resourceProfiles", "resource_metrics", "resource_logs", "resource_profiles"];
 
@@ -88,15 +73,6 @@ pub(in crate::import) trait RecordSink {
 
     /// Notes that the file is meant to be a log, even if no record follows.
     fn mark_file_as_log(&mut self);
-}
-
-/// What a walk found besides records.
-#[derive(Debug, Default)]
-pub(in crate::import) struct FormatProblems {
-    /// The error for the first top-level object that holds no record.
-    pub unknown_object_error: Option<ImportError>,
-    /// An unsupported format that some object resembled. It is reported if the file has no records.
-    pub unsupported_format: Option<UnsupportedFormat>,
 }
 
 /// Reads a file of one or more JSON values and passes its records to `sink`.
@@ -149,6 +125,14 @@ struct Walker<'a, R, S> {
 }
 
 impl<R: Read, S: RecordSink> Walker<'_, R, S> {
+    /// Reads a document, or a value inside one. The value's place decides what is `expected`:
+    ///
+    /// | Place | Expected | Implies a log |
+    /// |---|---|---|
+    /// | At the top level, or in an array there | `Document` | No |
+    /// | Under a common key, such as `data` or `messages` | `Anything` | No |
+    /// | Under OTLP's `resourceSpans` | `SpanGroups` | Yes |
+    /// | Under `spans` | `Records` | Yes |
     fn read_value(&mut self, expected: ExpectedContent, parent: Parent) -> Result<(), StreamError> {
         let first_byte = self.stream.peek_required()?;
         if self.depth > DEPTH_MAX {
@@ -166,7 +150,9 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
             (b'[', _) => self.read_array(expected, parent)?,
             (b'{', ExpectedContent::SpanGroups) => self.read_container(expected, parent)?,
             (b'{', ExpectedContent::Records(kind)) => self.read_record(kind)?,
-            (b'{', _) => self.read_record_or_container(expected, parent)?,
+            (b'{', ExpectedContent::Document | ExpectedContent::Anything) => {
+                self.read_record_or_container(expected, parent)?;
+            }
             // An `n` starts `null`, which counts as an empty list.
             (_, ExpectedContent::Anything) | (b'n', ExpectedContent::SpanGroups | ExpectedContent::Records(_)) => {
                 self.stream.skip_value()?;
@@ -205,9 +191,11 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
         Ok(())
     }
 
+    /// An object's keys show whether it is a record, in any order. For example, `role` with `content` makes a message,
+    /// but `{"role": "user", "messages": [...]}` is a container.
     fn read_record_or_container(&mut self, expected: ExpectedContent, parent: Parent) -> Result<(), StreamError> {
-        // The object's keys show whether it is a record. A member that holds records, such as `spans`, may fill most of
-        // the file. So `peek_keys` is allowed to stop at such a member, and to return only the keys up to there.
+        // A member that holds records may fill most of the file. So the keys after it are not seen if it reaches beyond
+        // the lookahead of at least 1 MiB, or if it is OTLP's `resourceSpans`.
         let holds_records = |key: &str| ExpectedContent::of_member(key).is_some();
         let keys = self.stream.peek_keys(holds_records)?;
         if let Some(kind) = record_kind(&keys, expected) {
@@ -217,38 +205,11 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
         let position = self.stream.position();
         let records_before = self.record_count;
         self.read_container(expected, parent)?;
-        if self.format_problems.unsupported_format.is_none() {
-            self.format_problems.unsupported_format = unsupported::detect_by_keys(&keys);
-        }
+        self.note_if_unsupported_format(&keys);
         if self.record_count == records_before {
-            self.note_unrecognised(&keys, position, expected);
+            self.note_object_without_records(&keys, position, expected);
         }
         Ok(())
-    }
-
-    /// Notes an object in which no record was found, for a later error message.
-    fn note_unrecognised(&mut self, keys: &[String], position: Position, expected: ExpectedContent) {
-        if keys.iter().any(|key| OTLP_NON_SPAN_KEYS.contains(&key.as_str())) {
-            self.format_problems.unsupported_format.get_or_insert(UnsupportedFormat::OTLP_WITHOUT_SPANS);
-            return;
-        }
-
-        // `{"messages": []}` and `{"spans": [], "total": 0}` have no records, but their formats are known.
-        let has_only_known_keys = keys.iter().all(|key| ExpectedContent::of_member(key).is_some());
-        let has_log_key =
-            || keys.iter().filter_map(|key| ExpectedContent::of_member(key)).any(ExpectedContent::implies_log);
-        if has_only_known_keys || has_log_key() {
-            return;
-        }
-
-        if expected == ExpectedContent::Document && self.format_problems.unknown_object_error.is_none() {
-            let keys = fit(&Text::new(&keys.join(", ")), 80, "...");
-            let message = format!(
-                "found an object in no known format, with the keys {keys}; allowed: an agent transcript, OTLP, Jaeger \
-                 or Zipkin spans, HAR, or an event log (see retryscope import --help)"
-            );
-            self.format_problems.unknown_object_error = Some(self.with_location(fatal_error_at(position, message)));
-        }
     }
 
     fn enter_container(&mut self) {

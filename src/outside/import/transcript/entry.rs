@@ -88,7 +88,7 @@ impl ToolResult {
 
     /// Treats the result as everything that a command printed.
     pub(super) fn as_command_output(&self) -> ShellOutput<'_> {
-        ShellOutput { text: &self.text, is_error: self.is_error, exit_code: self.exit_code, is_whole: true }
+        ShellOutput { text: &self.text, is_flagged_as_error: self.is_error, exit_code: self.exit_code, is_whole: true }
     }
 }
 

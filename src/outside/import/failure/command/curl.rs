@@ -12,25 +12,29 @@ const CURL_ERROR_PREFIX: &str = "curl: (";
 const CURL_COULD_NOT_CONNECT: i64 = 7;
 const CURL_HTTP_ERROR: i64 = 22;
 const CURL_TIMED_OUT: i64 = 28;
+/// A bad option (2) or URL (3), no address (5, 6), no connection (7), an unreadable file (26), or a failed TLS
+/// handshake (35, 60).
+const CURL_NOT_SENT: [i64; 8] = [2, 3, 5, 6, 7, 26, 35, 60];
+/// A partial (18) or empty (52) response, or a failure in sending (55), receiving (56) or HTTP/2 (92).
+const CURL_CONNECTION_BROKE: [i64; 5] = [18, 52, 55, 56, 92];
 
 /// How one curl command failed. `None` if it succeeded, or if the output does not show how it failed.
 ///
 /// `place` is this curl's position in its command line, and `output` comes from the whole line. `prints_status` says
 /// whether it ran with `-w '%{http_code}'`, which prints the HTTP status after the response.
 pub(super) fn failure(place: &PlaceInCommand, output: ShellOutput<'_>, prints_status: bool) -> Option<CallOutcome> {
-    let printed = output.text_without_header();
+    let printed = output.printed_text();
     let failure = match curl_exit_code(place, output) {
         // The text may be more specific, for example if curl timed out before it had a connection.
         Some(CURL_TIMED_OUT) => network_or_http_error_in(printed).unwrap_or(CallOutcome::TimedOut),
-        // A bad option (2) or URL (3), no address (5, 6), no connection (7), an unreadable file (26), or a failed TLS
-        // handshake (35, 60). That request was not sent, but the text may show that another request timed out.
-        Some(2 | 3 | 5..=7 | 26 | 35 | 60) => {
+        // With `--retry` or in a loop, this curl makes several requests. If one was not sent but another timed out,
+        // there may still be an effect.
+        Some(code) if CURL_NOT_SENT.contains(&code) => {
             ambiguous_network_or_http_error_in(printed).unwrap_or(CallOutcome::NotSent)
         }
+        Some(code) if CURL_CONNECTION_BROKE.contains(&code) => CallOutcome::ConnectionReset,
         // This code covers both 404 and 503, so the failure is known only if the text names it.
         Some(CURL_HTTP_ERROR) => network_or_http_error_in(printed)?,
-        // A partial (18) or empty (52) response, or a failure in sending (55), receiving (56) or HTTP/2 (92).
-        Some(18 | 52 | 55 | 56 | 92) => CallOutcome::ConnectionReset,
         _ => failure_in_final_number(printed, place, prints_status)?,
     };
     if failure.is_ambiguous() {
@@ -45,7 +49,7 @@ pub(super) fn failure(place: &PlaceInCommand, output: ShellOutput<'_>, prints_st
 
 /// The exit code of curl itself, which need not be that of the whole command line.
 fn curl_exit_code(place: &PlaceInCommand, output: ShellOutput<'_>) -> Option<i64> {
-    let printed = output.text_without_header();
+    let printed = output.printed_text();
     let in_message =
         printed.split_once(CURL_ERROR_PREFIX).and_then(|(_, message)| message.split(')').next()?.parse().ok());
     if in_message.is_some() {
@@ -73,12 +77,13 @@ fn failure_in_final_number(printed: &str, place: &PlaceInCommand, prints_status:
     if !prints_status {
         return None;
     }
-    // In `curl -w ... URL > file; ls | wc -l`, the status goes to a file, and no later curl prints another. So the
-    // number is not a status.
-    if !place.visibility.shows_status_in(printed) && !place.is_followed_by_curl {
-        return None;
+    // The number may be the later curl's status, which leaves open how this curl ended.
+    if place.is_followed_by_curl {
+        return Some(CallOutcome::AmbiguousError);
     }
-    Some(failure)
+    // In `curl -w ... URL > file; ls | wc -l`, the status goes to a file, and the number is something else.
+    let status_reaches_output = place.visibility.shows_status_in(printed);
+    status_reaches_output.then_some(failure)
 }
 
 /// Parses the end of an output such as `503`, `status=503` or `{"error":1}503`.

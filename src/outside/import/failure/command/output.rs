@@ -29,7 +29,7 @@ const SIGNAL_LINES: usize = 4;
 #[derive(Clone, Copy, Debug)]
 pub(in crate::import) struct ShellOutput<'a> {
     pub text: &'a str,
-    pub is_error: bool,
+    pub is_flagged_as_error: bool,
     pub exit_code: Option<i64>,
     /// False for the answer to a poll, which lacks what the command printed before.
     pub is_whole: bool,
@@ -44,7 +44,7 @@ impl<'a> ShellOutput<'a> {
         ("", self.text.strip_prefix("Output:").unwrap_or(self.text))
     }
 
-    pub(in crate::import) fn text_without_header(self) -> &'a str {
+    pub(in crate::import) fn printed_text(self) -> &'a str {
         let (_, printed) = self.header_and_printed();
         printed
     }
@@ -52,18 +52,18 @@ impl<'a> ShellOutput<'a> {
     /// A command line that ends with `; echo exit=$?` always succeeds. If it printed `exit=7`, this returns the output
     /// marked as failed, with the exit code 7.
     pub(super) fn with_echoed_exit_code(self) -> Self {
-        if self.is_error {
+        if self.is_flagged_as_error {
             return self;
         }
         match self.echoed_exit_code() {
             None | Some(0) => self,
-            Some(code) => Self { exit_code: Some(code), is_error: true, ..self },
+            Some(code) => Self { exit_code: Some(code), is_flagged_as_error: true, ..self },
         }
     }
 
     /// The number in a last line such as `exit=7` or `Exit code: 7`.
     fn echoed_exit_code(self) -> Option<i64> {
-        let last_line = self.text_without_header().trim_end().lines().next_back()?;
+        let last_line = self.printed_text().trim_end().lines().next_back()?;
         let (label, code) = last_line.rsplit_once(['=', ':', ' '])?;
         let label = label.to_lowercase().replace([' ', '_', ':', '='], "");
         if words::list_contains("exit exitcode exitstatus rc", &label) { code.parse().ok() } else { None }

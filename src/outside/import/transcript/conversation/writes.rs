@@ -106,7 +106,7 @@ impl Conversation {
             // Note whether the result confirms the work, which an empty one does not. The header that a harness puts
             // before a command's output is no confirmation, so it is left out.
             let output =
-                if write.is_shell_or_code() { result.as_command_output().text_without_header() } else { &result.text };
+                if write.is_shell_or_code() { result.as_command_output().printed_text() } else { &result.text };
             write.confirmation = Some(ResultConfirmation::of(output, has_object_id));
 
             // Skip a write that was only guessed from a script's source code, if the log also has the calls that the

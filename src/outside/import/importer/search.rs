@@ -1,0 +1,221 @@
+//! Finds the tasks in the files of an import, and warns of the parts that could not be checked.
+//!
+//! A call may be in one file and its retry in another, so some inputs must wait until every file has been added:
+//!
+//! | Input | Holds | Can a task continue in another file? |
+//! |---|---|---|
+//! | Saved run | A run of the lab or the simulator | No |
+//! | Event log | Lines such as `{"event":"sent","at":0,"call":"a"}` | No |
+//! | Transcript | An agent's conversations, with their tool calls | Yes |
+//! | Spans | The timed steps of distributed traces, or the HTTP requests in a HAR file | Yes, except in HAR |
+//!
+//! An *orphan* is a tool's result or a server's span whose call is in none of the files. An *unread* call has a shape
+//! that no reader knows. Both make the check incomplete, and the summary counts both in `unread_tool_calls`.
+
+use std::mem;
+use std::ops::Range;
+
+use retryscope_core::model::number::counted;
+
+use super::batches::{SpanBatch, add_to_batch};
+use super::warnings;
+use crate::import::analysis::AnalysisBuilder;
+use crate::import::file::FileContents;
+use crate::import::format::LogFormat;
+use crate::import::limit::LimitHit;
+use crate::import::options::TrackedOptions;
+use crate::import::readers::events::EventLog;
+use crate::import::readers::record;
+use crate::import::source_file::SourceFile;
+use crate::import::spans::{self, span::Span};
+use crate::import::task::Task;
+use crate::import::transcript::{self, CallOwners, OrphanCallCounts, Transcripts};
+use crate::import::unmatched::{self, ExcludedFiles};
+
+/// `contents` has the contents of each of `files`, in the same order.
+pub(super) fn find_tasks(
+    files: &[SourceFile],
+    contents: Vec<FileContents>,
+    options: &TrackedOptions,
+) -> AnalysisBuilder {
+    let mut search = TaskSearch::new(files, &contents, options);
+    for (file_index, contents) in contents.into_iter().enumerate() {
+        search.add_file(file_index, contents);
+    }
+    search.finish()
+}
+
+struct TaskSearch<'a> {
+    files: &'a [SourceFile],
+    options: &'a TrackedOptions,
+    /// Which conversation counts a call that several conversations have a copy of.
+    owners: CallOwners,
+    /// If one file ends with a call and the next starts with its result, this shows that the result is no orphan.
+    calls_in_other_conversations: OrphanCallCounts,
+
+    waiting_transcript_tasks: Vec<Task>,
+    waiting_span_batches: Vec<SpanBatch>,
+
+    builder: AnalysisBuilder,
+    limit_hits: Vec<LimitHit>,
+    orphan_spans: Vec<spans::OrphanSpan>,
+    /// How many files have a format in which the user's filters can never match.
+    excluded: ExcludedFiles,
+}
+
+impl<'a> TaskSearch<'a> {
+    fn new(files: &'a [SourceFile], contents: &[FileContents], options: &'a TrackedOptions) -> Self {
+        let transcripts = contents.iter().map(|contents| &contents.transcripts);
+        // If an agent resumes the conversation in `monday.jsonl`, then `tuesday.jsonl` starts with a copy of Monday's
+        // calls. Each call must count only once. So one of the conversations becomes the call's *owner*, and counts it.
+        let owners = if options.given.selection.trace.is_some() {
+            // `--trace ID` limits the import to the conversation with that ID, which may not be the owner. So no owners
+            // are assigned, and the selected conversation counts all its calls.
+            CallOwners::default()
+        } else {
+            CallOwners::new(transcripts.clone())
+        };
+        Self {
+            files,
+            options,
+            owners,
+            calls_in_other_conversations: OrphanCallCounts::new(transcripts),
+            waiting_transcript_tasks: Vec::new(),
+            waiting_span_batches: Vec::new(),
+            builder: AnalysisBuilder::default(),
+            limit_hits: Vec::new(),
+            orphan_spans: Vec::new(),
+            excluded: ExcludedFiles::default(),
+        }
+    }
+
+    /// One file can mix events, transcripts and spans, so every step runs for every file.
+    fn add_file(&mut self, file_index: usize, contents: FileContents) {
+        self.count_if_excluded(&contents);
+        let orphan_result_lines = self.orphan_result_lines(&contents);
+
+        self.add_saved_run_or_events(file_index, contents.events);
+        self.add_transcripts(file_index, contents.transcripts, contents.span_count);
+        self.report_unchecked_lines(file_index, &contents.damaged_lines, orphan_result_lines);
+
+        self.builder.summary.spans += contents.span_count;
+        if contents.span_formats.contains(&LogFormat::Har) {
+            self.analyze_spans(contents.spans);
+        } else {
+            add_to_batch(&mut self.waiting_span_batches, contents.spans, self.files.len());
+        }
+    }
+
+    /// Adds the tasks that had to wait for the other files.
+    fn finish(mut self) -> AnalysisBuilder {
+        for task in transcript::join_retries(mem::take(&mut self.waiting_transcript_tasks)) {
+            self.builder.add(task);
+        }
+        for batch in mem::take(&mut self.waiting_span_batches) {
+            self.analyze_spans(batch.spans);
+        }
+        self.report_orphan_spans();
+        self.builder.warnings.extend(self.excluded.warnings());
+
+        // Warn about each option value that the user gave, but that matched nothing, such as a mistyped `--match`.
+        let TrackedOptions { given, matched } = self.options;
+        self.builder.warnings.extend(unmatched::warnings(given, matched, self.builder.summary.spans > 0));
+        self.builder.limit_hits.append(&mut self.limit_hits);
+        self.builder
+    }
+
+    fn add_saved_run_or_events(&mut self, file_index: usize, events: EventLog) {
+        let mut add_task = |task| {
+            if self.options.selects_task(&task) {
+                self.builder.add(Task { file_index, ..task });
+            }
+        };
+        if let Some(saved_run) = &self.files[file_index].saved_run {
+            for task in record::tasks(saved_run, self.options) {
+                add_task(task);
+            }
+        }
+        for warning in events.analyze(self.options, &mut add_task) {
+            self.warn(file_index, &warning);
+        }
+    }
+
+    fn add_transcripts(&mut self, file_index: usize, transcripts: Transcripts, spans_in_file: usize) {
+        let is_transcript = transcripts.understood_any_record;
+        let unread_calls = transcripts.unread_call_count();
+        // These commands, such as `make`, timed out and ran again, but are not recognised as writes.
+        let rerun_commands = transcripts.rerun_command_count(self.options);
+        let mut collect = |task| self.waiting_transcript_tasks.push(Task { file_index, ..task });
+        let tool_calls =
+            transcripts.analyze(file_index, &self.owners, self.options, &mut self.limit_hits, &mut collect);
+
+        let summary = &mut self.builder.summary;
+        summary.transcripts += usize::from(is_transcript);
+        summary.tool_calls += tool_calls;
+        summary.unread_tool_calls += unread_calls;
+        summary.rerun_commands += rerun_commands;
+
+        let is_only_input = self.files.len() == 1 && spans_in_file == 0;
+        if is_transcript && tool_calls == 0 && is_only_input {
+            self.warn(file_index, "The transcript has no tool calls.");
+        }
+        if unread_calls > 0 {
+            let calls = counted(unread_calls, "tool call");
+            self.warn(file_index, &format!("Skipped {calls} in a shape that is not read."));
+        }
+    }
+
+    fn analyze_spans(&mut self, spans: Vec<Span>) {
+        let mut add_task = |task| self.builder.add(task);
+        let warnings = spans::analyze(spans, self.options, &mut self.limit_hits, &mut self.orphan_spans, &mut add_task);
+        self.builder.warnings.extend(warnings);
+    }
+
+    /// Counts a file in which the user's filter can never match, for a later warning. For example, a HAR file has no
+    /// IDs for `--trace ID`, and a transcript has no HTTP requests for `--match "POST /orders"`.
+    fn count_if_excluded(&mut self, contents: &FileContents) {
+        if contents.span_formats.contains(&LogFormat::Har) && self.options.given.selection.trace.is_some() {
+            self.excluded.without_traces += 1;
+        }
+        let is_transcript_or_event_log = contents.transcripts.understood_any_record || contents.events.len() > 0;
+        if is_transcript_or_event_log && self.options.selects_only_requests() {
+            self.excluded.without_requests += 1;
+        }
+    }
+
+    /// The line of each tool result whose call is in none of the files.
+    fn orphan_result_lines(&self, FileContents { events, transcripts, .. }: &FileContents) -> Vec<usize> {
+        let mut lines = events.orphan_result_lines(self.options);
+        // The result of a call in an unknown shape looks like an orphan, so that call would be reported twice. To
+        // prevent that, skip one orphan for each such call. With 3 orphans and 2 such calls, 1 orphan is reported.
+        // The log does not say which orphans to skip, so the count is right, but the lines may be wrong.
+        let in_transcripts = transcripts.orphan_result_lines(&self.calls_in_other_conversations, self.options);
+        lines.extend(in_transcripts.into_iter().skip(transcripts.unread_call_count()));
+        lines
+    }
+
+    fn report_unchecked_lines(&mut self, file_index: usize, damaged: &[Range<usize>], orphan_results: Vec<usize>) {
+        self.builder.summary.damaged_lines += damaged.iter().map(Range::len).sum::<usize>();
+        if let Some(warning) = warnings::damaged_lines(damaged) {
+            self.warn(file_index, &warning);
+        }
+        self.builder.summary.unread_tool_calls += orphan_results.len();
+        if let Some(warning) = warnings::results_without_call(orphan_results) {
+            self.warn(file_index, &warning);
+        }
+    }
+
+    fn report_orphan_spans(&mut self) {
+        let mut orphans = mem::take(&mut self.orphan_spans);
+        self.builder.summary.unread_tool_calls += orphans.len();
+        orphans.sort_unstable();
+        for in_one_file in orphans.chunk_by(|first, second| first.file_index == second.file_index) {
+            let lines = in_one_file.iter().map(|orphan| orphan.line).collect();
+            self.warn(in_one_file[0].file_index, &warnings::writes_without_client_span(lines));
+        }
+    }
+
+    fn warn(&mut self, file_index: usize, warning: &str) {
+        self.builder.warnings.push(format!("{}: {warning}", self.files[file_index].name));
+    }
+}
