@@ -125,7 +125,7 @@ impl App {
         if !self.has_voting_audience() {
             return false;
         }
-        let is_quiz = self.lesson_or_quiz.is_taking_quiz();
+        let is_quiz = self.lesson_or_quiz.is_quiz_hiding_answers();
         match self.lesson_or_quiz.page().kind {
             // Leaving a lesson's question closes its vote. In a quiz, the host may move freely among the questions.
             PageKind::Question => !is_quiz,

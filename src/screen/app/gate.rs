@@ -10,7 +10,7 @@ mod prompt;
 mod rushing;
 mod source;
 
-pub(super) use prompt::{ConfirmationTiming, Prompt};
+pub(super) use prompt::Prompt;
 pub(super) use source::CommandSource;
 
 use super::App;
@@ -75,7 +75,7 @@ impl App {
             CommandSource::Key { .. } | CommandSource::Click | CommandSource::Library => None,
         };
         let again = key.map_or_else(|| "Do it again".to_owned(), |key| format!("Press {key} again"));
-        let prompt = Prompt::new(command, self.confirmation_for(risk));
+        let prompt = self.prompt_for(command, risk);
         GateDecision::Ask(prompt, key_bar_message(risk.confirmation_prompt(&again)))
     }
 }

@@ -63,8 +63,9 @@ impl App {
 
     /// Whether the page is a question, and an audience or the user of a quiz is about to answer it.
     pub(super) fn awaits_answers(&self) -> bool {
-        self.lesson_on_screen()
-            .is_some_and(|lesson| lesson.has_open_question() && (self.has_voting_audience() || lesson.is_taking_quiz()))
+        self.lesson_on_screen().is_some_and(|lesson| {
+            lesson.has_open_question() && (self.has_voting_audience() || lesson.is_quiz_hiding_answers())
+        })
     }
 
     /// Whether the page has a run that can play. A *slide*, such as a checklist, takes the place of the run.

@@ -13,6 +13,7 @@
 use std::cell::LazyCell;
 use std::path::PathBuf;
 
+use retryscope_core::internal::challenge::Game;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 use retryscope_core::trace::{Snapshot, Trace};
@@ -120,6 +121,11 @@ impl App {
     /// Whether the open screen is a level of the game.
     pub(crate) fn is_in_level(&self) -> bool {
         matches!(self.active_view(), PlaceView::Game | PlaceView::Fix)
+    }
+
+    /// The game of the open challenge, even if the help or the menu covers it.
+    pub(super) fn current_game(&self) -> Option<&Game> {
+        if self.active_view() == PlaceView::Game { Some(self.challenges().game_on_screen()?.game()) } else { None }
     }
 
     pub(crate) fn advice_state(&self) -> Option<&AdviceState> {

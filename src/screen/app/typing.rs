@@ -24,7 +24,7 @@ impl App {
         }
         match self.focused_editor().map(|edit| editor::type_key(edit, key)) {
             None | Some(ScreenReply::Ignored) => false,
-            Some(ScreenReply::RunChanged) => {
+            Some(ScreenReply::RunEdited) => {
                 self.show_run_from_editor();
                 true
             }

@@ -146,7 +146,7 @@ pub(crate) fn add_sentences(
 /// Adds the score and the links of a lesson's last page. Other pages, and a quiz with hidden answers, have neither.
 pub(super) fn add_score_and_links(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, link_style: LinkStyle) {
     let lesson = input.lesson;
-    if lesson.is_taking_quiz() || !lesson.is_at_end() {
+    if lesson.is_quiz_hiding_answers() || !lesson.is_at_end() {
         return;
     }
     text.add(SectionPriority::Required, score_lines(input.view.appearance, lesson, columns));

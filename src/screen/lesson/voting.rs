@@ -2,9 +2,10 @@
 //!
 //! The server implements [`Ballot`]. [`Phones::sync`] sends it the current page, and copies its votes into the lesson.
 //!
-//! A question has two *rounds* of voting: 0 before a discussion, and 1 after it. The server knows each round by a
-//! number, made from the index of the question's beat. The number is 2 × beat + round, so beat 3 has the numbers
-//! 6 and 7. A workshop's quizzes add an offset each, so that their numbers differ from the lesson's.
+//! A question has two *rounds* of voting, before and after a discussion. The server knows nothing of pages, and keeps
+//! the votes of each round under a unique *round number*.
+
+mod round_numbers;
 
 use std::fmt::Debug;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,16 +14,48 @@ use std::time::Duration;
 
 use retryscope_core::internal::lesson::{bars, code_steps};
 use retryscope_core::lesson::{self, Choice, Code};
+use round_numbers::both_round_numbers;
+pub(crate) use round_numbers::correct_answers;
+pub use round_numbers::quiz_rounds;
+pub(super) use round_numbers::{beat_of_round, round_number};
 
 use super::join_address::AddressChoice;
-use super::state::{FIRST_ROUND, HandoutStatus, LessonState, PageKind, SECOND_ROUND};
-use super::workshop::{CorrectAnswer, WorkshopQuiz, round_numbers_of};
+use super::state::{HandoutStatus, LessonState, PageKind, SECOND_ROUND};
 
 pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
+/// A voting backend. It learns the right answer only at the reveal.
+pub trait Ballot: Debug {
+    /// Opens a question for voting; `None` closes it.
+    fn ask(&mut self, question: Option<Question>);
+
+    /// Like [`Self::ask`], with the sentences that set the question up.
+    fn ask_with_premise(&mut self, question: Option<Question>, _premise: Vec<String>) {
+        self.ask(question);
+    }
+
+    /// Shows voters their result, or withdraws it.
+    fn reveal(&mut self, _answer: Option<Reveal>) {}
+
+    /// Shows voters a slide, or withdraws it.
+    fn show(&mut self, _slide: Option<Slide>) {}
+
+    /// The votes for each option in the round with this number.
+    fn votes(&self, number: u32, options: usize) -> Vec<u16>;
+
+    /// The largest number of votes from a single IP address.
+    fn most_of_one_address(&self, number: u32) -> usize;
+
+    /// Discards the votes.
+    fn forget(&mut self);
+
+    /// The number of phones that have joined.
+    fn joined(&self) -> usize;
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Question {
-    /// Identifies the question and its voting round.
+    /// The round number, which identifies the question and its voting round.
     pub number: u32,
     /// The text of the question.
     pub ask: String,
@@ -89,35 +122,6 @@ impl Slide {
     }
 }
 
-/// A voting backend. It learns the right answer only at the reveal.
-pub trait Ballot: Debug {
-    /// Opens a question for voting; `None` closes it.
-    fn ask(&mut self, question: Option<Question>);
-
-    /// Like [`Self::ask`], with the sentences that set the question up.
-    fn ask_with_premise(&mut self, question: Option<Question>, _premise: Vec<String>) {
-        self.ask(question);
-    }
-
-    /// Shows voters their result, or withdraws it.
-    fn reveal(&mut self, _answer: Option<Reveal>) {}
-
-    /// Shows voters a slide, or withdraws it.
-    fn show(&mut self, _slide: Option<Slide>) {}
-
-    /// The votes for each option in the round with this number.
-    fn votes(&self, number: u32, options: usize) -> Vec<u16>;
-
-    /// The largest number of votes from a single IP address.
-    fn most_of_one_address(&self, number: u32) -> usize;
-
-    /// Discards the votes.
-    fn forget(&mut self);
-
-    /// The number of phones that have joined.
-    fn joined(&self) -> usize;
-}
-
 /// A lesson's connection to the audience's phones.
 #[derive(Debug)]
 pub struct Phones {
@@ -170,17 +174,18 @@ impl Phones {
     /// the lesson is on the main screen. If it is not, the question and the slide are withdrawn.
     pub fn sync(&mut self, lesson: &mut LessonState, is_shown: bool) {
         let page = lesson.page();
-        let quiz = lesson.workshop_quiz;
-        let round = lesson.poll().round();
+        let workshop_quiz = lesson.workshop_quiz;
+        let current_round = lesson.poll().round();
+        let current_round_number = round_number(workshop_quiz, page.beat, current_round);
 
         // A question is open whenever its page is shown. A speaker who advanced too early can thus turn back to reopen
         // it.
         let question = if page.kind == PageKind::Question && is_shown { lesson.beat().question.as_ref() } else { None };
         let asked = question.map(|question| Question {
-            number: round_number(quiz, page.beat, round),
+            number: current_round_number,
             ask: question.ask.to_string(),
             options: question.options.iter().map(|option| option.text.to_string()).collect(),
-            is_second: round == SECOND_ROUND,
+            is_second: current_round == SECOND_ROUND,
         });
         // Open or close the question before reading the votes, so that every accepted vote is counted.
         if self.open_question != asked {
@@ -189,12 +194,13 @@ impl Phones {
         }
 
         self.ballot.show(if is_shown { Slide::of(lesson) } else { None });
-        if quiz.is_none() {
+        // In a workshop, only the lesson decides when the handout is offered. The two quizzes leave that unchanged.
+        if workshop_quiz.is_none() {
             self.sync_handout(lesson);
         }
 
-        lesson.take_votes(|beat, round, options| self.ballot.votes(round_number(quiz, beat, round), options));
-        self.most_of_one_address = self.ballot.most_of_one_address(round_number(quiz, page.beat, round));
+        lesson.take_votes(|beat, round, options| self.ballot.votes(round_number(workshop_quiz, beat, round), options));
+        self.most_of_one_address = self.ballot.most_of_one_address(current_round_number);
     }
 
     /// Withdraws the lesson's question or slide from the phones, and counts the last votes.
@@ -217,40 +223,4 @@ impl Phones {
 
 fn premise(lesson: &LessonState) -> Vec<String> {
     lesson.beat().say.iter().map(ToString::to_string).collect()
-}
-
-/// The [`Question::number`] of both rounds of each question of a quiz. Empty for any other lesson.
-pub fn quiz_rounds(lesson: &LessonState) -> Vec<[u32; 2]> {
-    if !lesson.is_quiz_in_any_phase() {
-        return Vec::new();
-    }
-    let asked = lesson.lesson.beats.iter().enumerate().filter(|(_, beat)| beat.question.is_some());
-    asked.map(|(beat, _)| both_round_numbers(lesson, beat)).collect()
-}
-
-/// The right vote in the first round of each question of a quiz.
-pub(crate) fn correct_answers(quiz: &LessonState) -> Vec<CorrectAnswer> {
-    let mut votes = Vec::new();
-    for ([first_round, _], (_, question, poll)) in quiz_rounds(quiz).into_iter().zip(quiz.questions_with_polls()) {
-        // In an unfinished quiz, a question without answers may never have been asked.
-        let was_asked = quiz.is_quiz_finished() || !poll.is_unanswered();
-        if was_asked {
-            votes.push(CorrectAnswer { round: first_round, option: question.right });
-        }
-    }
-    votes
-}
-
-fn both_round_numbers(lesson: &LessonState, beat: usize) -> [u32; 2] {
-    [FIRST_ROUND, SECOND_ROUND].map(|round| round_number(lesson.workshop_quiz, beat, round))
-}
-
-/// The server's number for a round of voting. `quiz` is `None` for a question of the lesson itself.
-pub(super) fn round_number(quiz: Option<WorkshopQuiz>, beat: usize, round: usize) -> u32 {
-    round_numbers_of(quiz).start.saturating_add(u32::try_from(beat * 2 + round).unwrap_or(u32::MAX))
-}
-
-/// The beat and the round of a [`round_number`], such as `(3, 1)` for 7. `None` if it belongs to a workshop's quiz.
-pub(super) fn beat_of_round(number: u32) -> Option<(usize, usize)> {
-    round_numbers_of(None).contains(&number).then_some((number as usize / 2, number as usize % 2))
 }

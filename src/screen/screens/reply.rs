@@ -30,9 +30,9 @@ pub(crate) enum ScreenReply {
     /// Opens the current run as changed by a "What if" question, such as a restart. Esc undoes the change.
     ApplyWhatIf(RunChange),
     /// The runs side by side have changed, so the clock must fit their length.
-    RunsChanged,
+    ComparedRunsChanged,
     /// The editor's run or the game's position has changed, so the app must show the new run.
-    RunChanged,
+    RunEdited,
     Message(StatusMessage),
     Save(SaveRequest),
 }

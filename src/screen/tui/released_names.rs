@@ -114,7 +114,7 @@ impl LessonState {
 
     /// Whether this is a quiz whose answers are still hidden. It is `false` during the review of the answers.
     pub fn is_quiz(&self) -> bool {
-        self.is_taking_quiz()
+        self.is_quiz_hiding_answers()
     }
 }
 

@@ -12,6 +12,7 @@
 use super::source::CommandSource;
 use crate::app::App;
 use crate::app::command::Command;
+use crate::app::risk::Risk;
 use crate::keys::Action;
 
 const TOO_SOON: &str = "That press came too soon, so wait a second.";
@@ -25,9 +26,9 @@ pub(in crate::app) struct Prompt {
     has_shown_reminder: bool,
 }
 
-/// Which second press of a key confirms a prompt. [`App::confirmation_for`] chooses the timing.
+/// Which second press of a key confirms a prompt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::app) enum ConfirmationTiming {
+enum ConfirmationTiming {
     /// Little is at stake, as when `q` would only lose a single user's place in the lesson.
     AnyPress,
     /// A held key must not confirm, as when Esc would discard edits.
@@ -37,10 +38,6 @@ pub(in crate::app) enum ConfirmationTiming {
 }
 
 impl Prompt {
-    pub(in crate::app) const fn new(command: Command, confirmation: ConfirmationTiming) -> Self {
-        Self { command, confirmation, has_shown_reminder: false }
-    }
-
     pub(super) fn is_confirmed_by(self, source: CommandSource) -> bool {
         match self.confirmation {
             ConfirmationTiming::AnyPress => true,
@@ -51,6 +48,22 @@ impl Prompt {
 }
 
 impl App {
+    pub(in crate::app) fn prompt_for(&self, command: Command, risk: Risk) -> Prompt {
+        Prompt { command, confirmation: self.confirmation_for(risk), has_shown_reminder: false }
+    }
+
+    fn confirmation_for(&self, risk: Risk) -> ConfirmationTiming {
+        // In front of an audience, as in a workshop, a held key confirms nothing.
+        if self.has_voting_audience() {
+            let disturbs_vote = matches!(risk, Risk::RevealsRightAnswer | Risk::LeavesQuiz | Risk::ReopensVote);
+            return if disturbs_vote { ConfirmationTiming::AfterPause } else { ConfirmationTiming::DoublePressOrPause };
+        }
+
+        // A command with another risk, such as `Quits`, can discard an edited run too.
+        let may_lose_work = matches!(risk, Risk::DiscardsQuiz | Risk::DiscardsEdits) || self.has_edits();
+        if may_lose_work { ConfirmationTiming::DoublePressOrPause } else { ConfirmationTiming::AnyPress }
+    }
+
     pub(in crate::app) fn is_awaiting_confirmation_of(&self, command: Command) -> bool {
         self.prompt.is_some_and(|prompt| prompt.command == command)
     }

@@ -6,7 +6,6 @@
 use std::time::Duration;
 
 use crate::app::command::Command;
-use crate::app::gate::Prompt;
 use crate::app::risk::Risk;
 use crate::app::{App, Modal};
 use crate::frame::input::Medium;
@@ -87,7 +86,7 @@ impl App {
     fn go_to_first_page(&mut self) {
         self.lesson_or_quiz.go_to_first_page();
         let risk = Risk::ClearsVotes;
-        self.prompt = Some(Prompt::new(Command::RestartLesson, self.confirmation_for(risk)));
+        self.prompt = Some(self.prompt_for(Command::RestartLesson, risk));
         if self.lesson_or_quiz.has_any_vote() {
             self.show_hint(risk.confirmation_prompt("Press Home again"));
         }

@@ -82,7 +82,7 @@ impl App {
 
     /// The time up to which the stage is laid out. If an answer continues the run of its question, both pages use the
     /// answer's end time, so that the rows stay in place when the page turns.
-    pub(crate) fn layout_end_time(&self) -> Time {
+    pub(crate) fn end_of_page_or_its_answer(&self) -> Time {
         match &self.lesson_or_quiz.beat().question {
             // `reveal_run` is the answer's own run, if it has one, and `reveal_at` is the answer's end time.
             Some(question) if question.reveal_run.is_none() => question.reveal_at,

@@ -58,7 +58,7 @@ impl App {
     /// names a results file.
     fn has_answers_worth_keeping(&self) -> bool {
         let current = &self.lesson_or_quiz;
-        let is_mid_quiz = current.is_taking_quiz() && current.page().kind == PageKind::Question;
+        let is_mid_quiz = current.is_quiz_hiding_answers() && current.page().kind == PageKind::Question;
         let answers_matter = current.has_voting_audience() || is_mid_quiz || self.has_results_path();
 
         // The lesson below an open quiz may have votes too.

@@ -17,7 +17,9 @@ impl App {
             Replay if !self.can_page_play() => Some("This page has no run to play."),
             StepClock(_) if self.slide().is_some() => Some("This page has no clock."),
             // On the last page of a quiz, `→` still works. It goes on to the answers, or to the lesson.
-            PageForward if lesson.next_index().is_none() && !lesson.is_taking_quiz() => Some("This is the last page."),
+            PageForward if lesson.next_index().is_none() && !lesson.is_quiz_hiding_answers() => {
+                Some("This is the last page.")
+            }
             Chapter(StepDirection::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
                 Some("This is the last chapter.")
             }

@@ -26,7 +26,7 @@ impl App {
 
         if action == WhatIf {
             self.refusal_of_what_if()
-        } else if self.lesson_or_quiz.is_taking_quiz() {
+        } else if self.lesson_or_quiz.is_quiz_hiding_answers() {
             self.refusal_during_quiz(action)
         } else {
             self.refusal_during_lesson(action)
@@ -91,7 +91,7 @@ impl App {
     fn is_outcome_secret(&self) -> bool {
         let lesson = &self.lesson_or_quiz;
         if self.is_on_lesson_page() {
-            return lesson.has_open_question() || lesson.is_taking_quiz();
+            return lesson.has_open_question() || lesson.is_quiz_hiding_answers();
         }
 
         // The user may have left an unanswered question with Esc, and be stepping through its run. The answer stays

@@ -224,7 +224,7 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
         return "Already revealed. Press Home twice to start over.".to_owned();
     }
 
-    match (poll.picked, lesson.is_taking_quiz()) {
+    match (poll.picked, lesson.is_quiz_hiding_answers()) {
         (Some(_), true) => "Enter continues. You can change answers until the end.".to_owned(),
         (None, true) => format!("Press 1-{options} to answer. Results come at the end."),
         (Some(_), false) => "Press Enter to see what happens.".to_owned(),

@@ -63,7 +63,7 @@ pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, colu
     }
 
     // A quiz has this order: questions → results → answers → results again (only in a workshop).
-    let answers_follow = lesson.is_taking_quiz() || !lesson.is_at_end();
+    let answers_follow = lesson.is_quiz_hiding_answers() || !lesson.is_at_end();
     if lesson.workshop_quiz == Some(WorkshopQuiz::Before) {
         // A workshop's first quiz goes from its results straight to the lesson.
         add_footnote(StyleRole::Text, "The lesson follows on the next page.");

@@ -4,41 +4,36 @@
 //!  1 NAME   the operation with an ID from your own data.
 //!  2 PIN    a key and the first arguments to that ID.
 //! ╭ After each attempt ───────────────────────╮
-//! │ A success           ✓ report completed    │
-//! │ Anything else       ◆ ask a person        │
+//! │ A success ········· ✓ report completed    │
+//! │ Anything else ····· ◆ ask a person        │
 //! ╰───────────────────────────────────────────╯
 //! ```
 //!
-//! Each row of the box is a *decision*: a *response* (`after`, with an optional `detail`) and its *result* (`then`).
+//! Each row of the box is a *decision*.
 
+mod decisions;
+
+use decisions::decision_lines;
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::text::Line;
-use retryscope_core::internal::lesson::{NextStep, RecipeDecision, Step};
+use retryscope_core::internal::lesson::{RecipeDecision, Step};
 use retryscope_core::model::text::width;
-use retryscope_core::trace::OutcomeKind;
 
 use crate::lesson::input::PageInput;
 use crate::lesson::page;
-use crate::theme::{Appearance, Glyph, StyleRole};
+use crate::theme::{Appearance, StyleRole};
 use crate::widgets::geometry;
 use crate::widgets::lines::{
     LineBuilder, capped_u16, skip_rows, width_inside_margins, without_left_margin, write_all, write_line,
     write_paragraph,
 };
-use crate::widgets::outcome::outcome_style;
 use crate::widgets::pane::PaneBorder;
 use crate::widgets::text_block::{TextBlock, wrap_prose};
 
 const TITLE: &str = "After each attempt";
 /// In a wider box, it would be hard to see which result belongs to which response.
 const COLUMNS_MAX: u16 = 100;
-/// The columns of a result's glyph, with a space on each side.
-const GLYPH_COLUMNS: usize = 3;
-/// The fewest columns between a response and its result.
-const GAP: usize = 1 + GLYPH_COLUMNS;
-/// The most columns by which a wide box increases that gap.
-const EXTRA_GAP_MAX: usize = 4;
 /// The three columns of `" 1 "` before a step's verb, plus one blank column before the rest of its sentence.
 const NUMBER_COLUMNS: usize = 4;
 const BORDER_ROWS: usize = 2;
@@ -139,65 +134,6 @@ fn draw_decisions(
         write_line(frame, skip_rows(inner, index * (1 + padding)), line);
     }
     skip_rows(area, height)
-}
-
-/// One row for each decision. In a narrow box, the responses' details take priority over long results. The responses
-/// themselves are truncated only as a last resort.
-fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns: usize) -> Vec<Line<'static>> {
-    let result_labels = decisions.iter().map(|decision| decision.then.long_and_short_label());
-    let long_result_columns = widest(result_labels.clone().map(|[long, _]| width(long)));
-    let short_result_columns = widest(result_labels.map(|[_, short]| width(short)));
-
-    // Choose the texts: first which details fit, and then whether the long results still do.
-    let response_columns_max = columns.saturating_sub(GAP + short_result_columns);
-    let detail = |decision| fitting_detail(decision, response_columns_max);
-    let widest_response = widest(decisions.iter().map(|decision| width(&decision.after) + width(detail(decision))));
-    let has_long_results = widest_response + GAP + long_result_columns <= columns;
-
-    // Place the columns. The results get their full width, and the responses get what remains.
-    let result_columns = if has_long_results { long_result_columns } else { short_result_columns };
-    let response_columns = widest_response.min(columns.saturating_sub(GAP + result_columns));
-    let spare_columns = columns.saturating_sub(response_columns + GAP + result_columns);
-    let result_start = response_columns + GAP + (spare_columns / 2).min(EXTRA_GAP_MAX);
-
-    let lines = decisions.iter().map(|decision| {
-        let [long_label, short_label] = decision.then.long_and_short_label();
-        let label = if has_long_results { long_label } else { short_label };
-        let (role, glyph) = result_style(decision.then);
-        let line = LineBuilder::new(appearance)
-            .truncated_text(StyleRole::Title, &decision.after, response_columns)
-            .text(StyleRole::Text, detail(decision).to_owned())
-            .text(StyleRole::Text, " ");
-        // The dots lead the eye across a wide row.
-        let dots = (result_start - GLYPH_COLUMNS).saturating_sub(line.width());
-        line.text(StyleRole::Dim, appearance.glyph(Glyph::Dot).repeat(dots))
-            .text(StyleRole::Text, " ")
-            .glyph(role, glyph)
-            .text(role, format!(" {label}"))
-            .into_line()
-    });
-    lines.collect()
-}
-
-/// The decision's detail, or nothing if it would make the response wider than `columns`.
-fn fitting_detail(decision: &RecipeDecision, columns: usize) -> &str {
-    if width(&decision.after) + width(&decision.detail) <= columns { &decision.detail } else { "" }
-}
-
-fn widest(widths: impl Iterator<Item = usize>) -> usize {
-    widths.max().unwrap_or(0)
-}
-
-/// The colour and the glyph of a result. "Completed" and "failed" look like those outcomes on the other screens.
-const fn result_style(result: NextStep) -> (StyleRole, Glyph) {
-    let completed = outcome_style(OutcomeKind::Right);
-    let failed = outcome_style(OutcomeKind::HonestFailure);
-    match result {
-        NextStep::Completed => (completed.role, completed.glyph),
-        NextStep::Failed => (failed.role, failed.glyph),
-        NextStep::Unknown => (StyleRole::Unknown, Glyph::Honest),
-        NextStep::Resend => (StyleRole::HIGHLIGHT, Glyph::Resumed),
-    }
 }
 
 /// The use of the rows that the text does not need. Each number counts the extra rows at that position.

@@ -74,7 +74,7 @@ impl LessonState {
     /// Restores a checkpoint into a newly opened lesson. `None` if its page or its polls are invalid for this lesson.
     pub(crate) fn restored_from(mut self, checkpoint: &LessonCheckpoint) -> Option<Self> {
         // The review of a quiz has its own list of pages. Switch to that list before checking the saved page index.
-        if checkpoint.shows_answers && self.is_taking_quiz() {
+        if checkpoint.shows_answers && self.is_quiz_hiding_answers() {
             self.start_quiz_review();
         }
         if checkpoint.page >= self.pages.len() || !checkpoint.has_same_option_counts_as(&self) {

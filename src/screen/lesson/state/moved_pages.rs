@@ -3,15 +3,8 @@
 //!
 //! The questions are still the same, so they serve as landmarks. For example, a workshop was saved at its third
 //! question on page 15, and an earlier page is then deleted. It resumes on page 14, where that question now is.
-//!
-//! A question has two *rounds* of voting, before and after a discussion. Votes are stored under a *round number*, which
-//! is `2 * beat` for the first round, and one more for the second. If a question moves from beat 5 to beat 4, its
-//! rounds 10 and 11 therefore become 8 and 9.
-//!
-//! The oldest format of save file does not list the questions' beats, so they are recovered from the round numbers of
-//! its votes. Votes for beats 2 and 5 give the list `[2, 5]`. That list is trusted only if it misses no asked question.
 
-use std::collections::BTreeSet;
+mod oldest_format;
 
 use serde::{Deserialize, Serialize};
 
@@ -31,18 +24,18 @@ impl QuestionBeats {
         Self((0..beats.len()).filter(|beat| beats[*beat].question.is_some()).collect())
     }
 
-    /// A round's new number after the questions have moved from `self` to `new_beats`. `None` if either list lacks
-    /// the round's question.
+    /// The number under which a round's votes belong after the questions have moved from `self` to `new_beats`. `None`
+    /// if either list lacks the round's question.
     ///
-    /// For example, the questions move from `[2, 5]` to `[2, 4]`. The first round of beat 5 becomes that of beat 4.
+    /// A question has two *rounds* of voting, with the numbers `2 * beat` and `2 * beat + 1`. If the questions move
+    /// from `[2, 5]` to `[2, 4]`, the numbers 10 and 11 therefore become 8 and 9.
     pub fn moved_round(&self, old_number: u32, new_beats: &Self) -> Option<u32> {
         // The rounds of a quiz belong to no beat of the lesson, and keep their numbers.
-        let Some((old_beat, round)) = beat_of_round(old_number) else { return Some(old_number) };
+        let Some((old_beat, first_or_second)) = beat_of_round(old_number) else { return Some(old_number) };
         let question_index = self.0.binary_search(&old_beat).ok()?;
         let new_beat = *new_beats.0.get(question_index)?;
-        // The round belongs to the lesson itself.
-        let quiz = None;
-        Some(round_number(quiz, new_beat, round))
+        let workshop_quiz = None;
+        Some(round_number(workshop_quiz, new_beat, first_or_second))
     }
 
     /// The page of each question. Every earlier question adds the page of its answer.
@@ -69,79 +62,5 @@ impl LessonCheckpoint {
         let first_unrevealed_question_page =
             current.pages().nth(self.revealed_question_count()).unwrap_or(last_main_page);
         self.page = moved_page.min(first_unrevealed_question_page).min(last_main_page);
-    }
-}
-
-// Recovering the beats from the oldest format of save file.
-impl QuestionBeats {
-    /// Lists the questions that have votes, given the round numbers of those votes. Votes in a quiz are ignored.
-    pub fn of_rounds(round_numbers: impl Iterator<Item = u32>) -> Self {
-        let beats: BTreeSet<usize> = round_numbers.filter_map(beat_of_round).map(|(beat, _)| beat).collect();
-        Self(beats.into_iter().collect())
-    }
-
-    /// Whether a list from [`Self::of_rounds`] has every question that was asked before the checkpoint was saved.
-    ///
-    /// Such a list lacks any question on which nobody voted. If the questions are at beats 2 and 5 but the list is
-    /// `[5]`, beat 5 would be mistaken for the first question.
-    pub(crate) fn has_every_asked_question(&self, checkpoint: &LessonCheckpoint) -> bool {
-        let listed_count = self.0.len();
-        if listed_count == checkpoint.question_count() {
-            return true;
-        }
-
-        // Between votes, the list must have one entry for each revealed answer. During a vote, it needs one more.
-        let revealed_count = checkpoint.revealed_question_count();
-        let required_count = if self.may_have_been_mid_vote(checkpoint) { revealed_count + 1 } else { revealed_count };
-        listed_count == required_count
-    }
-
-    /// Whether the saved page could be that of the vote on the last listed question.
-    ///
-    /// This can be uncertain. Suppose that the list is `[2]`, one answer is revealed, and the saved page is 3:
-    ///
-    /// - Beat 2 may be the first question. Page 3 is then its answer, and the vote is over.
-    /// - Beat 2 may be the second question, if nobody voted on the first. Page 3 is then its vote.
-    ///
-    /// The result here is `true`, so the list is rejected. That is safer than giving votes to the wrong question.
-    fn may_have_been_mid_vote(&self, checkpoint: &LessonCheckpoint) -> bool {
-        let Some(last_listed_beat) = self.0.last() else { return false };
-        let earlier_answer_pages = checkpoint.revealed_question_count();
-        let page_during_vote = last_listed_beat + earlier_answer_pages;
-        checkpoint.page == page_during_vote
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    fn checkpoint(page: usize, closed: [bool; 2]) -> LessonCheckpoint {
-        let polls =
-            closed.map(|closed| json!({ "isClosed": closed, "isSecondRound": false, "isShown": false, "hands": [] }));
-        let saved = json!({
-            "page": page, "showsAnswers": false, "hasReachedEnding": false, "isLocked": false, "polls": polls,
-        });
-        serde_json::from_value(saved).unwrap()
-    }
-
-    #[test]
-    fn votes_on_every_question_match_on_every_page() {
-        let voted = QuestionBeats(vec![2, 5]);
-        for closed in [[true, true], [true, false]] {
-            for page in 0..9 {
-                assert!(voted.has_every_asked_question(&checkpoint(page, closed)), "{page} {closed:?}");
-            }
-        }
-    }
-
-    #[test]
-    fn votes_that_could_belong_to_either_question_do_not_match() {
-        // One answer is revealed, and the saved page is 3. There are two explanations:
-        // - Beat 2 is the first question, and page 3 is its answer.
-        // - Beat 2 is the second question, on page 3. The first question is not listed, because nobody voted on it.
-        assert!(!QuestionBeats(vec![2]).has_every_asked_question(&checkpoint(3, [true, false])));
     }
 }

@@ -62,7 +62,7 @@ impl LessonState {
     }
 
     /// Whether this is a quiz on its questions or its results, before the review of the answers has started.
-    pub(crate) fn is_taking_quiz(&self) -> bool {
+    pub(crate) fn is_quiz_hiding_answers(&self) -> bool {
         matches!(self.pages[..], [Page { kind: PageKind::Question, .. }, .., Page { kind: PageKind::Results, .. }])
     }
 
@@ -71,7 +71,7 @@ impl LessonState {
     }
 
     pub(crate) fn is_quiz_in_any_phase(&self) -> bool {
-        self.is_taking_quiz() || self.is_reviewing_quiz()
+        self.is_quiz_hiding_answers() || self.is_reviewing_quiz()
     }
 
     /// Whether a quiz has reached its results. Reaching them closes the poll of every question, so the quiz stays

@@ -89,7 +89,7 @@ pub(crate) fn refusal_reason(challenges: &Challenges, action: Action) -> Option<
 fn act_in_game(challenges: &mut Challenges, action: Action) -> ScreenReply {
     let Some(state) = challenges.game_mut() else { return ScreenReply::Ignored };
     match game::act(state, action) {
-        ScreenReply::RunChanged => record_grade_and_save(challenges),
+        ScreenReply::RunEdited => record_grade_and_save(challenges),
         reply => reply,
     }
 }
@@ -115,7 +115,7 @@ fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> ScreenReply {
     }
     challenges.toggle_field_editor();
     // The app must now show and grade the editor's run instead of the game.
-    ScreenReply::RunChanged
+    ScreenReply::RunEdited
 }
 
 fn return_to_game(challenges: &mut Challenges) -> ScreenReply {
@@ -125,5 +125,5 @@ fn return_to_game(challenges: &mut Challenges) -> ScreenReply {
         return record_grade_and_save(challenges);
     }
     // This challenge cannot be played move by move, so the editor's run stays on screen.
-    ScreenReply::RunChanged
+    ScreenReply::RunEdited
 }

@@ -1,42 +1,29 @@
-//! The list of challenges, the player's progress, and the open challenge.
+//! The list of challenges, and the player's progress through it.
 //!
 //! In a fix-it challenge (`Kind::Mend`), the player repairs a strategy by changing its settings. The other kinds are
-//! played as a game, move by move. In both, Tab opens the *field editor*, which edits the run's fields directly.
+//! played as a game, move by move. A solution is *optimal* if it is at par. For example, if the par is 1, a win with
+//! two tricks solves the challenge, but is not optimal.
 //!
-//! A background search finds a game's par. A win with that few tricks is *optimal*, or at par.
-//!
-//! A challenge starts with `open_selected`. Three methods give a grade:
-//!
-//! | The player | In | Method |
-//! |---|---|---|
-//! | Makes a move | A game | `record_game_grade` |
-//! | Sets the faults in the field editor, instead of making moves | A game | `grade_run` |
-//! | Claims that no faults can break the strategy | A game | `submit` |
-//! | Submits a fix | A fix-it challenge | `submit` |
-//!
-//! Each grade ends up in `record_grade`, which updates the progress. If the player leaves a challenge unsolved, their
-//! moves stay in `games`, and their edits in `drafts`.
+//! The child modules act on the open challenge: `open` opens and closes it, and `solutions` grades the player's work.
 
 mod feedback;
 mod games;
 pub(crate) mod grading;
+mod open;
 mod results;
+mod solutions;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use grading::{GradeCache, Grading};
-use retryscope_core::challenge::{Challenge, Grade, Kind};
+use retryscope_core::challenge::{Challenge, Grade};
 use retryscope_core::internal::challenge::{ChallengeSpec, HEADINGS};
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Task;
 use retryscope_core::search::safety::Failure;
-use retryscope_core::trace::{MessageId, Trace};
 
 use super::audience::Standing;
-use super::settings::FixSetting;
 use crate::runs::message_faults::WhatIf;
-use crate::runs::task::Spawner;
 use crate::screens::editor::state::Edit;
 use crate::screens::game::state::GameState;
 
@@ -70,7 +57,7 @@ pub struct Challenges {
     pub open: Option<OpenChallenge>,
     /// An index into the settings that the open fix-it challenge offers.
     pub(crate) selected_setting_index: usize,
-    /// Whether the field editor replaces the game, or the settings of a fix.
+    /// Whether an editor for the run's fields replaces the game, or the settings of a fix.
     shows_field_editor: bool,
     /// The game of the open challenge, and of each that was left unsolved, by its index.
     games: BTreeMap<usize, GameState>,
@@ -235,138 +222,6 @@ impl Challenges {
     fn selected_index(&self) -> usize {
         self.choice.min(self.all.len() - 1)
     }
-
-    pub fn opened(&self) -> Option<(&Challenge, &OpenChallenge)> {
-        self.open.as_ref().map(|open| (self.selected_challenge(), open))
-    }
-
-    /// Closes the open challenge and, if it was solved, selects the next unsolved one. Returns whether one was open.
-    pub fn close(&mut self) -> bool {
-        let Some(open) = self.open.take() else { return false };
-        self.grading = Grading::default();
-        if open.is_solved() {
-            self.games.remove(&self.choice);
-            self.choice = self.next_unsolved(self.choice).unwrap_or(self.choice);
-        }
-        true
-    }
-
-    /// Keeps the work on the open challenge until it is opened again, unless it is solved.
-    pub(crate) fn keep_draft(&mut self, edit: Edit) {
-        if self.open.as_ref().is_some_and(|open| !open.is_solved()) {
-            self.drafts.insert(self.choice, edit);
-        }
-    }
-
-    /// The unfinished work on the selected challenge.
-    pub(crate) fn take_draft(&mut self) -> Option<Edit> {
-        self.drafts.remove(&self.choice)
-    }
-
-    /// Opens the selected challenge, with any unfinished game.
-    pub(crate) fn open_selected(&mut self, spawner: &Spawner) {
-        self.open = Some(OpenChallenge::default());
-        self.selected_setting_index = 0;
-        self.shown_failure = None;
-        self.dismissed_hint = None;
-        self.grading = Grading::start(self.selected_spec(), &self.grade_cache, spawner);
-        self.shows_field_editor = false;
-
-        let needs_new_game = self.selected_challenge().kind != Kind::Mend && !self.games.contains_key(&self.choice);
-        if needs_new_game && let Some(game) = self.new_game() {
-            self.games.insert(self.choice, game);
-        }
-    }
-
-    pub(crate) fn game_on_screen(&self) -> Option<&GameState> {
-        if self.open.is_some() && !self.shows_field_editor { self.games.get(&self.choice) } else { None }
-    }
-
-    pub(crate) fn game_mut(&mut self) -> Option<&mut GameState> {
-        self.game_on_screen()?;
-        self.games.get_mut(&self.choice)
-    }
-
-    /// The grade of the game on screen, if it is over and has done harm, such as a duplicate charge.
-    pub(crate) fn current_game_grade(&self) -> Option<Grade> {
-        let game = self.game_on_screen()?.game();
-        if !game.is_over() {
-            return None;
-        }
-        let grade = self.selected_spec().judge_game(game, self.grading.par)?;
-        // No win counts as optimal until the search for the par has ended.
-        Some(Grade { at_par: grade.at_par && !self.grading.awaits_par(), ..grade })
-    }
-
-    /// Grades the game after a move. Returns whether progress needs saving.
-    pub(crate) fn record_game_grade(&mut self) -> bool {
-        self.clear_feedback();
-        self.record_grade(self.current_game_grade())
-    }
-
-    /// Starts a background search that grades the player's fix, or their claim that no faults can break the strategy.
-    pub(super) fn submit(&mut self, run: RunSpec, spawner: &Spawner) {
-        self.clear_feedback();
-        let spec = self.selected_spec().clone();
-        self.grading.submit(&spec, run, &self.grade_cache, spawner);
-    }
-
-    /// Whether a fix-it challenge is open and shows its short list of settings.
-    pub(crate) fn shows_fix_it_view(&self) -> bool {
-        self.open.is_some() && self.selected_challenge().kind == Kind::Mend && !self.shows_field_editor
-    }
-
-    pub(crate) fn shows_solved_fix(&self) -> bool {
-        self.shows_fix_it_view() && self.open.as_ref().is_some_and(OpenChallenge::is_solved)
-    }
-
-    pub(crate) fn selected_setting(&self) -> FixSetting {
-        FixSetting::offered_by(self.selected_spec())[self.selected_setting_index]
-    }
-
-    /// Switches between the challenge's usual view and the field editor.
-    pub(crate) const fn toggle_field_editor(&mut self) {
-        self.shows_field_editor = !self.shows_field_editor;
-    }
-
-    /// Grades the run that an edit has produced, such as a run with a new fault. Returns whether progress needs saving.
-    ///
-    /// In a fix-it challenge, an edit only clears the previous grade, because a fix has to be submitted.
-    pub fn grade_run(&mut self, trace: &Trace) -> bool {
-        self.grading.cancel_submission();
-        self.shown_failure = None;
-        self.update_deprecated_fault_picker(trace);
-
-        let spec = self.selected_spec();
-        let grade = match self.grading.par {
-            Some(par) => {
-                let find_par = || Some(par);
-                spec.judge_run_against(trace, find_par)
-            }
-            // The background search has given no par. If the run wins, `judge_run` may search for the par itself.
-            None => spec.judge_run(trace),
-        };
-        self.record_grade(grade)
-    }
-
-    /// Records a grade. Returns whether progress improved and needs saving.
-    pub fn record_grade(&mut self, grade: Option<Grade>) -> bool {
-        let Some(open) = &mut self.open else { return false };
-        open.judged = grade;
-        let Some(&Grade { at_par, .. }) = open.winning_grade() else { return false };
-
-        // A later, worse solution does not replace an optimal one.
-        let key = &self.progress_keys[self.selected_index()];
-        let has_improved = match self.progress.get(key) {
-            None => true,
-            Some(was_at_par) => at_par && !was_at_par,
-        };
-        if has_improved {
-            self.progress.insert(key.clone(), at_par);
-        }
-        let saves_to_disk = self.is_kept;
-        has_improved && saves_to_disk
-    }
 }
 
 fn progress_key(challenge: &Challenge, is_from_user_files: bool) -> String {
@@ -375,15 +230,4 @@ fn progress_key(challenge: &Challenge, is_from_user_files: bool) -> String {
         return format!("own: {name}");
     }
     PROGRESS_KEYS.iter().find(|(title, _)| *title == name).map_or(name, |(_, key)| key).to_owned()
-}
-
-// Compatibility: keeps the released field `OpenChallenge::placing` up to date.
-impl Challenges {
-    /// If the fault picker is open, moves it to a new run, in which it keeps its selected message.
-    fn update_deprecated_fault_picker(&mut self, trace: &Trace) {
-        if let Some(picker) = self.open.as_mut().and_then(|open| open.placing.as_mut()) {
-            let selected = picker.selected_message().map_or(MessageId::from_index(0), |message| message.id);
-            *picker = WhatIf::for_fault_picker(trace, selected);
-        }
-    }
 }

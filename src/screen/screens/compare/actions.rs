@@ -29,5 +29,5 @@ pub(crate) fn act(compare: &mut Compare, action: Action, grid: &Grid) -> ScreenR
         },
         _ => return ScreenReply::Ignored,
     };
-    ScreenReply::RunsChanged
+    ScreenReply::ComparedRunsChanged
 }

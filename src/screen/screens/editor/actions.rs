@@ -28,7 +28,7 @@ pub(crate) fn act(edit: &mut Edit, action: Action) -> ScreenReply {
         Action::Save => return ScreenReply::Save(SaveRequest::Scenario),
         _ => return ScreenReply::handled_if(action.move_selection(&mut edit.cursor, row_count)),
     }
-    if *edit.spec() == before { ScreenReply::Handled } else { ScreenReply::RunChanged }
+    if *edit.spec() == before { ScreenReply::Handled } else { ScreenReply::RunEdited }
 }
 
 /// Selects the key bindings, which differ while a value is being typed.
@@ -69,7 +69,7 @@ pub(crate) fn type_key(edit: &mut Edit, key: &KeyEvent) -> ScreenReply {
     match keys::action(Context::Typing, key) {
         Some(Action::Open) => {
             let is_valid = edit.apply_typed_text();
-            return if is_valid { ScreenReply::RunChanged } else { ScreenReply::Handled };
+            return if is_valid { ScreenReply::RunEdited } else { ScreenReply::Handled };
         }
         Some(Action::Close) => {
             edit.typed = None;

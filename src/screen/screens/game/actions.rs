@@ -28,7 +28,7 @@ pub(crate) fn key_context(state: &GameState) -> Context {
     if state.phase() == GamePhase::Playing { Context::Game } else { Context::GameOver }
 }
 
-/// Applies an action for which there is no [`refusal_reason`]. It replies `RunChanged` if the position has changed.
+/// Applies an action for which there is no [`refusal_reason`]. It replies `RunEdited` if the position has changed.
 pub(crate) fn act(state: &mut GameState, action: Action) -> ScreenReply {
     match action {
         Action::Open | Action::Nth(_) => return make_move(state, action),
@@ -45,7 +45,7 @@ pub(crate) fn act(state: &mut GameState, action: Action) -> ScreenReply {
         // `Check` and `Hint` never get here, because `challenges::actions` handles them first.
         _ => return ScreenReply::Ignored,
     }
-    ScreenReply::RunChanged
+    ScreenReply::RunEdited
 }
 
 /// The reason if an action is unavailable in this position.
@@ -87,7 +87,7 @@ fn advance(state: &mut GameState, next: Result<Game, TooManyEvents>, reached_by:
     match next {
         Ok(next) => {
             state.push(next, reached_by);
-            ScreenReply::RunChanged
+            ScreenReply::RunEdited
         }
         Err(error) => ScreenReply::Message(StatusMessage::Problem(format!("This move cannot be made: {error}."))),
     }

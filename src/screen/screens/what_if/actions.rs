@@ -43,7 +43,7 @@ fn act_in_list(list: &mut QuestionList, action: Action, grid: &Grid) -> ScreenRe
         _ => return ScreenReply::Ignored,
     };
     list.select(grid, index);
-    ScreenReply::RunsChanged
+    ScreenReply::ComparedRunsChanged
 }
 
 fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> ScreenReply {
@@ -57,7 +57,7 @@ fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> ScreenRep
         return ScreenReply::Ignored;
     }
     faults.update_comparison(trace);
-    ScreenReply::RunsChanged
+    ScreenReply::ComparedRunsChanged
 }
 
 /// Tab goes from the list through every message, and then back to the list. It starts at the most relevant message and
@@ -81,7 +81,7 @@ fn switch_message(
             faults.update_comparison(trace);
         }
         *open_faults = Some(faults);
-        return ScreenReply::RunsChanged;
+        return ScreenReply::ComparedRunsChanged;
     };
 
     let is_cycle_over = match way {
@@ -94,5 +94,5 @@ fn switch_message(
         faults.move_selection(trace, Action::Tab(way));
         faults.update_comparison(trace);
     }
-    ScreenReply::RunsChanged
+    ScreenReply::ComparedRunsChanged
 }

@@ -65,5 +65,5 @@ fn change_setting(edit: &mut Edit, new_spec: RunSpec) -> ScreenReply {
         return ScreenReply::Handled;
     }
     edit.replace_spec(new_spec);
-    ScreenReply::RunChanged
+    ScreenReply::RunEdited
 }

@@ -1,0 +1,47 @@
+//! Under which number does the voting server keep a question's votes?
+//!
+//! A question has two *rounds* of voting: 0 before a discussion, and 1 after it. The *round number* is
+//! 2 × beat + round, so the question at beat 3 has the numbers 6 and 7.
+//!
+//! A workshop's two quizzes share a server with its lesson, so each adds an offset. In the first quiz, beat 3 has the
+//! numbers 1,000,006 and 1,000,007. For a lesson, or a quiz outside a workshop, `workshop_quiz` is `None`.
+
+use crate::lesson::state::{FIRST_ROUND, LessonState, SECOND_ROUND};
+use crate::lesson::workshop::{CorrectAnswer, WorkshopQuiz, round_numbers_of};
+
+pub(in crate::lesson) fn round_number(workshop_quiz: Option<WorkshopQuiz>, beat: usize, round: usize) -> u32 {
+    let offset = round_numbers_of(workshop_quiz).start;
+    offset.saturating_add(u32::try_from(beat * 2 + round).unwrap_or(u32::MAX))
+}
+
+/// The beat and the round of a [`round_number`], such as `(3, 1)` for 7. `None` if it belongs to a workshop's quiz.
+pub(in crate::lesson) fn beat_of_round(number: u32) -> Option<(usize, usize)> {
+    round_numbers_of(None).contains(&number).then_some((number as usize / 2, number as usize % 2))
+}
+
+pub(super) fn both_round_numbers(lesson: &LessonState, beat: usize) -> [u32; 2] {
+    [FIRST_ROUND, SECOND_ROUND].map(|round| round_number(lesson.workshop_quiz, beat, round))
+}
+
+/// Both round numbers of each question of a quiz, in a workshop or not. Empty for any other lesson.
+pub fn quiz_rounds(lesson: &LessonState) -> Vec<[u32; 2]> {
+    if !lesson.is_quiz_in_any_phase() {
+        return Vec::new();
+    }
+    let asked = lesson.lesson.beats.iter().enumerate().filter(|(_, beat)| beat.question.is_some());
+    asked.map(|(beat, _)| both_round_numbers(lesson, beat)).collect()
+}
+
+/// The right vote in the first round of each question of a quiz.
+pub(crate) fn correct_answers(quiz: &LessonState) -> Vec<CorrectAnswer> {
+    let mut votes = Vec::new();
+    for ([first_round_number, _], (_, question, poll)) in quiz_rounds(quiz).into_iter().zip(quiz.questions_with_polls())
+    {
+        // In an unfinished quiz, a question without answers may never have been asked.
+        let was_asked = quiz.is_quiz_finished() || !poll.is_unanswered();
+        if was_asked {
+            votes.push(CorrectAnswer { round: first_round_number, option: question.right });
+        }
+    }
+    votes
+}
