@@ -13,12 +13,14 @@
 mod conditions;
 mod placeholders;
 mod subject;
+mod value;
 
 use std::borrow::Cow;
 
-use placeholders::{PlaceholderValue, Placeholders, placeholders};
+use placeholders::placeholders;
 use serde_json::{Map, Value};
 use subject::TalkSubject;
+use value::{PlaceholderValue, Placeholders};
 
 use super::Finding;
 use crate::model::Task;
@@ -45,7 +47,7 @@ pub struct AdaptedLesson {
 /// Like [`full_text`], with the author's own rewording. `drift` has the arguments that the model changes in its retry,
 /// such as `{"description": "Invoice for March"}`. The lesson uses at most one of them, and only a string.
 pub fn full_text_with_rewording(task: &Task, drift: &Map<String, Value>) -> AdaptedLesson {
-    let authors_rewording = Wordings::in_drift(task, drift);
+    let authors_rewording = Wordings::of_longest_changed_text(task, drift);
     let used_name = authors_rewording.as_ref().map(|rewording| &rewording.name);
     let unused_arguments = drift.keys().filter(|name| Some(*name) != used_name).cloned().collect();
 

@@ -20,6 +20,7 @@ mod check;
 pub(crate) mod conversion;
 mod describe;
 pub(crate) mod file;
+mod inlining;
 mod key;
 mod parts;
 mod pin;
@@ -27,27 +28,30 @@ mod policy;
 mod presets;
 #[cfg(feature = "schema")]
 pub(crate) mod schema;
+mod warnings;
 
 use std::ops::Deref;
 use std::sync::Arc;
 
 pub use describe::SetupDescription;
+pub(crate) use inlining::rename_changed_presets;
 pub use key::KeySource;
 pub use parts::SpecParts;
 pub use pin::PinOptions;
 pub use policy::Policy;
 
-use super::by_name::Preset;
 use super::circumstance::{Circumstance, Rewording};
-use super::{AgentId, Fault, Scenario, SimDuration, Strategy, Text};
+use super::{AgentId, Fault, Scenario, SimDuration, Strategy};
 
 /// A scenario, the source of each agent's key, and the circumstances. Cloning is cheap.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunSpec {
     /// The scenario with the circumstances applied.
     settings: EffectiveSettings,
-    /// The user's choices: the base scenario, the circumstances, and the pinned or hashed keys. `None` if there is
-    /// only a scenario, which `settings` then holds unchanged.
+    /// The user's choices: the base scenario, the circumstances, and the pinned or hashed keys.
+    ///
+    /// `None` for a *bare scenario*, which has no circumstance and no such key. Its two views are equal, so `settings`
+    /// serves as both. That saves a copy, and lets the scenario be changed in place.
     parts: Option<Arc<SpecParts>>,
 }
 
@@ -77,11 +81,14 @@ impl RunSpec {
         Self { settings: EffectiveSettings(scenario.into()), parts: None }
     }
 
+    /// Derives the settings from parts that were just read or edited.
     fn of_parts(mut parts: SpecParts) -> Self {
-        // An edit may have replaced a strategy or removed an agent.
-        parts.reconcile_keys_with_scenario();
+        // An agent keeps its pinned or hashed key even if an edit has replaced its strategy. The key is dropped only if
+        // that strategy, or the whole agent, was removed.
+        parts.reapply_keys_to_strategies();
         // The preset `pinned-intent-key` needs a record once the model rewords, to resend its first arguments.
         parts.upgrade_pinned_intent_key_if_reworded();
+
         if parts.is_bare_scenario() {
             return Self::from_scenario(parts.base_scenario);
         }
@@ -107,28 +114,6 @@ impl RunSpec {
     /// A copy that waits long enough after the last report (its *horizon*) for a message with this delay to arrive.
     pub fn with_horizon_for(&self, longest_delay: SimDuration) -> Self {
         self.edited(|parts| parts.base_scenario.horizon = parts.base_scenario.horizon.max(longest_delay))
-    }
-
-    /// The same run, with its circumstances written into its base scenario as far as possible. For example,
-    /// `key-expires` becomes a `retention` of 20 s, which can then be varied like any other field.
-    pub fn with_circumstances_inlined(&self) -> Self {
-        let Some(parts) = self.parts() else { return self.clone() };
-        let mut inlined = SpecParts::from_scenario(Scenario::clone(&self.settings));
-        rename_changed_presets(&mut inlined.base_scenario);
-        // The settings cannot say `pinned` or `hashed`, so copy the key of each agent that has its own strategy.
-        for agent in inlined.agents_with_own_policy() {
-            inlined.set_key_source_of(agent, parts.key_source_of(agent).clone());
-        }
-
-        // A circumstance must stay in the list if the settings do not express it. Either no field can hold it, as with
-        // `no-responses`, or it would add an agent to a run that already has `AGENTS_MAX` agents.
-        let unsimulated = self.unsimulated_circumstances();
-        let is_missing_from_settings = |circumstance: &&Circumstance| {
-            let fits_no_field = circumstance.needs_simulator_rule(&self.settings);
-            fits_no_field || unsimulated.contains(circumstance)
-        };
-        inlined.circumstances = parts.circumstances.iter().filter(is_missing_from_settings).cloned().collect();
-        Self::of_parts(inlined)
     }
 
     /// The scenario as its file states it, without the circumstances.
@@ -221,23 +206,5 @@ impl Scenario {
     pub(crate) fn strategies_mut(&mut self) -> impl Iterator<Item = &mut Strategy> {
         let others = self.others.iter_mut().filter_map(|other| other.strategy.as_mut());
         std::iter::once(&mut self.strategy).chain(others)
-    }
-}
-
-/// Renames presets whose fields have changed, so that a saved file does not pass them off as the originals.
-/// The strategy `naive-retry` becomes `naive retry`, and the contract `keyed` becomes `keyed-changed`.
-pub(crate) fn rename_changed_presets(scenario: &mut Scenario) {
-    fn is_changed_preset<T: Preset>(value: &T) -> bool {
-        T::named(value.name()).is_some_and(|preset| preset != *value)
-    }
-
-    for strategy in scenario.strategies_mut().filter(|strategy| is_changed_preset(&**strategy)) {
-        // The title is the name with spaces for hyphens. That would not change a name such as `guard`, which gets a
-        // prefix instead.
-        let title = strategy.title();
-        strategy.name = Text::new(&if title == *strategy.name { format!("changed {title}") } else { title });
-    }
-    if is_changed_preset(&scenario.contract) {
-        scenario.contract.name = Text::new(&format!("{}-changed", scenario.contract.name));
     }
 }

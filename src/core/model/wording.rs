@@ -1,63 +1,23 @@
-//! How a simulated model words a retry differently.
+//! Chooses the argument that a simulated model words differently in a retry, and its two wordings.
 //!
-//! The model changes one argument with *free text*, which is prose that it need not repeat exactly. The argument's name
-//! tells whether that text is a *message* or a *heading*:
+//! The model changes one argument with *free text*, which is prose that it need not repeat exactly. For example, a
+//! ticket's `title` is "Printer is jammed" in the first attempt, and "Jammed printer" in the retry.
 //!
-//! | Argument | Kind | First attempt | Retry |
-//! |---|---|---|---|
-//! | `body` | Message | Your order has shipped | Please note: your order has shipped |
-//! | `title` | Heading | Printer is jammed | Jammed printer |
-//!
-//! Generated wordings differ in their first word, because only a few words fit on the stage. Wordings from a user's
-//! file may differ anywhere, so the stage shows an [`excerpt`].
-//!
-//! This file also recognises the rewordings in a user's file. [`Wordings::in_drift`] picks one from a strategy's drift,
-//! and accepts nearly any changed text. [`is_rewording`] decides whether the meaning can be the same, so it also
-//! rejects a `date` that changes from "3 March" to "4 March".
+//! The retry's words are either generated from the task, or taken from a user's file.
 
+mod free_text;
+mod rephrase;
+
+use free_text::ends_with_any;
+pub(crate) use free_text::{is_free_text, is_rewording};
+use rephrase::reworded;
 use serde_json::{Map, Value};
 
 use crate::model::Task;
 use crate::model::text::{capital, fit, width};
 
-/// An argument holds a message if its name ends with one of these, as `emailBody` does.
-const MESSAGE_NAMES: [&str; 7] = ["body", "text", "message", "content", "comment", "instructions", "prompt"];
-/// An argument holds a heading if its name ends with one of these. Both lists are heuristics.
-const HEADING_NAMES: [&str; 12] = [
-    "title",
-    "subject",
-    "summary",
-    "description",
-    "note",
-    "notes",
-    "reason",
-    "memo",
-    "instruction",
-    "remarks",
-    "details",
-    "comments",
-];
-
 /// The argument that a task without free text gets.
 const ADDED_ARGUMENT_NAME: &str = "description";
-
-/// Opening words that can be exchanged without changing the meaning. Each pair differs in its first letter and in its
-/// length, so that the two look different even on a distant projector.
-const OPENINGS: [(&str, &str); 13] = [
-    ("Your", "Please note: your"),
-    ("The", "Please note: the"),
-    ("This", "Please note: this"),
-    ("Our", "Please note: our"),
-    ("Please", "We ask that you"),
-    ("Hi", "Greetings"),
-    ("Hello", "Greetings"),
-    ("Dear", "Greetings,"),
-    ("Thanks", "Many thanks"),
-    ("Reminder:", "Don't forget:"),
-    ("Here", "Please note: here"),
-    ("Cannot", "Unable to"),
-    ("Can't", "Unable to"),
-];
 
 /// The two wordings of an argument that the model changes when it retries.
 pub(crate) struct Wordings {
@@ -91,15 +51,15 @@ impl Wordings {
         Self { name: ADDED_ARGUMENT_NAME.to_owned(), first, retry }
     }
 
-    /// The longest rewording in a strategy's `drift`: the arguments that a scenario file changes in a retry, such as
-    /// `{"description": "Bill for March"}`.
-    pub(crate) fn in_drift(task: &Task, drift: &Map<String, Value>) -> Option<Self> {
-        let rewordings = drift.iter().filter_map(|(name, retry)| Self::of_change(task, name, retry.as_str()?));
-        rewordings.max_by_key(|rewording| rewording.retry.len())
+    /// Takes the wordings from `drift`, the arguments that a user's file changes in a retry, such as
+    /// `{"description": "Bill for March"}`. The user chose these words, so their meaning is not compared.
+    pub(crate) fn of_longest_changed_text(task: &Task, drift: &Map<String, Value>) -> Option<Self> {
+        let changes = drift.iter().filter_map(|(name, retry)| Self::of_changed_text(task, name, retry.as_str()?));
+        changes.max_by_key(|wordings| wordings.retry.len())
     }
 
-    /// The two wordings if a retry sets the argument `name` to `retry`. `None` if that change is not a rewording.
-    fn of_change(task: &Task, name: &str, retry: &str) -> Option<Self> {
+    /// The two wordings if a retry sets the argument `name` to `retry`. `None` if the change is not a usable example.
+    fn of_changed_text(task: &Task, name: &str, retry: &str) -> Option<Self> {
         // Charging another customer or amount is a different payment, not the same payment in other words.
         let makes_another_payment = ["customer", "currency", "amountCents"].contains(&name);
         if makes_another_payment {
@@ -129,22 +89,6 @@ impl Wordings {
     }
 }
 
-/// Shortens `text` to `columns`. If `text` or the `other` wording is too wide, the excerpt starts at the first word
-/// that differs. Beside `Your order has left`, the text `Your order has shipped` becomes `…shipped`.
-pub(crate) fn excerpt(text: &str, other: &str, columns: usize) -> String {
-    let [text, other] = [text, other].map(str::trim);
-    if width(text).max(width(other)) <= columns {
-        return text.to_owned();
-    }
-    // Only words with a space after them are skipped. The last word therefore stays, and the excerpt is not empty.
-    let words = text.split_inclusive(' ').zip(other.split_inclusive(' '));
-    let shared = words.take_while(|(word, other_word)| word == other_word && word.ends_with(' '));
-    match shared.map(|(word, _)| word.len()).sum() {
-        0 => fit(text, columns, "…"),
-        start => fit(&format!("…{}", &text[start..]), columns, "…"),
-    }
-}
-
 fn longest_free_text(task: &Task) -> Option<(&String, &str)> {
     string_arguments(task).filter(|(name, text)| is_free_text(name, text)).max_by_key(|(_, text)| text.len())
 }
@@ -167,111 +111,18 @@ pub(crate) fn last_word(words: &str) -> &str {
     words.split_whitespace().next_back().unwrap_or_default()
 }
 
-/// Whether an argument is prose. A space is not enough evidence, because dates, addresses and queries have spaces too.
-pub(crate) fn is_free_text(name: &str, text: &str) -> bool {
-    text.contains(' ') && is_message_or_heading(name)
-}
-
-/// Whether a new value for an argument can mean the same as its old value. Any new text counts for a message or a
-/// heading. For other arguments, the text must look like prose, and its digits must stay the same.
-pub(crate) fn is_rewording(name: &str, old: &Value, new: &Value) -> bool {
-    let (Some(old), Some(new)) = (old.as_str(), new.as_str()) else { return false };
-    if is_message_or_heading(name) {
-        return true;
+/// Shortens `text` to `columns`. If `text` or the `other` wording is too wide, the excerpt starts at the first word
+/// that differs. Beside `Your order has left`, the text `Your order has shipped` becomes `…shipped`.
+pub(crate) fn excerpt(text: &str, other: &str, columns: usize) -> String {
+    let [text, other] = [text, other].map(str::trim);
+    if width(text).max(width(other)) <= columns {
+        return text.to_owned();
     }
-    // "3 March" and "4 March" have spaces like prose, but other digits give another meaning.
-    let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
-    let may_be_prose = old.contains(' ') || new.contains(' ');
-    // "Ann Lee" and "Bob Lee" also look like prose, but are different customers.
-    let identifies_payment = ["customer", "currency"].contains(&name);
-    may_be_prose && digits(old) == digits(new) && !identifies_payment
-}
-
-fn is_message_or_heading(name: &str) -> bool {
-    ends_with_any(name, &MESSAGE_NAMES) || ends_with_any(name, &HEADING_NAMES)
-}
-
-fn ends_with_any(name: &str, endings: &[&str]) -> bool {
-    let name = name.to_lowercase();
-    endings.iter().any(|ending| name.ends_with(ending))
-}
-
-/// The same text in other words, or with a greeting or a label in front of it. `name` is the argument's name, and
-/// `noun` is the word for the task's effect, such as `ticket`.
-///
-/// The first rule that applies, and changes how the text starts, wins:
-///
-/// | Kind | Text | Result |
-/// |---|---|---|
-/// | Any | Hi, Sam | Greetings, Sam |
-/// | Any | It has shipped. Thank you. | Thank you. It has shipped. |
-/// | Message | See you soon | Hello! See you soon |
-/// | Heading | Printer is jammed | Jammed printer |
-/// | Heading | Chairs for the Berlin office | Berlin office: chairs |
-/// | Heading | Slow login | Ticket: Slow login (a `subject` gets "Regarding:") |
-/// | Any | Help me (a message, which starts like "Hello!") | FYI: Help me |
-fn reworded(name: &str, text: &str, noun: &str) -> String {
-    let mut candidates = vec![with_other_opening(text), with_sentences_swapped(text)];
-    if ends_with_any(name, &MESSAGE_NAMES) {
-        candidates.push(Some(format!("Hello! {text}")));
-    } else {
-        let label = if ends_with_any(name, &["subject"]) { "Regarding".to_owned() } else { capital(noun) };
-        candidates.extend([as_noun_phrase(text), with_parts_swapped(text), Some(format!("{label}: {text}"))]);
+    // Only words with a space after them are skipped. The last word therefore stays, and the excerpt is not empty.
+    let words = text.split_inclusive(' ').zip(other.split_inclusive(' '));
+    let shared = words.take_while(|(word, other_word)| word == other_word && word.ends_with(' '));
+    match shared.map(|(word, _)| word.len()).sum() {
+        0 => fit(text, columns, "…"),
+        start => fit(&format!("…{}", &text[start..]), columns, "…"),
     }
-
-    let distinct = candidates.into_iter().flatten().find(|other| !starts_alike(text, other));
-    distinct.unwrap_or_else(|| format!("FYI: {text}"))
-}
-
-/// Whether two texts look the same from a distance, as `Reminder` and `Remember` do.
-fn starts_alike(text: &str, other: &str) -> bool {
-    text.chars().take(2).eq(other.chars().take(2))
-}
-
-/// `Hi, Sam` becomes `Greetings, Sam`.
-fn with_other_opening(text: &str) -> Option<String> {
-    let (opening, rest) = text.split_once(' ')?;
-    let word = opening.trim_end_matches([',', '!']);
-    let (_, other) = OPENINGS.iter().find(|(known, _)| known.eq_ignore_ascii_case(word))?;
-    let punctuation = &opening[word.len()..];
-    // The text's own punctuation replaces that of the new opening.
-    let other = if punctuation.is_empty() { other } else { other.trim_end_matches([',', ':']) };
-    Some(format!("{other}{punctuation} {rest}"))
-}
-
-/// `It has shipped. Thank you.` becomes `Thank you. It has shipped.`
-fn with_sentences_swapped(text: &str) -> Option<String> {
-    let (first, second) = text.split_once(". ")?;
-    // A single word before a full stop is an abbreviation, as in "Dr. Lee".
-    let are_sentences = first.contains(' ') && second.ends_with('.');
-    let changes_opening = !second.starts_with(first);
-    (are_sentences && changes_opening).then(|| format!("{} {first}.", capital(second)))
-}
-
-/// `Chairs for the Berlin office` becomes `Berlin office: chairs`.
-fn with_parts_swapped(heading: &str) -> Option<String> {
-    let (subject, detail) = [" for ", ", ", " - "].into_iter().find_map(|separator| heading.split_once(separator))?;
-    let detail = detail.strip_prefix("the ").unwrap_or(detail).trim_end_matches('.');
-    let is_reordered = !detail.is_empty() && !subject.is_empty() && !detail.starts_with(subject);
-    is_reordered.then(|| format!("{}: {}", capital(detail), lowercase_unless_name(subject)))
-}
-
-/// The text without its capital, unless it may be a name or an acronym.
-fn lowercase_unless_name(text: &str) -> String {
-    if text.chars().skip(1).any(char::is_uppercase) { text.to_owned() } else { text.to_lowercase() }
-}
-
-/// `Printer is jammed` becomes `Jammed printer`, and `Invoice for March` becomes `March invoice`.
-fn as_noun_phrase(heading: &str) -> Option<String> {
-    let words: Vec<&str> = heading.split_whitespace().collect();
-    let (noun, details, modifier) = match words[..] {
-        // In `Printer on floor 2 is jammed`, the details are `on floor 2`. They stay after the noun.
-        [noun, ref details @ .., "is" | "are", state] if state.ends_with("ed") || state == "broken" => {
-            (noun, details, state)
-        }
-        [noun, "for", purpose] => (noun, &[][..], purpose),
-        _ => return None,
-    };
-    let opening = format!("{} {}", capital(modifier), lowercase_unless_name(noun));
-    Some([&[opening.as_str()], details].concat().join(" "))
 }

@@ -30,8 +30,8 @@ pub(super) struct Agent {
     // Waits that continue after a crash.
     /// The end of the current attempt's backoff, once that has started.
     pub(super) backoff_ends_at: Option<Time>,
-    /// The time of the transport's next resend.
-    pub(super) resends_at: Time,
+    /// The time of the transport's latest resend of the current attempt, once one is scheduled.
+    pub(super) resends_at: Option<Time>,
 
     /// Which key it has under the key policy `per-run`: 1 at first, and one more after each restart that loses the key.
     pub(super) key_generation: u8,

@@ -99,6 +99,26 @@ impl<'a, R: Recorder> Run<'a, R> {
         let progress_kept = crash.progress == Survival::Kept;
         self.resume_with(key_kept, progress_kept);
     }
+
+    /// Continues after a crash. An agent that has lost its progress starts again with its first attempt.
+    #[cold]
+    pub(super) fn resume_with(&mut self, key_kept: bool, progress_kept: bool) {
+        if !key_kept {
+            // A `PerRun` key is made from this number, so the next attempt gets a new key.
+            self.agent.key_generation += 1;
+            self.agent.key = None;
+        }
+        if !progress_kept {
+            self.agent.forget_attempts();
+        }
+        self.log_event(self.agent_id, EventKind::HarnessResumed { key_kept, progress_kept });
+
+        if self.agent.remembered_attempts() == 0 {
+            self.start_attempt();
+        } else {
+            self.resume_waiting();
+        }
+    }
 }
 
 fn loses_progress(crash: &Crash) -> bool {

@@ -11,35 +11,30 @@
 //! ```
 //!
 //! The event loop calls `on_timer` when a timer fires, and `on_response` or `on_lookup_result` when a message arrives.
-//! The ordinary steps come first in this file, and the rarer ones last.
 //!
-//! An SDK below the harness, the *transport*, may *resend* a request within one attempt. For example, it resends after
-//! its own timeout of 10 s, while the attempt's 30 s keep running. The strategy reacts only when the attempt ends.
+//! An SDK below the harness, the *transport*, may *resend* a request within one attempt. The strategy reacts only when
+//! the attempt ends.
 //!
-//! A restart can make the agent forget its attempts. The strategy goes by `remembered_attempts()`, while `attempt`
-//! counts them all.
-//!
-//! An agent has one timer. `enter_phase` replaces it, and the phase decides what `on_timer` does next.
-//! A time of `Agent::NEVER` means "not scheduled".
-//!
-//! `self.rules` is set only if the run has a circumstance, or a pinned or hashed key. Those branches lead to `rules.rs`
-//! and `pinning.rs`, and a first reading can skip them.
+//! With a pinned key, the harness also consults the operation's record before each attempt (see `pinning.rs`), and
+//! stores the result there. For any other key, the methods that update or check the record do nothing.
 
+mod backoff;
+mod success_cache;
 mod transport;
 
+use super::Run;
 use super::agent::{Agent, Phase};
 use super::queue::{LookupQuery, LookupResult, SentCall};
-use super::{JitteredPause, Run};
 use crate::model::contract::ReadPath;
-use crate::model::draw::{self, Stream};
 use crate::model::participants::AgentSpec;
-use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, RetryTrigger, SuccessCache, Verify};
+use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, RetryTrigger, Verify};
 use crate::model::{SimDuration, Time};
 use crate::trace::steps::RecordState;
 use crate::trace::{EventKind, Key, MessageId, Recorder, Refusal, Report, Response};
 
 impl<R: Recorder> Run<'_, R> {
-    /// Handles the current agent's timer or crash.
+    /// Handles the current agent's timer or crash. An agent has one timer, which `enter_phase` sets, so its phase says
+    /// what it was waiting for.
     #[inline]
     pub(super) fn on_timer(&mut self) {
         if self.agent.crashes_at <= self.now {
@@ -62,7 +57,6 @@ impl<R: Recorder> Run<'_, R> {
                 self.on_unverified();
             }
             Phase::WaitingForRecord => self.consult_record(),
-            // `resume` (in `crashes.rs`) finds out what has survived the crash, and calls `resume_with` below.
             Phase::Down => self.resume(),
             // After a report, only the circumstance `turn-repeats` sets a timer.
             Phase::Reported => self.repeat_turn(),
@@ -72,12 +66,14 @@ impl<R: Recorder> Run<'_, R> {
     // ── Attempts ─────────────────────────────────────────────────────────────────────────────────
 
     #[inline]
-    fn start_attempt(&mut self) {
+    pub(super) fn start_attempt(&mut self) {
+        // A run has `rules` if it has a circumstance, or a pinned or hashed key. They choose the arguments and key.
         if let Some(rules) = self.rules {
             return self.start_attempt_with_rules(rules);
         }
 
         let AgentSpec { strategy, args, drifted, .. } = *self.agent_spec;
+        // A restart can make the agent forget its attempts. The strategy goes only by those that it remembers.
         self.agent.args = match &strategy.drift {
             Some(drift) if self.agent.remembered_attempts() + 1 >= drift.from_attempt.get() => drifted,
             _ => args,
@@ -122,9 +118,9 @@ impl<R: Recorder> Run<'_, R> {
         agent.key = key;
         agent.resend_count = 0;
         agent.attempt_started_at = now;
-        // Forget the previous attempt's waits, which `resume_with` would continue after a crash.
+        // Forget the previous attempt's waits, so that they are not resumed after a crash.
         agent.backoff_ends_at = None;
-        agent.resends_at = Time::ZERO; // This time has passed, so there is nothing to wait for.
+        agent.resends_at = None;
 
         let ends_at = self.attempt_ends_at();
         self.log_event(id, EventKind::AttemptStarted { attempt, key, times_out_at: Some(ends_at) });
@@ -166,9 +162,7 @@ impl<R: Recorder> Run<'_, R> {
         let strategy = self.agent_spec.strategy;
         let (reaction, trigger) = match response {
             Response::Success { .. } => {
-                if self.rules.is_some() {
-                    self.store_response_in_record(response);
-                }
+                self.store_response_in_record(response);
                 return self.succeed();
             }
             Response::Error { .. } => (strategy.on_server_error, Some(RetryTrigger::ServerError)),
@@ -192,7 +186,7 @@ impl<R: Recorder> Run<'_, R> {
         }
 
         // Agents that pin their keys share the operation's record, and another may have completed it meanwhile.
-        if self.rules.is_some() && self.store_response_in_record(response) == Some(RecordState::Completed) {
+        if self.store_response_in_record(response) == Some(RecordState::Completed) {
             return self.succeed();
         }
         self.react(reaction, refusal);
@@ -202,7 +196,7 @@ impl<R: Recorder> Run<'_, R> {
         self.log_event(self.agent_id, EventKind::TimedOut { attempt: self.agent.attempt });
 
         // With a pinned key, another agent may have completed the operation meanwhile.
-        if self.rules.is_some() && self.store_timeout_in_record() == Some(RecordState::Completed) {
+        if self.store_timeout_in_record() == Some(RecordState::Completed) {
             return self.succeed();
         }
         self.react(self.agent_spec.strategy.on_timeout, None);
@@ -217,43 +211,6 @@ impl<R: Recorder> Run<'_, R> {
             Reaction::Escalate => self.report(Report::UnknownEscalate),
             Reaction::Completed => self.report(Report::Completed),
         }
-    }
-
-    /// Starts the wait before a retry. If no attempt or lookup would follow, it gives up at once instead.
-    #[inline]
-    fn back_off(&mut self, at_least: SimDuration) {
-        let strategy = self.agent_spec.strategy;
-        let attempts_made = self.agent.remembered_attempts();
-        if strategy.has_no_retry_or_lookup_after(attempts_made) {
-            return self.give_up();
-        }
-
-        // Each attempt of each agent has its own random draw.
-        let draw_id = u64::from(self.agent_id.0) << 32 | u64::from(self.agent.attempt);
-        let draw = |shortest, longest| self.draw_pause(Stream::Pause, draw_id, shortest, longest);
-        let retries_made = attempts_made - 1;
-        let pause = strategy.backoff.pause(retries_made, draw);
-        let until = self.now + pause.max(at_least);
-        self.pause_until(self.end_of_pause(until));
-    }
-
-    /// When a pause that is planned until `at` really ends. A strategy that verifies can wait longer: for its request
-    /// to arrive (`verify_after`), and then for the service's reads to catch up (`verify_knows_lag`).
-    #[inline]
-    fn end_of_pause(&self, at: Time) -> Time {
-        let strategy = self.agent_spec.strategy;
-        if strategy.verify == Verify::None {
-            return at;
-        }
-        let at = at.max(self.agent.attempt_started_at + strategy.verify_after);
-        if strategy.verify_knows_lag { at + self.scenario.contract.reads.lag } else { at }
-    }
-
-    #[inline]
-    fn pause_until(&mut self, until: Time) {
-        self.agent.backoff_ends_at = Some(until);
-        self.agent.enter_phase(Phase::BackingOff, until);
-        self.log_event(self.agent_id, EventKind::Paused { until });
     }
 
     /// After the backoff, sends a lookup for the charge if the strategy verifies. Otherwise, tries again.
@@ -290,8 +247,7 @@ impl<R: Recorder> Run<'_, R> {
         self.log_event(self.agent_id, EventKind::Arrived(message));
         match result {
             LookupResult::Saw(Some(_)) => {
-                // If the key is pinned, this marks its record as completed.
-                self.confirm_record();
+                self.mark_record_completed();
                 self.succeed();
             }
             LookupResult::Saw(None) => self.retry_or_give_up(),
@@ -326,23 +282,18 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     fn succeed(&mut self) {
-        if self.caches_successes() {
-            self.state.cached_successes.push((self.agent_spec.task, self.agent.args));
-        }
+        self.cache_success_if_enabled();
         self.report(Report::Completed);
     }
 
     /// Reports the agent's final status. The agent stays active only if it will run the operation again, after a crash
     /// or under the circumstance `turn-repeats`.
     #[inline]
-    pub(super) fn report(&mut self, mut report: Report) {
-        let mut starts_again_at = Agent::NEVER;
-        if self.rules.is_some() {
-            // A pinned key's record overrules "failed". The report becomes "completed" if the operation has taken
-            // effect, and "unknown" if it may have.
-            report = self.checked_against_record(report);
-            starts_again_at = self.time_of_repeated_turn().unwrap_or(Agent::NEVER);
-        }
+    pub(super) fn report(&mut self, report: Report) {
+        // A pinned key's record overrules "failed". The report becomes "completed" if the operation has taken effect,
+        // and "unknown" if it may have.
+        let report = self.checked_against_record(report);
+        let starts_again_at = self.time_of_repeated_turn().unwrap_or(Agent::NEVER);
 
         if self.agent.has_crash_ahead() {
             // A later crash is harmless if the agent will still remember that it has finished.
@@ -354,88 +305,8 @@ impl<R: Recorder> Run<'_, R> {
         }
         self.reported_at = self.now;
         self.log_event(self.agent_id, EventKind::Reported(report));
-        if self.rules.is_some() && report == Report::UnknownEscalate {
-            self.ask_person();
-        }
-    }
-
-    // ── The success cache, jitter and crashes ────────────────────────────────────────────────────
-
-    #[inline]
-    fn caches_successes(&self) -> bool {
-        self.agent_spec.strategy.memo != SuccessCache::None
-    }
-
-    /// Reports success without sending if the client has cached one for this request. Returns whether it did.
-    #[inline]
-    pub(super) fn try_report_cached_success(&mut self) -> bool {
-        let is_cached = self.caches_successes() && self.has_cached_success();
-        if is_cached {
-            self.log_event(self.agent_id, EventKind::Remembered);
-            self.report(Report::Completed);
-        }
-        is_cached
-    }
-
-    /// Whether an agent has cached a success of the same task or with the same arguments, as the strategy's `memo`
-    /// says.
-    #[cold]
-    fn has_cached_success(&self) -> bool {
-        let AgentSpec { strategy, task: own_task, .. } = *self.agent_spec;
-        // Calls with the same tool and arguments have the same fingerprint.
-        let fingerprint = self.args_classes.of(self.agent.args).fingerprint;
-        self.state.cached_successes.iter().any(|(task, args)| match strategy.memo {
-            SuccessCache::None => false,
-            SuccessCache::ByTask => *task == own_task,
-            SuccessCache::ByArguments => self.args_classes.of(*args).fingerprint == fingerprint,
-        })
-    }
-
-    /// A jittered delay. It is random unless the fault plan fixes it. `stream` and `draw_id` select the random number.
-    #[cold]
-    fn draw_pause(&mut self, stream: Stream, draw_id: u64, shortest: SimDuration, longest: SimDuration) -> SimDuration {
-        let pause_number = u32::try_from(self.state.jittered_pauses.len() + 1).unwrap_or(u32::MAX);
-        let spread = SimDuration::ms(longest.as_ms() - shortest.as_ms());
-        let length = match self.faults.pause(pause_number) {
-            Some(planned) => planned.clamp(shortest, longest),
-            None => shortest + draw::uniform(draw::bits(self.seed, stream, draw_id), spread),
-        };
-
-        // A search reads this list, to try other lengths for each pause.
-        let ends_at = self.now + length;
-        self.state.jittered_pauses.push(JitteredPause { event_index: self.event_count, shortest, longest, ends_at });
-        length
-    }
-
-    /// Continues after a crash. An agent that has lost its progress starts again with its first attempt.
-    #[cold]
-    pub(super) fn resume_with(&mut self, key_kept: bool, progress_kept: bool) {
-        let strategy = self.agent_spec.strategy;
-        if !key_kept {
-            // A `PerRun` key is made from this number, so the next attempt gets a new key.
-            self.agent.key_generation += 1;
-            self.agent.key = None;
-        }
-        if !progress_kept {
-            self.agent.forget_attempts();
-        }
-        self.log_event(self.agent_id, EventKind::HarnessResumed { key_kept, progress_kept });
-
-        let attempts_made = self.agent.remembered_attempts();
-        if attempts_made == 0 {
-            return self.start_attempt();
-        }
-
-        // Waits that were pending before the crash still apply.
-        let until = match self.agent.backoff_ends_at {
-            Some(end_of_backoff) => end_of_backoff,
-            // The crash came during an attempt, perhaps while the transport was waiting to resend.
-            None => self.end_of_pause(self.now.max(self.agent.resends_at)),
-        };
-        if until > self.now && !strategy.has_no_retry_or_lookup_after(attempts_made) {
-            self.pause_until(until);
-        } else {
-            self.verify_or_retry();
+        if report == Report::UnknownEscalate {
+            self.ask_person_if_any();
         }
     }
 }

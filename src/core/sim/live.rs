@@ -15,15 +15,15 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use super::Simulator;
 use super::queue::SentCall;
-use super::store::{LedgerRow, ServiceStore};
-use super::{Run, Simulator};
-use crate::model::contract::PriorCharge;
+use super::store::ServiceStore;
 use crate::model::task::Args;
-use crate::model::{AgentId, ArgsId, Participants, Scenario, SimDuration, TaskId, Text, Time};
+use crate::model::{AgentId, ArgsId, Scenario, SimDuration, TaskId, Text, Time};
 use crate::trace::{ChargeId, Event, EventKind, Key, MessageId, Observed, Payload, Recorder, Report, Response, Trace};
 
 mod arrivals;
+mod charges;
 mod clock;
 mod deprecated;
 mod faults;
@@ -34,6 +34,7 @@ mod interner;
 mod journal;
 mod lookups;
 pub(crate) mod overwrites;
+mod step;
 mod tasks;
 mod upstream;
 
@@ -160,25 +161,20 @@ struct OpenLookup {
     found: Found,
 }
 
-/// The contents of a [`Charge`], without copying them.
-struct ChargeRef<'a> {
-    args: &'a Args,
-    key: Option<Key>,
-    at: Time,
-}
-
 /// The state of a run with external clients.
 #[derive(Debug)]
 pub struct Live {
     scenario: Scenario,
     faults: LiveFaults,
-    /// Holds the queue of scheduled events, the service's store, and the calls and lookups so far.
+    /// Holds the queue of scheduled events, the calls and lookups so far, and the service's store. Every charge gets
+    /// its id from that store, and the mock service answers lookups from it.
     simulator: Simulator,
     now: Time,
     message_count: u32,
     /// Gives keys and arguments the numbers by which the simulator compares them.
     interner: Interner,
-    /// Receives every event. It keeps the trace, counts the charges, and notes any message that was just lost.
+    /// Receives every event. It keeps the trace, and the ledger by which the run is judged: each charge that the store
+    /// gains during the run, with its call and task.
     journal: Journal,
 
     // The clients and their calls.
@@ -200,7 +196,7 @@ pub struct Live {
     // A real service.
     /// `None` if the mock service handles the calls of this run.
     upstream: Option<upstream::Upstream>,
-    /// The latest upstream charge of each task under each key.
+    /// Finds the ledger's latest charge of a task under a key, so that an upstream response can name that charge.
     upstream_charges: BTreeMap<(TaskId, Option<Key>), ChargeId>,
     /// The state of the deprecated methods, which guess which request caused which effect upstream.
     heuristics: deprecated::Heuristics,
@@ -246,17 +242,6 @@ impl Live {
         }
     }
 
-    /// Stores the charges from before the run, so that lookups can find them.
-    fn load_existing_charges(&mut self) {
-        for n in 0..self.scenario.contract.ledger.len() {
-            let PriorCharge(args) = &self.scenario.contract.ledger[n];
-            // Charges that a lookup cannot tell apart share this number, such as two charges of $49.00 to `acme`.
-            let look_alike_id = Some(self.interner.intern_look_alike(args));
-            let charge = self.simulator.store.commit(LedgerRow { look_alike_id, committed_at: None, key: None });
-            self.log_event(AgentId(0), EventKind::Stood { charge });
-        }
-    }
-
     /// The retained events.
     pub const fn trace(&self) -> &Trace {
         &self.journal.trace
@@ -265,32 +250,6 @@ impl Live {
     /// The number of events dropped from the trace.
     pub const fn dropped_events(&self) -> u64 {
         self.journal.dropped_events
-    }
-
-    /// The rows of the ledger, one for each charge that was made in this run, in order.
-    pub fn charges(&self) -> &[Entry] {
-        &self.journal.ledger
-    }
-
-    /// The number of charges per task. After the run ends, tasks that never took effect are included as zeros.
-    pub fn charged_each(&self) -> &[u32] {
-        &self.journal.charges_per_task
-    }
-
-    /// A charge as a client sees it. Unlike a row of the ledger, it includes the arguments and the key's text.
-    pub fn charge(&self, id: ChargeId) -> Option<Charge> {
-        let ChargeRef { args, key, at } = self.charge_ref(id)?;
-        Some(Charge { id, args: args.clone(), key: key.map(|key| self.journal.trace.key_text(key)), at })
-    }
-
-    fn charge_ref(&self, id: ChargeId) -> Option<ChargeRef<'_>> {
-        // The charges from before the run have the lowest ids.
-        let existing_charges = &self.scenario.contract.ledger;
-        if let Some(PriorCharge(args)) = existing_charges.get(id.index()) {
-            return Some(ChargeRef { args, key: None, at: Time::ZERO });
-        }
-        let entry = self.journal.ledger.get(id.index() - existing_charges.len())?;
-        Some(ChargeRef { args: self.call_args(entry.call as usize), key: entry.key, at: entry.at })
     }
 
     /// The number of requests that clients have sent.
@@ -350,57 +309,6 @@ impl Live {
 
     fn sent_call(&self, call: u32) -> SentCall {
         self.simulator.calls[call as usize - 1]
-    }
-
-    /// Runs one *step* of the simulation for `call`, such as the arrival of its request. `action` performs the step on
-    /// a temporary [`Run`], which gives it the simulated network and service. For a lookup, pass [`NO_CALL`].
-    ///
-    /// Emits [`Outgoing::Lost`] if no response to the call can arrive any more.
-    fn run_step<T>(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
-        // In case this step makes a charge, choose now the task that the charge would belong to.
-        let task = self.task_to_charge(call);
-        self.run_step_for_task(call, task, action)
-    }
-
-    /// Like `run_step`, but any charge in this step belongs to `task`.
-    fn run_step_for_task<T>(&mut self, call: u32, task: TaskId, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
-        #[expect(clippy::disallowed_methods, reason = "it omits circumstances and pinned keys, but this run has none")]
-        let participants = Participants::new(&self.scenario);
-        let charges_before = self.charges().len();
-        self.journal.begin_step(call, task);
-
-        let fault_plan = self.faults.simulator_plan();
-        // This table tells the service which calls have equal or similar arguments.
-        let args_classes = &self.interner.args_classes;
-        let seed = self.scenario.seed;
-        let mut run = Run::new(&participants, args_classes, fault_plan, seed, &mut self.simulator, &mut self.journal);
-
-        // Each step has a new `Run`, so carry over the time and the numbering of messages.
-        run.now = self.now;
-        run.message_count = self.message_count;
-        let result = action(&mut run);
-        self.message_count = run.message_count;
-
-        // If this step made a charge, a later retry of the call must find the same task.
-        if self.charges().len() > charges_before {
-            self.remember_charged_task(call, task);
-        }
-
-        self.announce_if_call_lost(call);
-        result
-    }
-
-    /// After a step, tells the server if a client waits in vain. For example, the step has lost the response, and no
-    /// copy of the request is in flight. The lost response is kept in case the client reconnects.
-    fn announce_if_call_lost(&mut self, call: u32) {
-        let Some(open) = self.open_calls.get_mut(&call) else { return };
-        if let Some(lost_in_this_step) = self.journal.step_losses.response {
-            open.lost_response = Some(lost_in_this_step);
-        }
-        // Whether the step lost the request or a response, a copy in flight can still bring a response.
-        if self.journal.step_losses.has_lost_message && !self.is_in_flight(call) {
-            self.outgoing.push_back(Outgoing::Lost { call });
-        }
     }
 
     fn next_message_id(&self) -> MessageId {

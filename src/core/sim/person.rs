@@ -16,7 +16,7 @@ use crate::trace::{MessageId, Recorder};
 impl<R: Recorder> Run<'_, R> {
     /// Starts the person's wait, after the current agent has reported an unknown outcome.
     #[cold]
-    pub(super) fn ask_person(&mut self) {
+    pub(super) fn ask_person_if_any(&mut self) {
         // `rules` holds the run's circumstances, if it has any. Only the circumstance `person-decides` adds a person.
         let Some(rules) = self.rules else { return };
         let Some(wait) = rules.person_wait_time else { return };

@@ -17,12 +17,13 @@ use super::Run;
 use super::agent::Phase;
 use super::record::{Invocation, OperationRecord, PendingAttempt, RecordDecision, wait_before_resend};
 use crate::model::ArgsId;
-use crate::model::spec::PinOptions;
+use crate::model::spec::{KeySource, PinOptions};
 use crate::trace::steps::{RecordState, StepKind};
 use crate::trace::{EventKind, Key, Recorder, Report};
 
 impl<'a, R: Recorder> Run<'a, R> {
     /// The options of the current agent's pinned key. `None` if it does not pin its key.
+    #[inline]
     fn pin_options(&self) -> Option<&'a PinOptions> {
         self.rules?.for_agent(self.agent_id).key_source.pin_options()
     }
@@ -99,9 +100,10 @@ impl<'a, R: Recorder> Run<'a, R> {
     ///
     /// A pinned key can have any unique value. The simulator normally uses the *intent key*, a hash of the operation ID
     /// and the arguments. But the run may have another agent that pins nothing, and computes the intent key by itself.
-    /// The two agents' keys would then be equal by accident, so such a run pins an unused key instead.
+    /// The two agents' keys would then be equal by accident, and the service would prevent a duplicate that any other
+    /// pinned value would cause. So such a run pins an unused key instead.
     fn first_key(&self) -> Key {
-        let is_taken = self.rules.is_some_and(|rules| rules.has_unpinned_intent_key);
+        let is_taken = self.rules.is_some_and(|rules| rules.key_sources().any(KeySource::is_unpinned_intent_key));
         if is_taken { self.unused_key() } else { Key::Intent(self.agent.args) }
     }
 

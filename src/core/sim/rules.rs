@@ -4,7 +4,7 @@
 //! A *turn* is all that an agent does for one prompt, and it repeats if a later part fails. For example, an agent
 //! charges a customer, fails to send the receipt, and starts over with no memory of the charge.
 //!
-//! A run that needs only a `Scenario` never gets here. `#[cold]` keeps these methods out of the fast path of such runs.
+//! `#[cold]` keeps this work out of the fast path of runs that need only a `Scenario`.
 
 use super::Run;
 use super::agent::Phase;
@@ -87,13 +87,13 @@ impl<'a, R: Recorder> Run<'a, R> {
     }
 
     /// Called when the current agent reports. Returns when it will repeat its turn, or `None` if it will not.
-    #[cold]
+    #[inline]
     pub(super) fn time_of_repeated_turn(&self) -> Option<Time> {
+        let earliest = self.rules?.turn_repeats_at?;
         // Only the first agent repeats its turn, and only once.
         if self.agent_id != AgentId(0) || self.state.rules_state.has_repeated_turn {
             return None;
         }
-        let earliest = self.rules?.turn_repeats_at?;
         Some(earliest.max(self.now))
     }
 

@@ -6,58 +6,35 @@
 //!
 //! The values come from the lesson's [`TalkSubject`]: the speaker's task or the default payment, and variations on it.
 
-use serde::ser::SerializeMap as _;
-use serde::{Serialize, Serializer};
-use serde_json::{Map, Value, json};
+mod python;
+mod story;
+
+use serde_json::{Map, json};
 
 use super::subject::{TalkSubject, operation_id, payer};
+use super::value::{PlaceholderValue, Placeholders, words};
+use crate::model::Task;
 use crate::model::effect::argument::DisplayedArgument;
-use crate::model::spec::Policy;
 use crate::model::task::{Args, Name};
 use crate::model::text::{capital, fit, width};
-use crate::model::wording::{Wordings, excerpt, last_word};
-use crate::model::{Task, Text};
+use crate::model::wording::{excerpt, last_word};
 use crate::recipe;
 
-/// The width of the arguments in a sentence.
-const SENTENCE_COLUMNS: usize = 56;
-/// The width of the request in the opening chat, which fits on two lines.
-const REQUEST_COLUMNS: usize = 88;
 /// The width of the model's words in the widest Agent column.
 const WORDING_COLUMNS: usize = 44;
 /// The width of an ID in a sentence.
 const ID_COLUMNS: usize = 24;
-/// The width that the arguments in the opening request get, however long its other words are.
-const REQUEST_VALUES_COLUMNS_MIN: usize = 16;
 /// The width of the name of a customer or an argument.
 const NAME_COLUMNS: usize = 16;
 /// The width of a noun or a verb in a sentence.
 const WORD_COLUMNS: usize = 14;
 /// The width of an argument's name in the title of a chapter.
 const TITLE_NAME_COLUMNS: usize = 11;
-/// The width of a function's name, and of a comment, in a listing.
-const CODE_COLUMNS: usize = 28;
-
-/// What a placeholder stands for.
-#[derive(Serialize)]
-#[serde(untagged)]
-pub(super) enum PlaceholderValue {
-    /// A part of a string.
-    Words(String),
-    Task(#[serde(serialize_with = "task_as_written")] Task),
-    Args(Args),
-    Json(Value),
-}
-
-pub(super) type Placeholders = Vec<(&'static str, PlaceholderValue)>;
 
 pub(super) fn placeholders(subject: &TalkSubject<'_>) -> Placeholders {
     let groups = [
         vocabulary(subject.task),
-        match payer(subject.task) {
-            Some(customer) => payment_story(subject.task, &customer),
-            None => general_story(subject.task),
-        },
+        story::placeholders(subject.task),
         examples(subject.task),
         service(subject),
         rewording(subject),
@@ -66,16 +43,6 @@ pub(super) fn placeholders(subject: &TalkSubject<'_>) -> Placeholders {
         pinned_key(subject),
     ];
     groups.into_iter().flatten().collect()
-}
-
-/// A word of the task's vocabulary, short enough for every sentence: `shipping label request` becomes `request`.
-fn short_word(words: &str) -> String {
-    fit(if width(words) <= WORD_COLUMNS { words } else { last_word(words) }, WORD_COLUMNS, "…")
-}
-
-/// A text as part of a sentence. Backticks are replaced, because a lesson uses them for highlighting.
-fn words(text: &str) -> PlaceholderValue {
-    PlaceholderValue::Words(Text::new(text).replace('`', "'"))
 }
 
 fn vocabulary(task: &Task) -> Placeholders {
@@ -108,52 +75,6 @@ fn vocabulary(task: &Task) -> Placeholders {
     ]
 }
 
-/// The opening chat and the outcomes of the runs, for a task that charges a customer.
-fn payment_story(task: &Task, customer: &str) -> Placeholders {
-    let id = short_id(&operation_id(task));
-    let customer = fit(customer, NAME_COLUMNS, "…");
-    let arguments = fit(&DisplayedArgument::texts(task.effect(), &task.args).join(" "), SENTENCE_COLUMNS, "…");
-    vec![
-        ("request", words(&format!("Please charge {arguments} for {id}."))),
-        ("reply", words(&format!("Done! I've charged {arguments}."))),
-        ("records", words(&format!("Card statement of {customer}"))),
-        ("harm", words(&format!("{customer} pays twice"))),
-        ("no harm", words(&format!("{customer} pays once"))),
-        // As in: The agent reports "completed", but invoice-8 is never charged.
-        ("is left out", words("is never charged")),
-    ]
-}
-
-/// The placeholders of [`payment_story`], for any other task.
-fn general_story(task: &Task) -> Placeholders {
-    let effect = task.effect();
-    let [noun, plural, made] = [&*effect.noun, &*effect.plural, effect.made()].map(short_word);
-    let id = short_id(&operation_id(task));
-    let arguments = DisplayedArgument::texts(effect, &task.args);
-
-    let opening = format!("Please {} {} for {id}", effect.infinitive(), effect.noun_with_article());
-    let request = if arguments.is_empty() {
-        format!("{opening}.")
-    } else {
-        let columns = REQUEST_COLUMNS.saturating_sub(width(&opening) + ": ".len()).max(REQUEST_VALUES_COLUMNS_MIN);
-        format!("{opening}: {}", list_within(&arguments, columns))
-    };
-    vec![
-        ("request", words(&request)),
-        ("reply", words(&format!("Done! The {noun} was {made}."))),
-        ("records", words(&format!("{} {made}", capital(&plural)))),
-        ("harm", words(&format!("there are two {plural}"))),
-        ("no harm", words(&format!("there is only one {noun}"))),
-        ("is left out", words(&format!("never gets its {noun}"))),
-    ]
-}
-
-/// As many whole values as fit in `columns`. Only the first is ever cut.
-fn list_within(values: &[String], columns: usize) -> String {
-    let mut lists = (1..=values.len()).rev().map(|count| values[..count].join(", "));
-    lists.find(|list| width(list) <= columns).unwrap_or_else(|| fit(&values[0], columns, "…"))
-}
-
 /// The examples that complete these two sentences of the lesson:
 ///
 /// - "Some services store a rejection under its key, such as {{a rejection}}."
@@ -177,6 +98,7 @@ fn examples(task: &Task) -> Placeholders {
 fn service(subject: &TalkSubject<'_>) -> Placeholders {
     if subject.can_roll_back() {
         vec![
+            // As in: The service saves key and charge together. A repeat gets the same response.
             ("keeps the key", words("saves key and charge together")),
             ("and acts", words("and acts in one atomic step")),
             ("what a transaction covers", words("One transaction saves the charge and its key.")),
@@ -210,7 +132,7 @@ fn rewording(subject: &TalkSubject<'_>) -> Placeholders {
         format!("It may reword any free text, such as the \"{name}\".")
     };
     vec![
-        // Like `{{task}}`, but it includes any added argument.
+        // `{{task}}` with the first wording in its arguments, such as `"description": "March invoice"`.
         ("task with free text", PlaceholderValue::Task(task_with_free_text.clone())),
         ("call", words(&tool_call(task, &rewording.name, format!("{name}: {first}")))),
         ("reworded args", PlaceholderValue::Args(reworded_args)),
@@ -233,56 +155,14 @@ fn tool_call(task: &Task, reworded_name: &str, last_argument: String) -> String 
 /// The recipe's policy, and the names in its code.
 fn pinned_key(subject: &TalkSubject<'_>) -> Placeholders {
     let material = subject.material_argument_names();
-    let preset = &Policy::pinned_key_preset().strategy;
-
-    // The pinned key must accept the talk's reworded call as a retry. The preset lets a retry reword one argument: the
-    // task's longest free text, such as an e-mail's body. It treats every other argument as material.
-    let preset_allows_rewording = subject.rewording.name == Wordings::free_text_argument(subject.task);
-    let strategy = if preset_allows_rewording {
-        json!(preset.name)
-    } else {
-        // The speaker rewords another argument, such as the e-mail's title. `material` leaves that argument out.
-        json!({
-            "name": preset.name, "key": "pinned", "material": material,
-            "onRefused": preset.on_refused, "onExhausted": preset.on_exhausted,
-        })
-    };
     vec![
-        ("pinned key", PlaceholderValue::Json(strategy)),
+        ("pinned key", PlaceholderValue::Json(subject.pinned_key_strategy())),
         ("material", PlaceholderValue::Json(json!(material))),
-        ("function", words(&function_name(subject.task))),
+        ("function", words(&python::function_name(subject.task))),
         // Completes this line of the talk's Python code, which compares a call's material arguments with the record:
         // `if terms(args) != terms(op.args):  # {{terms}}`
-        ("terms", words(&material_comment(&material))),
+        ("terms", words(&python::material_comment(&material))),
     ]
-}
-
-/// A Python name for the function that calls the tool.
-fn function_name(task: &Task) -> String {
-    if task.effect().is_charge() {
-        return "charge".to_owned();
-    }
-
-    // The suffix keeps a tool such as `send` or `import` apart from the listing's other names and from keywords.
-    let name = task.tool.replace(|c: char| !c.is_ascii_alphanumeric(), "_") + "_once";
-    let is_usable = name.starts_with(char::is_alphabetic) && name.len() <= CODE_COLUMNS;
-    if is_usable { name } else { "call_once".to_owned() }
-}
-
-/// The material arguments as a comment, such as `customer and amount`. A list that is too wide is not cut,
-/// but replaced by a general phrase.
-fn material_comment(material: &[&str]) -> String {
-    const UNNAMED: &str = "all but the wording";
-    let list = match material {
-        [] => UNNAMED.to_owned(),
-        ["amountCents", "customer"] | ["customer", "amountCents"] => "customer and amount".to_owned(),
-        names => format!("compares \"{}\"", names.join("\", \"")),
-    };
-    if width(&list) <= CODE_COLUMNS { list } else { UNNAMED.to_owned() }
-}
-
-fn short_id(id: &Name) -> String {
-    fit(id, ID_COLUMNS, "…")
 }
 
 /// The words for two separate operations, such as charging `invoice-7` and then `invoice-8`.
@@ -312,6 +192,7 @@ fn operations(subject: &TalkSubject<'_>) -> Placeholders {
         ("why not hash less", words(why_not_hash_less)),
         ("operation ID", words(&short_id(&first_task.id))),
         ("second ID", words(&short_id(&second_task.id))),
+        // Another name for `{{task with free text}}`. Users' copies of the lesson file can contain both names.
         ("operation", PlaceholderValue::Task(first_task.clone())),
         ("second operation", PlaceholderValue::Task(second_task.clone())),
     ]
@@ -374,21 +255,11 @@ pub(super) fn of_earlier_releases() -> Placeholders {
     ]
 }
 
-/// Writes a task with its arguments in the order of its file. Its own serialisation sorts them.
-fn task_as_written<S: Serializer>(task: &Task, serializer: S) -> Result<S::Ok, S::Error> {
-    struct AsWritten<'a>(&'a Args);
-    impl Serialize for AsWritten<'_> {
-        fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-            serializer.collect_map(self.0.names().map(|name| (name, &self.0.map()[name])))
-        }
-    }
-    let Task { id, tool, args, effect } = task;
-    let mut fields = serializer.serialize_map(None)?;
-    fields.serialize_entry("id", id)?;
-    fields.serialize_entry("tool", tool)?;
-    fields.serialize_entry("args", &AsWritten(args))?;
-    if let Some(effect) = effect {
-        fields.serialize_entry("effect", effect)?;
-    }
-    fields.end()
+/// A word of the task's vocabulary, short enough for every sentence: `shipping label request` becomes `request`.
+fn short_word(words: &str) -> String {
+    fit(if width(words) <= WORD_COLUMNS { words } else { last_word(words) }, WORD_COLUMNS, "…")
+}
+
+fn short_id(id: &Name) -> String {
+    fit(id, ID_COLUMNS, "…")
 }

@@ -6,9 +6,10 @@
 //! - a *second operation*, `invoice-8`;
 //! - a *material change*, to $99.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::model::Task;
+use crate::model::spec::Policy;
 use crate::model::task::{Args, Name, next_numbered_name};
 use crate::model::wording::Wordings;
 
@@ -56,6 +57,21 @@ impl<'a> TalkSubject<'a> {
     /// The names of all arguments except for the one that the model rewords.
     pub(super) fn material_argument_names(&self) -> Vec<&str> {
         self.task.args.names().filter(|name| *name != self.rewording.name).collect()
+    }
+
+    /// A strategy, as a scenario file writes it, that pins its key and accepts the talk's reworded call as a retry.
+    pub(super) fn pinned_key_strategy(&self) -> Value {
+        // The preset lets a retry reword only the task's longest free text, such as an e-mail's body.
+        let preset = &Policy::pinned_key_preset().strategy;
+        if self.rewording.name == Wordings::free_text_argument(self.task) {
+            return json!(preset.name);
+        }
+
+        // The author rewords another argument, such as the e-mail's title, so `material` must leave that one out.
+        json!({
+            "name": preset.name, "key": "pinned", "material": self.material_argument_names(),
+            "onRefused": preset.on_refused, "onExhausted": preset.on_exhausted,
+        })
     }
 
     /// A material argument with a plausible new value: the amount, or else a number, or else the first argument.

@@ -1,15 +1,10 @@
 //! Applies the circumstance `agent-restarts`, by adding a crash to the strategies of a scenario.
 //!
-//! A strategy holds only one crash, and the file may have given it one already. If the restart lasts from 3 s to 8 s:
-//!
-//! | The file's crash | The strategy's crash afterwards |
-//! |---|---|
-//! | None | 3 s to 8 s |
-//! | 5 s to 20 s | 3 s to 20 s, because crashes that overlap are merged |
-//! | 60 s to 70 s | 60 s to 70 s. The simulator schedules 3 s to 8 s separately, as an *additional restart*. |
-//!
 //! `Scenario::strategy` belongs to the first agent. An agent in `Scenario::others` whose `strategy` is `None`
 //! *inherits* that strategy, and so crashes whenever the first agent does.
+//!
+//! For example, all agents restart at 3 s, but a second worker starts only at 10 s. That worker first gets its own copy
+//! of the strategy, and the crash is then added only to the original.
 
 use super::Circumstance;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
@@ -28,15 +23,13 @@ pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart
         }
 
         let should_restart = all_agents && other.starts_at <= restart.at;
-        if let Some(strategy_from_circumstance) = &mut other.strategy {
-            // A circumstance has added this agent, such as a second worker. If such an agent starts after the file's
-            // crash, it gets its own copy of the strategy without that crash, and so cannot inherit the restart.
-            if should_restart {
-                add_restart(strategy_from_circumstance, restart);
-            }
-        } else if !should_restart {
-            // This agent would inherit the restart. To spare it, give it a copy of the strategy without the restart.
-            other.strategy = Some(scenario.strategy.clone());
+        match (&mut other.strategy, should_restart) {
+            // The agent must not inherit the restart, so it gets a copy of the strategy as it is now.
+            (None, false) => other.strategy = Some(scenario.strategy.clone()),
+            // An earlier circumstance gave this agent its own copy, so it cannot inherit the restart.
+            (Some(own_copy), true) => add_restart(own_copy, restart),
+            // The agent either inherits the restart as it should, or is spared by having its own copy.
+            (None, true) | (Some(_), false) => {}
         }
     }
 
@@ -44,6 +37,13 @@ pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart
     add_restart(&mut scenario.strategy, restart);
 }
 
+/// A strategy holds only one crash, and the file may have given it one already. If the restart lasts from 3 s to 8 s:
+///
+/// | The strategy's crash before | Its crash afterwards |
+/// |---|---|
+/// | None | 3 s to 8 s |
+/// | 5 s to 20 s | 3 s to 20 s, because crashes that overlap are merged |
+/// | 60 s to 70 s | 60 s to 70 s. The restart is left to [`Circumstance::additional_restart_of`]. |
 fn add_restart(strategy: &mut Strategy, restart: &Crash) {
     // `Crash::key` says whether the agent still has its key afterwards. A `PerIntent` key is always kept, because it is
     // either saved or computed again.
@@ -52,13 +52,12 @@ fn add_restart(strategy: &mut Strategy, restart: &Crash) {
     match &mut strategy.crash {
         None => strategy.crash = Some(added),
         Some(existing) if existing.overlaps(&added) => *existing = existing.merged(&added),
-        // The strategy already has a crash at another time. So the restart becomes an additional restart.
         Some(_) => {}
     }
 }
 
 impl Circumstance {
-    /// The additional restart that the simulator must schedule for `agent`, if any. One is needed if the agent uses the
+    /// The restart of `agent`, if the simulator must schedule it separately. That is the case if the agent uses the
     /// first agent's strategy, and that strategy already has a crash at another time.
     ///
     /// Agent 0 is the first agent, and agent 1 is `others[0]`. `settings` is the scenario after [`apply_restart`].

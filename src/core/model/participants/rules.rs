@@ -15,17 +15,10 @@ use crate::model::task::Args;
 use crate::model::{Scenario, SimDuration, Time};
 
 #[derive(Clone, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "the rules are independent")]
 pub(crate) struct RunRules<'a> {
     agents: Vec<AgentRules<'a>>,
     /// Every set of arguments that a call can have. An [`ArgsId`] is an index into this list.
     args: Vec<(TaskId, Args)>,
-    /// Whether any agent sends an *intent key* without pinning it, as the older strategy `pinned-intent-key` does. Such
-    /// a key is made of the operation ID, the tool and a hash of the arguments: `task-42:create_charge:d92921d3b53e`.
-    ///
-    /// The simulator normally gives a pinned key that same value. If this is set, it pins an unused value instead, so
-    /// that the keys of two agents are not equal by accident.
-    pub(crate) has_unpinned_intent_key: bool,
     pub(crate) loses_responses: bool,
     /// The first request that takes effect gets HTTP 500.
     pub(crate) fails_first_effective_request: bool,
@@ -60,7 +53,6 @@ impl<'a> RunRules<'a> {
             .collect();
 
         let mut rules = Self {
-            has_unpinned_intent_key: agents.iter().any(|agent| agent.key_source.is_unpinned_intent_key()),
             agents,
             args: id_table.args.clone(),
             loses_responses: false,
@@ -99,7 +91,12 @@ impl<'a> RunRules<'a> {
     /// Whether a person can settle a report of unknown. The decision is saved in the operation's record, and only an
     /// agent with a pinned key keeps a record.
     pub(super) fn can_person_decide(&self) -> bool {
-        self.person_wait_time.is_some() && self.agents.iter().any(|agent| agent.key_source.pin_options().is_some())
+        self.person_wait_time.is_some() && self.key_sources().any(|key| key.pin_options().is_some())
+    }
+
+    /// Where each agent gets its key.
+    pub(crate) fn key_sources(&self) -> impl Iterator<Item = &KeySource> {
+        self.agents.iter().map(|agent| agent.key_source)
     }
 
     pub(crate) fn for_agent(&self, agent: AgentId) -> AgentRules<'a> {
@@ -126,8 +123,8 @@ impl<'a> AgentRules<'a> {
             .iter()
             .find_map(|circumstance| circumstance.additional_restart_of(agent_index, settings));
 
-        // A rewording is simulated only if the strategy defines which key the reworded retry carries. A custom strategy
-        // that says only `"key": "per-intent"` leaves that open.
+        // A custom strategy that says only `"key": "per-intent"` leaves open which key a reworded retry carries.
+        // `RunSpec::check` rejects such a file with an error. In a spec that was not checked, the agent never rewords.
         let defines_key_of_reworded_retry = key_source.is_known_after_rewording(agent.strategy);
         let rewording = if defines_key_of_reworded_retry { spec_parts.rewording() } else { None };
         Self { key_source, additional_restart, attempt_args: AttemptArgs::new(agent, rewording, id_table) }

@@ -1,21 +1,17 @@
-//! The errors and warnings of a `RunSpec`.
+//! Finds the errors in a run's input, such as a circumstance that is listed twice.
 //!
 //! [`SpecParts`] hold what the user wrote: the *base scenario*, the circumstances, and any pinned or hashed keys.
 //! If the user wrote only a scenario, `parts()` is `None`. `settings()` is the scenario with the circumstances applied.
 
 use super::file::short_strategy_json;
-use super::{KeySource, PinOptions, RunSpec, SpecParts};
+use super::{PinOptions, RunSpec, SpecParts};
+use crate::model::Scenario;
 use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::json::{Error, Errors, one_of, quote};
 use crate::model::scenario::agent_path;
-use crate::model::text::capital;
-use crate::model::{Scenario, Text};
 
 /// The maximum number of argument names that an error suggests.
 const NAMES_LISTED: usize = 8;
-
-const NO_RECORD_TO_RESOLVE: &str =
-    "The circumstance person-decides has no effect: only the key \"pinned\" has a record for a person to resolve.";
 
 impl RunSpec {
     /// Rejects contradictory settings and exceeded limits. Errors name fields as a scenario file does.
@@ -31,59 +27,28 @@ impl RunSpec {
             return Err(errors.into());
         }
 
-        let mut settings = Scenario::clone(self.settings());
-        allow_unlisted_added_agents(&mut settings, &parts.base_scenario);
-        settings.check()
+        self.check_settings()
     }
 
-    /// One sentence for each setting that is valid but probably a mistake, and for each circumstance that is not
-    /// simulated because the run already has the maximum number of agents.
-    pub fn warnings(&self) -> Vec<String> {
-        let Some(parts) = self.parts() else { return self.settings().warnings() };
-        let mut warnings = parts.scenario_without_unsent_keys().warnings();
-        let unsimulated_circumstances = self.describe_setup().left_out;
-        warnings.extend(unsimulated_circumstances.iter().map(|clause| capital(clause) + "."));
+    /// Checks the scenario with the circumstances applied.
+    fn check_settings(&self) -> Result<(), Errors> {
+        let agents_in_file = 1 + self.base_scenario().others.len();
+        let agents_in_run = 1 + self.settings().others.len();
 
-        let has_person_decides = self.person_wait_time().is_some();
-        if has_person_decides && !self.participants().can_person_decide() {
-            warnings.push(NO_RECORD_TO_RESOLVE.to_owned());
+        // `Scenario::check` requires `expect.agents` to list an outcome for every agent, or for none. But a file need
+        // not list an agent that a circumstance adds, such as a second worker. The check then gets an empty list.
+        let mut copy = Scenario::clone(self.settings());
+        if let Some(expect) = &mut copy.expect {
+            let lacks_only_added_agents = (agents_in_file..agents_in_run).contains(&expect.agents.len());
+            if lacks_only_added_agents {
+                expect.agents.clear();
+            }
         }
-        warnings
-    }
-}
-
-/// `Scenario::check` requires `expect.agents` to be empty, or to list an outcome for every agent. But a file need not
-/// list an agent that a circumstance such as `second-worker` adds. This empties a list that lacks only added agents.
-fn allow_unlisted_added_agents(settings: &mut Scenario, base_scenario: &Scenario) {
-    let Some(expect) = &mut settings.expect else { return };
-    let agents_in_file = 1 + base_scenario.others.len();
-    let agents_in_run = 1 + settings.others.len();
-    if (agents_in_file..agents_in_run).contains(&expect.agents.len()) {
-        expect.agents.clear();
+        copy.check()
     }
 }
 
 impl SpecParts {
-    /// The scenario from which to take the warnings.
-    ///
-    /// A harness with a pinned key can be configured to send each call only once. If the service stores no keys, such
-    /// a harness also leaves the key out of its request. The returned scenario leaves the key out too. Otherwise, it
-    /// would get the false warning "The strategy sends an idempotency key, but the service ignores it."
-    fn scenario_without_unsent_keys(&self) -> Scenario {
-        let mut parts = self.clone();
-        if !parts.base_scenario.contract.stores_keys() {
-            parts.change_policies(|strategy, key| {
-                if key.pin_options().is_some_and(PinOptions::sends_once) {
-                    *key = KeySource::None;
-                    // A strategy that is named after a preset gets a warning if it differs from that preset. Removing
-                    // the key must not cause that warning, so clear the name.
-                    strategy.name = Text::default();
-                }
-            });
-        }
-        parts.base_scenario
-    }
-
     fn circumstance_errors(&self) -> Vec<Error> {
         let mut errors = Vec::new();
         for (index, circumstance) in self.circumstances.iter().enumerate() {

@@ -56,7 +56,7 @@ impl KeySource {
     }
 
     /// Whether the harness sends the intent key on any attempt, without saving it in a record.
-    pub(in crate::model) const fn is_unpinned_intent_key(&self) -> bool {
+    pub(crate) const fn is_unpinned_intent_key(&self) -> bool {
         matches!(self, Self::PerIntent | Self::HashedWithId | Self::AfterFirst)
     }
 

@@ -146,7 +146,7 @@ impl SpecParts {
     ///
     /// For each pinned or hashed key, it sets the owner's `strategy.key` back to `per-intent`. If the agent no longer
     /// exists, or no longer owns a policy, the key is dropped.
-    pub(super) fn reconcile_keys_with_scenario(&mut self) {
+    pub(super) fn reapply_keys_to_strategies(&mut self) {
         for (agent, key) in std::mem::take(&mut self.hashed_or_pinned_keys) {
             if self.owns_policy(agent) {
                 self.set_key_source_of(agent, key);

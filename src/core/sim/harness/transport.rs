@@ -28,7 +28,7 @@ impl<R: Recorder> Run<'_, R> {
         let ends_at = self.attempt_ends_at();
 
         self.agent.resend_count += 1;
-        self.agent.resends_at = until;
+        self.agent.resends_at = Some(until);
         self.agent.enter_phase(Phase::WaitingToResend, until.min(ends_at));
         self.log_event(self.agent_id, EventKind::Resending { attempt: self.agent.attempt, until });
     }

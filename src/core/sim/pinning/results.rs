@@ -4,7 +4,7 @@
 //! report "failed". But attempt 1 may have charged, so the report becomes "unknown".
 //!
 //! A [`Run`] is the simulation in progress. These methods update the record of its current agent's operation.
-//! They are `#[cold]` to keep them out of the fast path of runs without a pinned key.
+//! They do nothing if that agent does not pin its key.
 
 use crate::model::spec::PinOptions;
 use crate::sim::Run;
@@ -14,19 +14,21 @@ use crate::trace::{Recorder, Refusal, Report, Response};
 
 impl<R: Recorder> Run<'_, R> {
     /// Stores the current attempt's response. Returns the record's new state, if the agent pins its key.
-    #[cold]
+    #[inline]
     pub(in crate::sim) fn store_response_in_record(&mut self, response: Response) -> Option<RecordState> {
-        self.finish_attempt(Some(response))
+        let pin = self.pin_options()?;
+        self.finish_attempt(Some(response), pin)
     }
 
     /// Like `store_response_in_record`, for an attempt that got no response.
-    #[cold]
+    #[inline]
     pub(in crate::sim) fn store_timeout_in_record(&mut self) -> Option<RecordState> {
-        self.finish_attempt(None)
+        let pin = self.pin_options()?;
+        self.finish_attempt(None, pin)
     }
 
-    fn finish_attempt(&mut self, response: Option<Response>) -> Option<RecordState> {
-        let pin = self.pin_options()?;
+    #[cold]
+    fn finish_attempt(&mut self, response: Option<Response>, pin: &PinOptions) -> Option<RecordState> {
         let agent = self.agent_id;
         let number = self.agent.attempt;
         let record = self.operation_mut().record.as_mut()?;
@@ -40,7 +42,7 @@ impl<R: Recorder> Run<'_, R> {
 
     /// Marks the record as completed, because a lookup has found the effect.
     #[cold]
-    pub(in crate::sim) fn confirm_record(&mut self) {
+    pub(in crate::sim) fn mark_record_completed(&mut self) {
         if self.pin_options().is_some()
             && let Some(record) = &mut self.operation_mut().record
         {
@@ -51,7 +53,7 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     /// Corrects a report of failure if the record shows that the operation took effect, or may have.
-    #[cold]
+    #[inline]
     pub(in crate::sim) fn checked_against_record(&mut self, report: Report) -> Report {
         let is_failure = matches!(report, Report::Failed | Report::FailedBecause(_));
         if self.pin_options().is_none() || !is_failure {
