@@ -12,14 +12,17 @@
 //!
 //! | Module | Job |
 //! |---|---|
-//! | [`profile`] | Reads every field of one agent's strategy and of the contract. |
+//! | [`profile`] | Sums up one agent's settings, with a [`client_profile`], a [`service_profile`] and a [`key_scope`]. |
 //! | [`table`] | Says which values need which assumption. |
 //! | [`witnesses`] | Lists the witnesses of each assumption. |
 //! | [`witness`] | Builds and runs one witness. |
 //! | [`cause`] | Finds the assumptions to blame for a duplicate or a false report. |
 
 pub(super) mod cause;
+mod client_profile;
+mod key_scope;
 mod profile;
+mod service_profile;
 mod table;
 pub(super) mod witness;
 mod witnesses;
@@ -31,7 +34,8 @@ use strum::{IntoStaticStr, VariantArray};
 use crate::model::SimDuration;
 use crate::model::spec::{HasSpec as _, KeySource, RunSpec};
 use crate::model::text::capital;
-use crate::trace::Trace;
+use crate::search::fix::is_wrong as is_duplicate_or_false_report;
+use crate::trace::{OutcomeKind, Trace};
 use profile::AgentProfile;
 use witness::Witness;
 
@@ -94,6 +98,33 @@ impl AssumptionKind {
     pub fn name(self) -> &'static str {
         self.into()
     }
+
+    /// Whether the failure of this assumption can cause the outcome. For example, a copied request can cause a
+    /// duplicate, but is never to blame for a false report.
+    pub(super) const fn can_cause(self, outcome: OutcomeKind) -> bool {
+        match self {
+            Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies | Self::NoOverlap | Self::LockHolds => {
+                is_duplicate(outcome)
+            }
+            Self::ChangeIntended | Self::UniqueArguments | Self::CompletedIsTrue => {
+                matches!(outcome, OutcomeKind::FalseSuccess)
+            }
+            Self::FailedIsTrue | Self::FailedIsFinal => matches!(outcome, OutcomeKind::FalseFailure),
+            // "The service accepts this client's requests." A rejected request has no effect, and does no harm.
+            Self::RequestsAccepted => false,
+            Self::SameArguments
+            | Self::ResendsConnect
+            | Self::OneKeySource
+            | Self::PersonWaits
+            | Self::RequestTime
+            | Self::KeyRetention
+            | Self::NoServiceCrash => is_duplicate_or_false_report(outcome),
+        }
+    }
+}
+
+const fn is_duplicate(harm: OutcomeKind) -> bool {
+    matches!(harm, OutcomeKind::QuietDuplicate | OutcomeKind::LoudDuplicate)
 }
 
 /// A condition on which a policy's safety depends.

@@ -11,7 +11,8 @@ mod repeats;
 mod reports;
 
 use super::AssumptionKind;
-use super::profile::{AgentProfile, KeyLocking};
+use super::profile::AgentProfile;
+use super::service_profile::KeyLocking;
 use super::witness::has_no_effect_without_faults;
 use crate::model::SimDuration;
 

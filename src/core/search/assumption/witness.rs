@@ -125,6 +125,10 @@ impl Witness {
         self
     }
 
+    pub(super) fn with_fault_on_every_call(self, fault: InjectedFault) -> Self {
+        self.with_fault_from_call(1, fault)
+    }
+
     /// Adds a fault to this call and all later ones.
     pub(super) fn with_fault_from_call(self, first: u32, fault: InjectedFault) -> Self {
         self.with_fault_on_calls(first..=LAST_CALL, fault)

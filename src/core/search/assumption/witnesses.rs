@@ -7,7 +7,9 @@
 //! A witness can fail to expose a weakness, for example if the timeout is shorter than a round trip. So most
 //! assumptions have several, with the simplest first. The modules build them from the pieces at the end of this file.
 
+mod after_failure;
 mod arguments;
+mod key_expiry;
 mod refusals;
 mod repeats;
 mod reports;
@@ -62,13 +64,13 @@ pub(super) fn for_assumption(kind: AssumptionKind, profile: &AgentProfile) -> Ve
         // Assumed: if an SDK resends a request on its own, the resend can connect.
         AssumptionKind::ResendsConnect => refusals::refused_resends(profile),
         // Assumed: no other worker runs the operation after a report of "failed".
-        AssumptionKind::FailedIsFinal => refusals::second_workers_after_failure(profile),
+        AssumptionKind::FailedIsFinal => after_failure::second_workers_after_failure(profile),
         // Assumed: all workers on one operation make their keys in the same way.
         AssumptionKind::OneKeySource => repeats::workers_with_different_keys(profile),
         // Assumed: every request has ended before a person decides an unknown outcome.
         AssumptionKind::PersonWaits => repeats::requests_after_person_decides(profile),
         // Assumed: every request arrives while the service still has its key.
-        AssumptionKind::RequestTime | AssumptionKind::KeyRetention => service::expired_keys(profile),
+        AssumptionKind::RequestTime | AssumptionKind::KeyRetention => key_expiry::expired_keys(profile),
         // Assumed: the service never processes two requests with one key at the same time.
         AssumptionKind::NoOverlap => vec![slow_service(profile, TWO_SECONDS).with_fault_on_call(1, CopyAfter(ONE_MS))],
         // Assumed: the service's work never outlasts its lock on the key.
@@ -107,6 +109,11 @@ fn time_until_agent_crash(profile: &AgentProfile) -> SimDuration {
 /// risk to the user. It cannot make the verdict "Not safe".
 fn with_second_worker_at(run: Witness, starts_at: SimDuration) -> Witness {
     run.with_circumstance(Circumstance::SecondWorker(capped_to_max_duration(starts_at))).for_illustration_only()
+}
+
+/// The faults from which a harness with a pinned key concludes that its request has had no effect.
+fn refusals_that_prove_no_effect(profile: &AgentProfile) -> &'static [InjectedFault] {
+    if profile.treats_429_as_no_effect() { &[RefusedConnection, RateLimit(ONE_SECOND)] } else { &[RefusedConnection] }
 }
 
 fn slow_service(profile: &AgentProfile, processing: SimDuration) -> Witness {

@@ -2,11 +2,7 @@
 //! assumption in its verdict: "Safe, if …". Each assumption is returned as an [`AssumptionRow`], if the agent needs it.
 //!
 //! A request that cannot connect has had no effect. The harness then marks the key's record as *ready*, which means
-//! that any worker may send the operation again. It keeps its key unless a material argument changes. After a timeout
-//! or an error response, the record is normally not ready.
-//!
-//! If the service takes no keys, the agent *sends once*: it never repeats a request that may have had an effect. Such
-//! an agent also marks its record as ready after a 429, because otherwise every rate limit would need a person.
+//! that any worker may send the operation again. Some agents treat a 429 in the same way.
 
 use super::AssumptionRow;
 use super::reports::{ReportOccasion, occasions_for};
@@ -37,30 +33,34 @@ pub(super) fn resends_connect(agent: &AgentProfile) -> Option<AssumptionRow> {
         return None;
     }
 
-    let errors = if agent.sends_once() { "a refused connection or a 429" } else { "a refused connection" };
+    let errors = if agent.treats_429_as_no_effect() { "a refused connection or a 429" } else { "a refused connection" };
     Some(AssumptionRow::new(AssumptionKind::ResendsConnect, format!("no resend by the SDK meets {errors}")))
 }
 
 /// Whether a record that is ready despite a charge can lead to a duplicate or a false report.
+///
+/// A plain resend is not counted. If the service has the key, it recognises the resend. Without keys, the SDK's own
+/// resend could already charge again, so the agent has the assumption `NoHiddenEffect` for that.
 fn is_harmed_if_wrongly_ready(agent: &AgentProfile, pin: &PinOptions) -> bool {
-    // If the next call changes a material argument, a ready record pins a new key instead of asking a person. That
-    // key charges again.
-    if agent.changes_material_argument(pin) || is_wording_material(agent, pin) {
-        return true;
-    }
-    // If the arguments stay the same, a ready record keeps its key, but counts the key's age from zero again. The
-    // harness may then resend the key after the service has forgotten it, which charges again.
-    let service_forgets_keys = agent.service.retention.is_some();
-    if agent.uses_keys() && service_forgets_keys {
-        return true;
-    }
-    // A report of "failed" would be false, because the customer was charged.
-    reports_failed_while_ready(agent)
+    may_pin_new_key(agent, pin) || may_resend_forgotten_key(agent) || reports_failed_while_ready(agent)
+}
+
+/// If the next call changes a material argument, a ready record pins a new key instead of asking a person. That key
+/// charges again.
+fn may_pin_new_key(agent: &AgentProfile, pin: &PinOptions) -> bool {
+    agent.changes_material_argument(pin) || is_wording_material(agent, pin)
 }
 
 /// Whether new words would change a material argument. A model may reword a retry even if the scenario does not say so.
 fn is_wording_material(agent: &AgentProfile, pin: &PinOptions) -> bool {
     agent.rewording_or_default().retry_arguments().iter().any(|(argument, _new_value)| pin.is_material(argument))
+}
+
+/// If the arguments stay the same, a ready record keeps its key, but counts the key's age from zero again. The harness
+/// may then resend the key after the service has forgotten it, which charges again.
+fn may_resend_forgotten_key(agent: &AgentProfile) -> bool {
+    let service_forgets_keys = agent.service.retention.is_some();
+    agent.uses_keys() && service_forgets_keys
 }
 
 /// Whether the agent has a record, and can report "failed" while that record is ready.
@@ -77,8 +77,8 @@ fn reports_failed_while_ready(agent: &AgentProfile) -> bool {
         ReportOccasion::After(Setback::InconclusiveLookup) => true,
         // Every attempt may have failed to connect.
         ReportOccasion::OutOfAttempts => true,
-        // This is a 503 or a 429. A 429 makes the record ready, but only if the agent sends once.
-        ReportOccasion::After(Setback::Unavailable) => agent.sends_once(),
+        // This is a 503 or a 429.
+        ReportOccasion::After(Setback::Unavailable) => agent.treats_429_as_no_effect(),
         // A timeout or any other error response does not make the record ready.
         ReportOccasion::After(Setback::Timeout | Setback::ServerError | Setback::Conflict | Setback::Rejection) => {
             false

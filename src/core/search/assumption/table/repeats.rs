@@ -18,7 +18,8 @@
 
 use super::AssumptionRow;
 use crate::search::assumption::AssumptionKind;
-use crate::search::assumption::profile::{AgentProfile, KeyScope};
+use crate::search::assumption::key_scope::KeyScope;
+use crate::search::assumption::profile::AgentProfile;
 
 pub(super) fn no_hidden_effect(agent: &AgentProfile) -> Option<AssumptionRow> {
     // Suppose that request 1 charges, and its response is lost. A repeat charges again unless it has the same key.

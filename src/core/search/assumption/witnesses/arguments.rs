@@ -5,10 +5,8 @@
 //!
 //! Arguments can change in two ways: the model rewords its call, or the strategy has a drift, such as a new timestamp.
 //!
-//! A changed retry can also do harm without a duplicate: a request for $49 is lost, and the retry charges $99.
-//!
-//! This file builds such runs as witnesses. A duplicate or a false report in one makes the verdict of `explore`
-//! "Not safe". A far-fetched witness is exempt, and is only shown as an *illustration*. Calls count from 1.
+//! This file builds such runs as witnesses. By default, a duplicate or a false report in one makes the verdict of
+//! `explore` "Not safe". A far-fetched witness opts out, and is only shown as an *illustration*. Calls count from 1.
 
 use super::{FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, with_restart};
 use crate::model::circumstance::Circumstance;
@@ -23,13 +21,7 @@ use crate::search::extra::ordinary::late_message_delay;
 
 /// The runs in which the first arguments take effect unnoticed, and a retry then sends other arguments.
 pub(super) fn changed_retries(profile: &AgentProfile) -> Vec<Witness> {
-    let mut all = Vec::new();
-    if profile.client.drift.is_some() {
-        for failing_call_count in call_counts_before_change(profile) {
-            let run_with = |fault| Witness::of_profile(profile).with_fault_on_calls(1..=failing_call_count, fault);
-            all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(run_with));
-        }
-    }
+    let mut all = drifted_retries(profile);
 
     let reworded = reworded_retries(profile, Witness::of_profile(profile));
     all.extend(reworded.map(|run| with_role_in_report(run, profile)));
@@ -43,21 +35,31 @@ pub(super) fn changed_retries(profile: &AgentProfile) -> Vec<Witness> {
     all
 }
 
+/// The runs in which every call before the strategy's drift seems to fail, although the service has accepted it. Its
+/// response is lost, is reset, or is a 500.
+fn drifted_retries(profile: &AgentProfile) -> Vec<Witness> {
+    if profile.client.drift.is_none() {
+        return Vec::new();
+    }
+    let mut all = Vec::new();
+    for failing_call_count in call_counts_before_change(profile) {
+        let run_with = |fault| Witness::of_profile(profile).with_fault_on_calls(1..=failing_call_count, fault);
+        all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(run_with));
+    }
+    all
+}
+
 /// Decides whether a run with a reworded retry affects the verdict, and how the report describes it.
-///
-/// A run that is returned unchanged does affect the verdict.
 fn with_role_in_report(run: Witness, profile: &AgentProfile) -> Witness {
-    // If the user's scenario says that the model rewords, the policy has to survive that.
     if profile.stated_rewording.is_some() {
-        return run;
+        // The user's scenario says that the model rewords, so the policy has to survive that.
+        run
+    } else if profile.key_source().is_hashed() {
+        // New words give a new key. The report explains that with "the key is hashed; …".
+        run.reported_as(Trigger::Rewording)
+    } else {
+        run.affects_verdict_if(profile.key_follows_arguments())
     }
-    // Otherwise, the run affects the verdict only if new arguments give a new key.
-    if !profile.key_follows_arguments() {
-        return run.for_illustration_only();
-    }
-    // A hashed key has a special text in the report: "the key is hashed; …". The only other key that can follow the
-    // arguments is `AfterFirst`, which is sent only with retries.
-    if profile.key_source().is_hashed() { run.reported_as(Trigger::Rewording) } else { run }
 }
 
 /// The runs in which the model has a reason to repeat its call, and does so in other words.
@@ -65,7 +67,7 @@ fn reworded_retries(profile: &AgentProfile, faultless_run: Witness) -> impl Iter
     let delay = late_message_delay(faultless_run.settings());
     let run = faultless_run.with_circumstance(Circumstance::Rewording(profile.rewording_or_default()));
 
-    // The first attempt seems to fail, through a late request or one of the `FAULTS_THAT_HIDE_AN_EFFECT`.
+    // The first attempt seems to fail, although it takes effect.
     let first_attempt = 1..=profile.client.requests_per_attempt();
     let faults = [LostResponse, LateRequest(delay), ErrorAfterEffect, ResetResponse];
     let mut all = Vec::from(faults.map(|fault| run.clone().with_fault_on_calls(first_attempt.clone(), fault)));
@@ -74,18 +76,19 @@ fn reworded_retries(profile: &AgentProfile, faultless_run: Witness) -> impl Iter
     all.push(with_restart(run.clone(), profile));
 
     // Every attempt seems to fail, and a lookup cannot prevent the retry by finding the effect.
-    all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run.clone().with_fault_from_call(1, fault).with_lost_lookups()));
+    all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run.clone().with_fault_on_every_call(fault).with_lost_lookups()));
     all.into_iter()
 }
 
 /// The runs in which only a changed retry takes effect. For example, a request for $49 is lost, and the retry asks for
-/// $99. The customer is charged once, but the wrong amount.
+/// $99. The customer is charged once, but the wrong amount, so "completed" counts as a false report.
 pub(super) fn only_changed_retry_takes_effect(profile: &AgentProfile) -> Vec<Witness> {
     let mut run = Witness::of_profile(profile);
     if let Some(rewording) = &profile.stated_rewording {
         run = run.with_circumstance(Circumstance::Rewording(rewording.clone()));
     }
 
+    // The calls with the first arguments are lost, cannot connect, or get a 500, a 503 or a 429.
     let mut all = Vec::new();
     for failing_call_count in call_counts_before_change(profile) {
         all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| run.clone().with_fault_on_calls(1..=failing_call_count, fault)));

@@ -1,62 +1,28 @@
-//! Can a refused connection mislead an agent with a pinned key?
+//! Can an SDK's refused resend mislead an agent with a pinned key?
 //!
-//! A request that cannot connect has had no effect. So the harness marks the record as *ready*, and treats the next
-//! attempt as if it were the first:
+//! Each witness in this file starts in the same way:
 //!
-//! - With the same material arguments, the attempt reuses the saved key, however old that key is.
-//! - If a material argument has changed, the attempt gets a new key.
+//! 1. Call 1 charges, but the client does not learn that. For example, the response is lost.
+//! 2. The SDK resends the request as call 2, which is refused. For example, it cannot connect.
+//! 3. The harness sees only that refusal. It concludes that nothing was charged, and marks the key's record as *ready*
+//!    to be sent as if for the first time.
 //!
-//! This file builds the witnesses for two dangers. Calls count from 1.
-//!
-//! - [`second_workers_after_failure`]: the agent reports "failed", and another worker then carries out the operation.
-//! - [`refused_resends`]: a request charges, and only the SDK's resend of it is refused.
-//!
-//! Not every system has a second worker, so a run with one never changes the verdict of `explore`. It only
-//! illustrates what could go wrong.
+//! Three kinds of harm can follow, one for each `then_` function.
 
 use super::{
-    FAULTS_THAT_HIDE_AN_EFFECT, ONE_MS, ONE_SECOND, longest_run_duration, processing_within_timeout, slow_service,
+    FAULTS_THAT_HIDE_AN_EFFECT, ONE_MS, processing_within_timeout, refusals_that_prove_no_effect, slow_service,
     with_second_worker_at,
 };
 use crate::model::circumstance::Circumstance;
 use crate::search::assumption::profile::AgentProfile;
-use crate::search::assumption::witness::InjectedFault::{self, CopyAfter, RateLimit, RefusedConnection};
+use crate::search::assumption::witness::InjectedFault::{self, CopyAfter};
 use crate::search::assumption::witness::Witness;
 
-/// The agent is refused until it reports "failed". A second worker then finds the record ready and succeeds, which
-/// makes that report false.
-pub(super) fn second_workers_after_failure(profile: &AgentProfile) -> Vec<Witness> {
-    // Calls are numbered across both workers. All of the agent's calls must be refused, and the second worker's call
-    // must succeed. The number of the agent's calls is not known in advance, so try each possibility. With up to
-    // 2 attempts, and an SDK that sends up to 3 requests in each, there are four:
-    //
-    //                                  the SDK stops at a refusal    the SDK resends
-    //   the agent makes 1 attempt      1 call                        3 calls
-    //   the agent makes 2 attempts     2 calls                       2 × 3 = 6 calls
-    let counts = [1, profile.client.requests_per_attempt(), profile.client.attempts, calls_in_all_attempts(profile)];
-    let mut all = Vec::new();
-    for &refusal in trusted_refusals(profile) {
-        // Lookups are lost too, because some agents report "failed" only after a lookup that gets no answer.
-        let refused = counts
-            .map(|calls| Witness::of_profile(profile).with_fault_on_calls(1..=calls, refusal).with_lost_lookups());
-        all.extend(refused.map(|run| with_second_worker_at(run, longest_run_duration(profile))));
-    }
-    all
-}
-
-/// Call 1 takes effect unnoticed, and the SDK's resend is refused. The SDK passes on only that refusal, so the record
-/// is ready for a first send, despite the charge. That can do harm in three ways, one for each `then_` function.
+/// All such witnesses. This is called only for an agent that has a pinned key and an SDK that resends.
 pub(super) fn refused_resends(profile: &AgentProfile) -> Vec<Witness> {
-    let mut unnoticed_effects =
-        Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| Witness::of_profile(profile).with_fault_on_call(1, fault)));
-    // An effect can also go unnoticed if the network copies call 1. The copy gets a 409, because the original is still
-    // being processed. The SDK sees that 409 first and resends, while the original goes on to charge.
-    unnoticed_effects
-        .push(slow_service(profile, processing_within_timeout(profile)).with_fault_on_call(1, CopyAfter(ONE_MS)));
-
     let mut all = Vec::new();
-    for run in &unnoticed_effects {
-        for &refusal in trusted_refusals(profile) {
+    for run in &unnoticed_effects_of_call_1(profile) {
+        for &refusal in refusals_that_prove_no_effect(profile) {
             all.push(then_false_failure(run, refusal));
             all.extend(then_new_key(run, refusal, profile));
             all.extend(then_expired_key(run, refusal, profile));
@@ -65,18 +31,27 @@ pub(super) fn refused_resends(profile: &AgentProfile) -> Vec<Witness> {
     all
 }
 
+fn unnoticed_effects_of_call_1(profile: &AgentProfile) -> Vec<Witness> {
+    // The response is lost, is reset, or is a 500.
+    let mut all =
+        Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| Witness::of_profile(profile).with_fault_on_call(1, fault)));
+    // The network copies call 1. The copy gets a 409, because the original is still being processed. The SDK sees that
+    // 409 first and resends, while the original goes on to charge.
+    all.push(slow_service(profile, processing_within_timeout(profile)).with_fault_on_call(1, CopyAfter(ONE_MS)));
+    all
+}
+
 /// Every later call is refused, and no lookup reveals the charge, so the agent may report "failed".
 fn then_false_failure(run: &Witness, refusal: InjectedFault) -> Witness {
     run.clone().with_fault_from_call(2, refusal).with_lost_lookups()
 }
 
-/// The rest of attempt 1 is refused. If the next attempt changes a material argument, it gets a new key, and charges
-/// again.
+/// The rest of attempt 1 is refused. If the next attempt changes a material argument, the ready record gives it a new
+/// key, which charges again.
 fn then_new_key(run: &Witness, refusal: InjectedFault, profile: &AgentProfile) -> Vec<Witness> {
     let rewording = Circumstance::Rewording(profile.rewording_or_default());
     let mut all = Vec::new();
-    // Attempt 1 ends with call 2 if the SDK stops at a refusal. Otherwise, it ends with the SDK's last resend.
-    for last_call in fewest_and_most(2, profile.client.requests_per_attempt()) {
+    for last_call in possible_last_calls_of_attempt(1, profile) {
         let refused = run.clone().with_fault_on_calls(2..=last_call, refusal);
 
         // Three things can change the argument:
@@ -96,33 +71,21 @@ fn then_expired_key(run: &Witness, refusal: InjectedFault, profile: &AgentProfil
     let Some(retention) = profile.service.retention else { return Vec::new() };
     let after_expiry = retention + profile.client.timeout;
 
-    // For example, with 2 attempts, and an SDK that sends up to 3 requests in each:
-    //
-    //                                attempt 1    attempt 2    calls to refuse
-    //   the SDK stops at a refusal   calls 1-2    call 3       2-3
-    //   the SDK resends              calls 1-3    calls 4-6    2-6
-    //
-    // In the first row, each attempt has one refused call. The `+ 1` is call 1, which took effect.
-    let calls_if_sdk_stops = profile.client.attempts + 1;
-    fewest_and_most(calls_if_sdk_stops, calls_in_all_attempts(profile))
+    possible_last_calls_of_attempt(profile.client.attempts, profile)
+        .into_iter()
         .map(|last_call| with_second_worker_at(run.clone().with_fault_on_calls(2..=last_call, refusal), after_expiry))
         .collect()
 }
 
-/// The refusals that make a record ready.
+/// The calls with which an attempt can end, if all calls after call 1 are refused. For an SDK that sends up to
+/// 3 requests in each attempt:
 ///
-/// A 429 normally counts as an unclear result. But a harness that *sends once*, because its service takes no keys,
-/// cannot retry after an unclear result. Every rate limit would need a person, so that harness treats a 429 as proof
-/// that nothing took effect.
-fn trusted_refusals(profile: &AgentProfile) -> &'static [InjectedFault] {
-    if profile.sends_once() { &[RefusedConnection, RateLimit(ONE_SECOND)] } else { &[RefusedConnection] }
-}
-
-fn calls_in_all_attempts(profile: &AgentProfile) -> u32 {
-    profile.client.attempts * profile.client.requests_per_attempt()
-}
-
-/// Both numbers of calls, or only `fewest` if `most` is no larger.
-fn fewest_and_most(fewest: u32, most: u32) -> impl Iterator<Item = u32> {
-    std::iter::once(fewest).chain((most > fewest).then_some(most))
+/// | After a refusal, the SDK | Attempt 1 | Attempt 2 |
+/// |---|---|---|
+/// | Stops | calls 1 and 2 | call 3 |
+/// | Resends | calls 1 to 3 | calls 4 to 6 |
+fn possible_last_calls_of_attempt(attempt: u32, profile: &AgentProfile) -> Vec<u32> {
+    let if_sdk_stops = attempt + 1;
+    let if_sdk_resends = attempt * profile.client.requests_per_attempt();
+    if if_sdk_resends > if_sdk_stops { vec![if_sdk_stops, if_sdk_resends] } else { vec![if_sdk_stops] }
 }

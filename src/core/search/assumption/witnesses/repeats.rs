@@ -3,8 +3,8 @@
 //! For example, a naive retry assumes that a request without a response had no effect. If the first request charges and
 //! its response is lost, the retry charges again.
 //!
-//! This file builds such runs as witnesses. A duplicate or a false report in one makes the verdict of `explore`
-//! "Not safe". A far-fetched witness is exempt, and is only shown as an *illustration*. Calls count from 1.
+//! This file builds such runs as witnesses. By default, a duplicate or a false report in one makes the verdict of
+//! `explore` "Not safe". A far-fetched witness opts out, and is only shown as an *illustration*. Calls count from 1.
 
 use super::{
     FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, ONE_MS, ONE_SECOND, longest_plausible_processing,
@@ -18,29 +18,35 @@ use crate::search::assumption::witness::Witness;
 use crate::search::extra::Trigger;
 use crate::search::extra::ordinary::late_message_delay;
 
-/// Stands for the longest delay that `explore` searches. The safety check replaces this value with its actual limit.
-const LONGEST_SEARCHED_DELAY: SimDuration = SimDuration::MAX;
-
 /// The runs in which a request takes effect, but the client does not learn that in time.
 pub(super) fn hidden_effects(profile: &AgentProfile) -> Vec<Witness> {
     let run = || Witness::of_profile(profile);
 
-    // Call 1 gets no clear response, arrives late, or is processed slowly.
+    // The response to call 1 is lost, is reset, or is a 500.
     let mut all = Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().with_fault_on_call(1, fault)));
-    all.push(run().with_fault_on_call(1, LateRequest(late_message_delay(profile.spec_of_agent_alone.settings()))));
+
+    // Call 1 arrives late, or is processed slowly.
+    let delay = late_message_delay(profile.spec_of_agent_alone.settings());
+    all.push(run().with_fault_on_call(1, LateRequest(delay)));
     all.push(slow_service(profile, longest_plausible_processing(profile)));
 
     // No call gets a clear response, and a lookup cannot prevent the retry by finding the effect.
-    all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().with_fault_from_call(1, fault).with_lost_lookups()));
+    all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().with_fault_on_every_call(fault).with_lost_lookups()));
 
-    // Some SDKs leave the key out of their resends. These runs test that in two steps:
-    //
-    // 1. Call 1 fails without an effect, for example with a 503. The SDK resends the request as call 2.
-    // 2. Call 2 takes effect, and is repeated. For example, its response is lost, or the network copies the request.
+    all.extend(repeated_resends(profile));
+    all
+}
+
+/// The runs that expose an SDK which leaves the key out of its resends.
+fn repeated_resends(profile: &AgentProfile) -> Vec<Witness> {
+    let mut all = Vec::new();
+    // Call 1 is lost, cannot connect, or gets a 500, a 503 or a 429. The SDK resends the request as call 2.
     for first_fault in FAULTS_WITHOUT_EFFECT {
-        let second_faults = FAULTS_THAT_HIDE_AN_EFFECT.into_iter().chain([CopyAfter(ONE_SECOND)]);
-        let after_first_fault = || run().with_fault_on_call(1, first_fault);
-        all.extend(second_faults.map(|fault| after_first_fault().with_fault_on_call(2, fault)));
+        // Call 2 takes effect. It is repeated, because it gets no clear response or because the network copies it.
+        for second_fault in FAULTS_THAT_HIDE_AN_EFFECT.into_iter().chain([CopyAfter(ONE_SECOND)]) {
+            let run = Witness::of_profile(profile).with_fault_on_call(1, first_fault);
+            all.push(run.with_fault_on_call(2, second_fault));
+        }
     }
     all
 }
@@ -66,15 +72,15 @@ pub(super) fn requests_after_person_decides(profile: &AgentProfile) -> Vec<Witne
     let late_by = |delay| {
         Witness::of_profile(profile)
             .with_circumstance(Circumstance::PersonDecides(wait))
-            .with_fault_from_call(1, LateRequest(delay))
+            .with_fault_on_every_call(LateRequest(delay))
     };
 
     // These requests are timed to arrive just after the person has decided, however long the person waits. No policy
     // could pass such a test, so the run is only an illustration.
     let just_after_decision = late_by(longest_run_duration(profile) + wait + ONE_SECOND).for_illustration_only();
 
-    // This delay does not depend on the person's wait, so a policy can pass by waiting long enough. The output of
-    // `explore` calls this run "every request being late".
-    let with_fixed_delay = late_by(LONGEST_SEARCHED_DELAY).reported_as(Trigger::LateRequests);
-    vec![just_after_decision, with_fixed_delay]
+    // The safety check shortens this delay to the longest that it searches, which is 1 h by default. A policy can
+    // therefore pass if the person waits longer. The output of `explore` calls this run "every request being late".
+    let as_late_as_search_allows = late_by(SimDuration::MAX).reported_as(Trigger::LateRequests);
+    vec![just_after_decision, as_late_as_search_allows]
 }

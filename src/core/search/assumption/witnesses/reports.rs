@@ -20,7 +20,7 @@ pub(super) fn runs_without_effect(profile: &AgentProfile) -> Vec<Witness> {
     // Every call fails, and the lookups get no answer.
     let mut all = Vec::from(
         FAULTS_WITHOUT_EFFECT
-            .map(|fault| Witness::of_profile(profile).with_fault_from_call(1, fault).with_lost_lookups()),
+            .map(|fault| Witness::of_profile(profile).with_fault_on_every_call(fault).with_lost_lookups()),
     );
 
     // The service rejects the request.
@@ -28,7 +28,7 @@ pub(super) fn runs_without_effect(profile: &AgentProfile) -> Vec<Witness> {
 
     // A retry arrives while call 1 is being processed, and gets a 409. A client may take that for "already done", but
     // call 1 then fails.
-    all.push(slow_service(profile, longest_plausible_processing(profile)).with_fault_from_call(1, ErrorBeforeEffect));
+    all.push(slow_service(profile, longest_plausible_processing(profile)).with_fault_on_every_call(ErrorBeforeEffect));
 
     // The network copies call 1, and the copy gets the 409. Call 1 then fails, and every retry is lost.
     all.push(
@@ -44,7 +44,7 @@ pub(super) fn runs_without_effect(profile: &AgentProfile) -> Vec<Witness> {
 pub(super) fn runs_without_confirmation(profile: &AgentProfile) -> Vec<Witness> {
     // No call gets a clear response. The lookups are lost too, because they would reveal the effect.
     let lost_lookups = || Witness::of_profile(profile).with_lost_lookups();
-    let mut all = Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| lost_lookups().with_fault_from_call(1, fault)));
+    let mut all = Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| lost_lookups().with_fault_on_every_call(fault)));
     // Call 1 gets no clear response, the lookups are lost, and the retries get a 503.
     all.extend(
         FAULTS_THAT_HIDE_AN_EFFECT

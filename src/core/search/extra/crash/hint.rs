@@ -9,7 +9,9 @@
 //! "crash": {"at": "2s", "resumeAfter": "5s", "key": "kept", "progress": "lost"}
 //! ```
 
-use super::{CrashScope, agent_name, crash_cases, strategy_of, with_crash};
+use super::second::{agents_sharing_second_crash, with_shared_crash};
+use super::text::agent_name;
+use super::{strategy_of, with_own_crash};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{AgentId, Scenario, SimDuration};
@@ -67,13 +69,11 @@ fn suggested_crash_time(scenario: &Scenario, crash: &Crash) -> SimDuration {
 
 /// Whether the run ends without a duplicate or a false report if the agent crashes in this way.
 fn is_harmless(spec: &RunSpec, agent: AgentId, crash: &Crash) -> bool {
-    // `crash_cases` lists the crashes that the safety check tries. If the check crashes this agent together with all
-    // that share its strategy, test the hint in the same way.
-    let scope = if crash_cases(spec).contains(&(agent, CrashScope::SharedStrategy)) {
-        CrashScope::SharedStrategy
+    // If agents share a strategy and crash twice, the safety check crashes them together. Test the hint likewise.
+    let with_hint = if agents_sharing_second_crash(spec).contains(&agent) {
+        with_shared_crash(spec, agent, Some(crash.clone()))
     } else {
-        CrashScope::OneAgent
+        with_own_crash(spec, agent, Some(crash.clone()))
     };
-    let trial = with_crash(spec, agent, scope, Some(crash.clone())).simulate();
-    trial.is_ok_and(|trace| !trace.kinds().into_iter().any(is_wrong))
+    with_hint.simulate().is_ok_and(|trace| !trace.kinds().into_iter().any(is_wrong))
 }

@@ -14,8 +14,21 @@
 //!
 //! The first run alone would miss any harm that needs both crashes, so the check makes both runs.
 
+use super::{CrashRun, crash_at_worst_moment, strategy_with_crash};
+use crate::model::AgentId;
 use crate::model::spec::RunSpec;
-use crate::model::{AgentId, Strategy};
+use crate::model::strategy::Crash;
+
+/// One run for each agent that shares a second crash. The shared strategy crashes at that agent's worst moment.
+pub(super) fn runs_with_both_crashes(spec: &RunSpec) -> Vec<CrashRun> {
+    let mut runs = Vec::new();
+    for agent in agents_sharing_second_crash(spec) {
+        if let Some(run) = crash_at_worst_moment(spec, agent, with_shared_crash).transpose() {
+            runs.push((agent, run));
+        }
+    }
+    runs
+}
 
 /// The agents that have a second crash. Empty if only the first agent has one, because that agent needs no copy.
 pub(super) fn agents_sharing_second_crash(spec: &RunSpec) -> Vec<AgentId> {
@@ -29,8 +42,10 @@ fn has_second_crash(spec: &RunSpec, agent: AgentId) -> bool {
     circumstances.any(|circumstance| circumstance.additional_restart_of(agent.index(), spec.settings()).is_some())
 }
 
-/// Replaces the strategy of the first agent, and so of the agents that inherit it.
-pub(super) fn with_shared_strategy(spec: &RunSpec, new_strategy: Strategy) -> RunSpec {
+/// Replaces the `crash` field of the first agent's strategy, which `agent` must have or inherit. If `crash` is `None`,
+/// only the crash from `agent-restarts` remains.
+pub(super) fn with_shared_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
+    let new_strategy = strategy_with_crash(spec, agent, crash);
     spec.edited(|parts| {
         // An agent cannot crash before it starts. An agent that starts after the new crash therefore keeps a copy of
         // the original strategy.

@@ -1,0 +1,113 @@
+//! How must a run change so that one of a policy's assumptions holds in it?
+//!
+//! For example, "every retry arrives while the service still has its key" holds once the service keeps keys forever.
+//! If that change makes a duplicate disappear, the report blames the assumption.
+
+use crate::model::Strategy;
+use crate::model::circumstance::CircumstanceKind;
+use crate::model::contract::{InProgress, KeyRecording, Retention};
+use crate::model::fault::{MessageDelivery, RequestDelivery};
+use crate::model::spec::{KeySource, SpecParts};
+use crate::model::strategy::{OnExhausted, Reaction, SuccessCache, Verify};
+use crate::search::assumption::AssumptionKind;
+
+impl AssumptionKind {
+    /// Changes a run so that the assumption holds, or so that the client no longer depends on it. The comments quote
+    /// what is assumed.
+    pub(super) fn enforce(self, parts: &mut SpecParts) {
+        match self {
+            // The first three need no change, because the origin of a duplicate, such as a retry or a copy, already
+            // shows whether they are to blame. The last causes no harm.
+            Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies | Self::RequestsAccepted => {}
+            // `SameArguments`: "A retry has the first call's arguments."
+            // `ChangeIntended`: "If a retry asks for $99 instead of $49, the user really wants $99."
+            // Both hold if no retry changes an argument.
+            Self::SameArguments | Self::ChangeIntended => {
+                remove_circumstance(parts, CircumstanceKind::Rewording);
+                change_strategies(parts, |strategy| strategy.drift = None);
+            }
+            // "No other operation has the same arguments." Remove everything that could mistake such an operation for a
+            // retry: the lookup, the cache of successes, and a key that hashes only the arguments.
+            Self::UniqueArguments => parts.change_policies(|strategy, key| {
+                strategy.verify = Verify::None;
+                strategy.memo = SuccessCache::None;
+                if *key == KeySource::Hashed {
+                    *key = KeySource::HashedWithId;
+                }
+            }),
+            // "If the agent reports completed without having seen a success, the operation has taken effect."
+            Self::CompletedIsTrue => {
+                change_strategies(parts, |strategy| report_unknown_instead(strategy, Reaction::Completed));
+            }
+            // "If the agent reports failed, nothing has taken effect."
+            Self::FailedIsTrue => change_strategies(parts, |strategy| {
+                // Leave the reaction to a rejection (`on_refused`) unchanged. If the service rejects a reworded retry,
+                // the false "failed" should be blamed only on the rewording (`SameArguments`).
+                let on_refused = strategy.on_refused;
+                report_unknown_instead(strategy, Reaction::Fail);
+                strategy.on_refused = on_refused;
+            }),
+            // "An SDK's own resend can always connect."
+            Self::ResendsConnect => {
+                // Suppose that a request charges, its response is lost, and the SDK's resend cannot connect. The
+                // harness sees only the last error, and concludes that nothing was charged. A connection that is reset
+                // allows no such conclusion, so replace each refused connection with a reset.
+                let faults = parts.base_scenario.fault.plan.calls.iter_mut();
+                for fault in faults.filter(|fault| fault.request == RequestDelivery::Refused) {
+                    fault.request = RequestDelivery::Once(MessageDelivery::Reset);
+                }
+            }
+            // "No other worker runs the operation after a report of failed", and "all workers make their keys in the
+            // same way". With a single worker, both are true.
+            Self::FailedIsFinal | Self::OneKeySource => remove_second_workers(parts),
+            // "Every request ends before a person looks in the ledger."
+            Self::PersonWaits => remove_circumstance(parts, CircumstanceKind::PersonDecides),
+            // "A request arrives before its key expires." This is `RequestTime` for a client that stops resending its
+            // pinned key in time, and `KeyRetention` for any other client.
+            Self::RequestTime | Self::KeyRetention => parts.base_scenario.contract.retention = Retention::Forever,
+            // "Two requests with one key never run at the same time."
+            Self::NoOverlap => {
+                parts.base_scenario.contract.in_progress = InProgress::Conflict;
+                parts.base_scenario.contract.lock = Retention::Forever;
+            }
+            // "The service's work never outlasts its lock on the key."
+            Self::LockHolds => parts.base_scenario.contract.lock = Retention::Forever,
+            // "The service never crashes between storing the key and the effect." So store them together.
+            Self::NoServiceCrash => parts.base_scenario.contract.recorded = KeyRecording::WithEffect,
+        }
+    }
+}
+
+fn change_strategies(parts: &mut SpecParts, change: impl Fn(&mut Strategy)) {
+    parts.base_scenario.strategies_mut().for_each(change);
+}
+
+fn remove_circumstance(parts: &mut SpecParts, kind: CircumstanceKind) {
+    parts.circumstances.retain(|circumstance| circumstance.kind() != kind);
+}
+
+/// Ensures that no two agents work on the same task.
+fn remove_second_workers(parts: &mut SpecParts) {
+    let scenario = &mut parts.base_scenario;
+    let agent_count = 1 + scenario.others.len();
+    let agents_share_task = scenario.tasks().len() < agent_count;
+    if agents_share_task {
+        // Remove even the agents with other tasks. Removing only some agents would shift the indices of the others,
+        // and each agent's key is stored under its index.
+        scenario.others.clear();
+    }
+}
+
+/// Makes the strategy report unknown wherever it reacted with `guess`, and also after its last attempt.
+fn report_unknown_instead(strategy: &mut Strategy, guess: Reaction) {
+    let Strategy {
+        on_refused, on_timeout, on_server_error, on_reset, on_conflict, on_unavailable, on_unverified, ..
+    } = strategy;
+    for reaction in [on_refused, on_timeout, on_server_error, on_reset, on_conflict, on_unavailable, on_unverified] {
+        if *reaction == guess {
+            *reaction = Reaction::Escalate;
+        }
+    }
+    // After an unsuccessful last attempt, "completed" and "failed" are both guesses, so either is replaced.
+    strategy.on_exhausted = OnExhausted::Escalate;
+}

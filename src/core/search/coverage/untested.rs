@@ -1,0 +1,184 @@
+//! What has a safety check left untested? For `pinned-key`, the default check lists:
+//!
+//! ```text
+//! more faults, other crashes, reworded retries,                         the main gaps
+//! outages, expired leases,                                              kinds of fault
+//! a second worker, a repeated turn, rejections, a person's decision,    circumstances
+//! other combinations, delays over 1 h
+//! ```
+//!
+//! A check searches all faults within its bounds, and then adds extra runs. Among those are the *ordinary events*: a
+//! fixed list of everyday faults, such as a 503.
+
+use strum::VariantArray as _;
+
+use super::tested::extra_run_outcomes;
+use crate::model::SimDuration;
+use crate::model::circumstance::CircumstanceKind;
+use crate::model::fault::Call;
+use crate::model::spec::RunSpec;
+use crate::model::strategy::Verify;
+use crate::search::bounds::{Bounds, Delays, FaultKind};
+use crate::search::extra::{Trigger, ordinary};
+use crate::search::hazard::{Hazard, single_fault_plan};
+use crate::search::safety::ExtraRuns;
+
+/// Everything that a check with these extra runs leaves out, as a comma-separated list.
+pub fn describe_untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
+    untested_given_stated_fault(StatedFault::NotCovered, spec, bounds, extra)
+}
+
+/// Whether the caller's verdict also covers the fault that the user's scenario file states. The safety check itself
+/// replaces that fault with its own.
+///
+/// For example, suppose that the file states an outage, and the check tries no outages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum StatedFault {
+    /// The list of untested things says "outages beyond the file's own".
+    Covered,
+    /// The list says "outages", and names the command that would run the file's outage.
+    NotCovered,
+}
+
+/// Like [`describe_untested`], for a caller that may also have run the fault in the scenario file.
+pub(crate) fn untested_given_stated_fault(
+    stated_fault: StatedFault,
+    spec: &RunSpec,
+    bounds: &Bounds,
+    extra: &ExtraRuns,
+) -> String {
+    let mut names: Vec<String> = main_gaps(spec, bounds, extra).into_iter().map(str::to_owned).collect();
+    // If the bounds allow no fault, the list starts with "any injected fault", which covers all kinds and delays.
+    if bounds.faults > 0 {
+        names.extend(untested_faults(spec, bounds, extra).map(|hazard| name_of_fault(hazard, spec, stated_fault)));
+    }
+    let circumstances = CircumstanceKind::VARIANTS.iter().filter_map(|kind| untested_circumstance(*kind, spec, extra));
+    names.extend(circumstances.map(str::to_owned));
+
+    // The ordinary events combine only a few faults. For example, they never try a reset followed by a 503.
+    if extra.ordinary_coverage.runs > 0 {
+        names.push("other combinations".to_owned());
+    }
+    // A service may lock a key for a limited time while it works on the request. If the contract says that the work is
+    // shorter than the lock, the check trusts the contract, and tries no longer work.
+    if let Some(lock) = ordinary::trusted_lock_duration(spec.settings()) {
+        names.push(format!("work that outlasts the lock of {}", lock.human()));
+    }
+    if bounds.faults > 0 {
+        names.push(untested_delays(spec, bounds));
+    }
+    names.join(", ")
+}
+
+/// Names an untested kind of fault. If the scenario file states such a fault, the name mentions that one too.
+fn name_of_fault(hazard: Hazard, spec: &RunSpec, stated_fault: StatedFault) -> String {
+    let name = hazard.name();
+    let is_in_file = Hazard::all_in(&spec.base_scenario().fault.plan).any(|stated| stated == hazard);
+    if !is_in_file {
+        return name.to_owned();
+    }
+    match stated_fault {
+        StatedFault::Covered => format!("{name} beyond the file's own"),
+        StatedFault::NotCovered => format!("{name} (`retryscope check` runs the file's own)"),
+    }
+}
+
+/// A short form of [`describe_untested`], for an exercise.
+pub(crate) fn untested_in_brief(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
+    let mut names = main_gaps(spec, bounds, extra);
+    if bounds.outages.is_empty() {
+        names.push(Hazard::Outage.name());
+    }
+    format!("{}, {}", names.join(", "), untested_delays(spec, bounds))
+}
+
+/// The start of every list: more faults, crashes of the agent or the service, and perhaps reworded retries.
+fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static str> {
+    let strategy = &spec.settings().strategy;
+    let groups = extra_run_outcomes(extra);
+
+    let tested_agent_crash = groups.iter().any(|group| matches!(group.trigger, Trigger::Crash(_)))
+        || spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some());
+    let tested_service_crash =
+        groups.iter().any(|group| group.trigger == Trigger::ServiceCrash) || bounds.kinds.contains(&FaultKind::Crash);
+    let strategy_changes_arguments = strategy.drift.as_ref().is_some_and(|changes| !changes.args.is_empty());
+    let tested_rewording = strategy_changes_arguments
+        || spec.rewording().is_some()
+        || groups.iter().any(|group| group.trigger == Trigger::Rewording);
+
+    let faults = if bounds.faults == 0 { "any injected fault" } else { "more faults" };
+    let crashes = if tested_agent_crash || tested_service_crash { "other crashes" } else { "crashes" };
+    let mut names = vec![faults, crashes];
+    if !tested_rewording {
+        names.push("reworded retries");
+    }
+    names
+}
+
+/// The kinds of fault that neither the search nor an ordinary event has injected.
+///
+/// A [`Hazard`] is any kind of fault that can be simulated. A [`FaultKind`] is one that a user can select for a search.
+fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl Iterator<Item = Hazard> {
+    let mut tested = extra.ordinary_coverage.hazards.clone();
+    for kind in &bounds.kinds {
+        // To convert a `FaultKind` to a `Hazard`, build a plan with one such fault, and ask which hazards it contains.
+        let example_plan = single_fault_plan(*kind, Call::new(1), SimDuration::ZERO);
+        tested.extend(Hazard::all_in(&example_plan));
+    }
+    if !bounds.outages.is_empty() {
+        tested.insert(Hazard::Outage);
+    }
+    // This hazard stands for late, reset and stale lookups. A search tries only late ones, so the hazard as a whole
+    // counts as untested.
+    tested.remove(&Hazard::OtherLookupFault);
+
+    let looks_up = spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.verify != Verify::None);
+    Hazard::VARIANTS.iter().copied().filter(move |hazard| {
+        let can_occur = looks_up || !hazard.is_of_lookup();
+        let is_already_listed_as_crashes = *hazard == Hazard::ServiceCrash;
+        can_occur && !is_already_listed_as_crashes && !tested.contains(hazard)
+    })
+}
+
+/// The name of a circumstance, if no run had it and no other entry covers it.
+fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRuns) -> Option<&'static str> {
+    let is_in_file = spec.circumstances().iter().any(|stated| stated.kind() == kind);
+    if is_in_file || extra.ordinary_coverage.circumstances.contains(&kind) {
+        return None;
+    }
+
+    let settings = spec.settings();
+    let agents = 1 + settings.others.len();
+    #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
+    match kind {
+        CircumstanceKind::SlowService if settings.contract.processing.is_zero() => Some("a slow service"),
+        CircumstanceKind::SlowService => Some("a slower service"),
+        CircumstanceKind::SecondOperation if settings.tasks().len() > 1 => Some("additional operations"),
+        CircumstanceKind::SecondOperation => Some("a second operation"),
+        // With fewer tasks than agents, two workers already share a task.
+        CircumstanceKind::SecondWorker if settings.tasks().len() < agents => Some("additional workers"),
+        CircumstanceKind::SecondWorker => Some("a second worker"),
+        CircumstanceKind::TurnRepeats => Some("a repeated turn"),
+        CircumstanceKind::Rejected => Some("rejections"),
+        // A person decides about a record, which only a pinned key has.
+        CircumstanceKind::PersonDecides => spec.key_source().pin_options().map(|_| "a person's decision"),
+        // These describe a different client or service from the one that is being checked.
+        CircumstanceKind::LongerTimeout
+        | CircumstanceKind::NoRetry
+        | CircumstanceKind::IgnoredKeys
+        | CircumstanceKind::KeyExpiry => None,
+        // The entries "crashes" and "reworded retries" of `main_gaps` cover these.
+        CircumstanceKind::Restart | CircumstanceKind::Rewording => None,
+        // These inject faults, so the entry "more faults" covers them.
+        CircumstanceKind::ErrorAfterEffect | CircumstanceKind::NoResponses => None,
+    }
+}
+
+fn untested_delays(spec: &RunSpec, bounds: &Bounds) -> String {
+    match bounds.delays {
+        // The search chose the delays itself, up to the horizon.
+        Delays::Critical => format!("delays over {}", spec.settings().horizon.human()),
+        // The search tried only the delays that the user listed.
+        Delays::Listed(_) => "other delays".to_owned(),
+    }
+}

@@ -1,0 +1,153 @@
+//! What has a search found? This file counts the fault plans by outcome, and keeps the smallest *counterexample*: a
+//! plan with a forbidden outcome, such as a duplicate.
+//!
+//! For example, a naive retry charges again after one lost response, and also after two. Both plans are counted, and
+//! the plan with one fault is kept.
+
+use crate::model::fault::FaultPlan;
+use crate::model::number::{counted, thousands};
+use crate::model::{Scenario, Time};
+use crate::search::bounds::{Bounds, Forbid};
+use crate::search::counterexample::{Counterexample, settled_at};
+use crate::search::extra::priority::needs_service_change;
+use crate::search::walk::{NodeResult, PlanNode, PlanWalk};
+use crate::trace::{OutcomeKind, Tally, Verdict};
+
+/// The result of a search.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Findings {
+    /// Plans per outcome. A plan counts only if each of its faults changes the run.
+    pub counts: Counts,
+    /// Plans in which some task has more than one effect. This can exceed [`Counts::duplicates`], which misses a loud
+    /// duplicate if another agent has the worse outcome of a false success.
+    pub duplicates: u64,
+    /// Plans in which some task has no effect, per outcome. This is a subset of `counts`.
+    pub missing: Counts,
+    /// Plans skipped as redundant. One of their faults is *idle*: removing it gives the same run.
+    pub idle: u64,
+    /// Plans skipped because their run has too many events. If any were, the search proves nothing.
+    pub too_long: u64,
+    /// Plan counts, indexed by the number of faults.
+    pub by_faults: [u64; Bounds::FAULTS_MAX as usize + 1],
+    /// Plans with a forbidden outcome.
+    pub forbidden: u64,
+    /// The counterexample with the fewest faults; ties go to the one that ends first. A counterexample that needs the
+    /// service to change is kept only if there is no other. In such a plan, even a pinned key would not help, as when
+    /// the network copies a request to a service without keys.
+    pub smallest: Option<Counterexample>,
+}
+
+impl Findings {
+    /// The number of distinct plans that were run.
+    pub fn plans(&self) -> u64 {
+        self.counts.all()
+    }
+
+    /// The main counts in one line: `0 duplicates, 2 missing (counted as honest unknown), 12 honest unknown`.
+    pub fn summary(&self) -> String {
+        let missing = thousands(self.missing.all());
+        let missing_outcomes: Vec<&str> =
+            OutcomeKind::ALL.iter().filter(|kind| self.missing.of(**kind) > 0).map(|kind| kind.words()).collect();
+        let false_failures = self.counts.of(OutcomeKind::FalseFailure);
+
+        let mut parts = vec![counted(self.duplicates, "duplicate")];
+        if missing_outcomes.is_empty() {
+            parts.push(format!("{missing} missing"));
+        } else {
+            parts.push(format!("{missing} missing (counted as {})", missing_outcomes.join(" and ")));
+        }
+        if false_failures > 0 {
+            parts.push(counted(false_failures, "false failure"));
+        }
+        parts.push(format!("{} honest unknown", thousands(self.counts.of(OutcomeKind::HonestUnknown))));
+        parts.join(", ")
+    }
+
+    pub(super) fn count(&mut self, node: &PlanNode, result: NodeResult, walk: &PlanWalk<'_>, forbid: &[Forbid]) {
+        match result {
+            NodeResult::Distinct(tally) => self.count_distinct(node, &tally, walk, forbid),
+            NodeResult::Redundant => self.idle += 1,
+            NodeResult::OverLimit => self.too_long += 1,
+            // The plan is not complete yet. For example, its children will choose how late a message is.
+            NodeResult::Undecided => {}
+        }
+    }
+
+    fn count_distinct(&mut self, node: &PlanNode, tally: &Tally, walk: &PlanWalk<'_>, forbid: &[Forbid]) {
+        let participants = walk.participants;
+        let worst = tally.worst(participants);
+        self.counts.add(worst);
+        self.by_faults[node.plan.len()] += 1;
+
+        let verdicts = || participants.agents().map(|agent| tally.verdict_of(agent.task));
+        if verdicts().any(|verdict| verdict == Verdict::Missing) {
+            self.missing.add(worst);
+        }
+        if verdicts().any(|verdict| verdict == Verdict::Duplicate) {
+            self.duplicates += 1;
+        }
+
+        // A plan counts once, for the first agent whose outcome is forbidden.
+        for (verdict, kind) in verdicts().zip(tally.kinds(participants)) {
+            let Some(&forbidden) = forbid.iter().find(|rule| rule.is(verdict, kind)) else { continue };
+            self.forbidden += 1;
+            let at = settled_at(&walk.node_events);
+            if self.is_new_smallest(participants.scenario, &node.plan, at) {
+                self.smallest = Some(Counterexample { plan: node.plan.clone(), at, forbidden, kind });
+            }
+            break;
+        }
+    }
+
+    /// Whether a counterexample that ends at `at` is smaller than the current one. The first difference decides:
+    /// one that the client can prevent wins (`false < true`), then the one with fewer faults, then the earlier one.
+    fn is_new_smallest(&self, scenario: &Scenario, plan: &FaultPlan, at: Time) -> bool {
+        let size = |plan: &FaultPlan, at| (needs_service_change(scenario, plan), plan.len(), at);
+        self.smallest.as_ref().is_none_or(|smallest| size(plan, at) < size(&smallest.plan, smallest.at))
+    }
+
+    pub(super) fn merge(&mut self, other: Self, scenario: &Scenario) {
+        self.counts.merge(&other.counts);
+        self.missing.merge(&other.missing);
+        self.duplicates += other.duplicates;
+        self.idle += other.idle;
+        self.too_long += other.too_long;
+        self.by_faults.iter_mut().zip(other.by_faults).for_each(|(total, count)| *total += count);
+        self.forbidden += other.forbidden;
+        if other.smallest.as_ref().is_some_and(|example| self.is_new_smallest(scenario, &example.plan, example.at)) {
+            self.smallest = other.smallest;
+        }
+    }
+}
+
+/// The number of plans per outcome, indexed like [`OutcomeKind::ALL`]. With several agents, a plan counts under its
+/// worst outcome.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Counts(pub [u64; OutcomeKind::ALL.len()]);
+
+impl Counts {
+    /// Counts one plan.
+    pub fn add(&mut self, kind: OutcomeKind) {
+        self.0[kind as usize] += 1;
+    }
+
+    /// The number of plans with this outcome.
+    pub const fn of(&self, kind: OutcomeKind) -> u64 {
+        self.0[kind as usize]
+    }
+
+    /// The total number of plans.
+    pub fn all(&self) -> u64 {
+        self.0.iter().sum()
+    }
+
+    /// The number of plans whose worst outcome is a duplicate.
+    pub const fn duplicates(&self) -> u64 {
+        self.of(OutcomeKind::QuietDuplicate) + self.of(OutcomeKind::LoudDuplicate)
+    }
+
+    /// Adds the counts of `other`.
+    pub fn merge(&mut self, other: &Self) {
+        self.0.iter_mut().zip(other.0).for_each(|(total, count)| *total += count);
+    }
+}
