@@ -17,8 +17,10 @@ mod delivery;
 mod exploration;
 mod giving_up;
 mod interface;
+mod receipt;
 mod resolution;
 mod responses;
+mod settings;
 mod tasks;
 
 use std::collections::VecDeque;
@@ -26,12 +28,13 @@ use std::collections::VecDeque;
 use self::admission::AdmissionStep;
 use self::binding::{CallBinding, RequestRole};
 use self::delivery::EndedRequest;
-use self::interface::ClientLearns;
 pub(super) use self::interface::{
-    BackgroundTaskEnd, BlockingCall, CallLabel, CancellationReason, ProxyAction, ReplyContent, ReplyReceipt, SendId,
-    Settings,
+    BackgroundTaskEnd, BlockingCall, CallLabel, CancellationReason, ProxyAction, ReplyContent, SendId,
 };
+use self::receipt::ClientLearns;
+pub(super) use self::receipt::ReplyReceipt;
 pub(super) use self::resolution::QuestionStatus;
+pub(super) use self::settings::Settings;
 use super::decision::NewRequest;
 use super::record::{CallId, Timestamp};
 use super::store::{Durability, JournalStore, JournalUpdate};
@@ -58,7 +61,7 @@ impl<Message> PendingRequest<Message> {
 
     /// Whether the guard is holding the request back, without having sent it or joined it to a call.
     #[cfg(test)]
-    const fn is_waiting_unbound(&self) -> bool {
+    const fn is_delayed(&self) -> bool {
         self.binding.is_none()
     }
 

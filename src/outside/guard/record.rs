@@ -100,9 +100,9 @@ impl RecordedDirectory {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) enum RecordedEnvironment {
     Known(EnvironmentHash),
-    /// An old journal did not store the environment, or [`Record::forbid_replay`] has removed it.
+    /// An old journal did not store the environment, or [`Record::forbid_replay`] has removed it. No client matches.
     #[default]
-    MatchesNoClient,
+    Unknown,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -262,7 +262,7 @@ impl Record {
     pub(super) fn has_environment(&self, environment: &Environment) -> bool {
         match self.environment {
             RecordedEnvironment::Known(hash) => environment.matches(hash),
-            RecordedEnvironment::MatchesNoClient => false,
+            RecordedEnvironment::Unknown => false,
         }
     }
 
@@ -272,7 +272,7 @@ impl Record {
 
     /// Keeps this call's result from answering any retry, even with `--identity`.
     pub(super) const fn forbid_replay(&mut self) {
-        self.environment = RecordedEnvironment::MatchesNoClient;
+        self.environment = RecordedEnvironment::Unknown;
     }
 
     /// Whether the call started a background task that was cancelled, is unknown to the server or has expired.

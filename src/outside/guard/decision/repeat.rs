@@ -8,38 +8,18 @@
 
 use super::sharing::may_share_result;
 use super::{Decision, DecisionInput, EarlierCall, ResultSharing};
-use crate::guard::record::State;
+use crate::guard::record::{Record, State};
 
 impl DecisionInput<'_> {
-    /// For two requests with the same environment variables, the first row that matches applies:
-    ///
-    /// | Call 7 | Decision |
-    /// |---|---|
-    /// | Unknown, or running with no client waiting; `--trust-keys` is set, and both have a key | `Resend` |
-    /// | Unknown, or running with no client waiting and its response overdue | `RefuseUntilResolved` |
-    /// | Running | `Join` |
-    /// | Its result may not be shared | `None` |
-    /// | Running as a background job | `Replay` |
-    /// | Has no result to replay, or the client has read it and `--identity` does not apply | `None` |
-    /// | Its result is being delivered to an earlier request | `Wait` |
-    /// | Any other | `Replay` |
-    ///
-    /// If the variables differ, only the refusal applies.
-    ///
     /// Returns `None` if `earlier` neither answers nor forbids the repeat. The repeat may then still need a warning.
     pub(super) fn decide_repeat(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
         let may_share = may_share_result(self.new_request, &self.client, earlier);
-        // A call with other environment variables may be for another account, so its result is of no use to the repeat.
-        let has_same_environment = !self.is_from_other_environment(record);
         let is_unknown = earlier.current_state == State::Unknown;
         let is_abandoned = earlier.current_state == State::Running && !earlier.is_awaited_by_client;
 
-        // Call 7 has left its client without a result. If the user has said that the server honours idempotency keys
-        // (`--trust-keys`), it is safe to send call 7 again under its key.
-        let can_resend =
-            self.safety.trust_keys && has_same_environment && record.key.is_some() && self.new_request.key.is_some();
-        if can_resend && (is_unknown || is_abandoned) {
+        // Call 7 has left its client without a result. Ask the server again, if a key makes that safe.
+        if (is_unknown || is_abandoned) && self.can_resend_under_key(record) {
             // A repeat often comes with a new key. A client that reuses call 7's key is asking for call 7's result, so
             // it may have that result even after `delete(a)`.
             let has_same_key = self.new_request.key == record.key;
@@ -52,12 +32,24 @@ impl DecisionInput<'_> {
             return Some(Decision::RefuseUntilResolved(record.id));
         }
 
+        // A call with other environment variables may be for another account, so its result is of no use to the repeat.
+        if self.is_from_other_environment(record) {
+            return None;
+        }
+
         // The result is still to come. The repeat *joins* call 7: it is not sent, and waits for that call's end.
-        if earlier.current_state == State::Running && has_same_environment {
+        if earlier.current_state == State::Running {
             return Some(Decision::Join(record.id, ResultSharing::allowed_if(may_share)));
         }
 
         if may_share { self.decide_replay(earlier) } else { None }
+    }
+
+    /// With `--trust-keys`, the user says that the server honours idempotency keys. But other environment variables may
+    /// mean another account, in which the key is new.
+    fn can_resend_under_key(&self, earlier: &Record) -> bool {
+        let both_have_keys = earlier.key.is_some() && self.new_request.key.is_some();
+        self.safety.trust_keys && both_have_keys && !self.is_from_other_environment(earlier)
     }
 
     /// Decides whether to *replay* the stored response of `earlier`, given that sharing is allowed.
@@ -68,10 +60,14 @@ impl DecisionInput<'_> {
             return Some(Decision::Replay(record.id));
         }
 
-        // A client that has read "created", and asks again, wants a second write. The exception is
-        // `--identity`, with which the user says that each operation may run only once.
+        if !earlier.current_state.has_replayable_result() {
+            return None;
+        }
+
+        // A client that has read "created", and asks again, wants a second write. The exception is `--identity`, with
+        // which the user says that each operation may run only once.
         let means_new_write = self.client_saw_result_before_request(record) && !self.new_request.may_run_only_once();
-        if !earlier.current_state.has_replayable_result() || means_new_write {
+        if means_new_write {
             return None;
         }
         if self.is_earlier_request_waiting(earlier) {

@@ -21,9 +21,10 @@ mod warnings;
 
 use super::Decision::{Join, RefuseUntilResolved, Replay, Resend, Wait};
 use super::ResultSharing::{Allowed, Denied};
+use super::earlier_call::PRESUMED_TASK_DURATION;
 use super::*;
 use crate::guard::environment::Environment;
-use crate::guard::record::{END_OF_TIME, GuardProcessId, RecordedDirectory, RecordedEnvironment};
+use crate::guard::record::{END_OF_TIME, GuardProcessId, RecordedDirectory, RecordedEnvironment, State};
 
 const SEND_AS_NEW_WRITE: Decision =
     Decision::SendAsNewWrite(Predecessors { continued_call: None, previous_poll: None });

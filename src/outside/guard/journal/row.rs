@@ -17,7 +17,7 @@ pub(super) const RECORD_COLUMN_COUNT: usize = 29;
 pub(super) fn record_to_values(record: &Record, now: Timestamp) -> [Value; RECORD_COLUMN_COUNT] {
     let (environment_salt, environment_hash) = match record.environment {
         RecordedEnvironment::Known(EnvironmentHash { salt, hash }) => (Some(salt), Some(hash)),
-        RecordedEnvironment::MatchesNoClient => (None, None),
+        RecordedEnvironment::Unknown => (None, None),
     };
     [
         record.tool.clone().into(),
@@ -79,7 +79,7 @@ pub(super) fn read_record(row: &Row<'_>) -> rusqlite::Result<Record> {
         warnings_given: serde_json::from_str(&row.get::<_, String>(20)?).map_err(|_| FromSqlError::InvalidType)?,
         environment: match environment_salt.zip(environment_hash) {
             Some((salt, hash)) => RecordedEnvironment::Known(EnvironmentHash { salt, hash }),
-            None => RecordedEnvironment::MatchesNoClient,
+            None => RecordedEnvironment::Unknown,
         },
         answer_digests: row.get(23)?,
         has_key_failed_before: row.get(24)?,

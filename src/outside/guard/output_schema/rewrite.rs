@@ -22,6 +22,7 @@
 //! ```
 //!
 //! Definition 0 is the root. Definition 1 is the child `next`, in which a copy of the root has replaced `"$ref": "#"`.
+//! That copy is wrapped in `allOf`, so that it cannot clash with any keywords beside the `$ref`.
 
 mod keywords;
 mod schema_copy;
@@ -31,6 +32,7 @@ use std::ptr;
 
 use serde_json::{Map, Value, json};
 
+use self::keywords::LeftToCopy;
 use self::schema_copy::SchemaCopy;
 use super::dialect::{Dialect, KeywordKind};
 use super::validator::BoundedSchema;
@@ -104,7 +106,7 @@ impl<'a> Rewriter<'a> {
         }
     }
 
-    /// A reference to the definition that will hold the copy of the root or of a child.
+    /// A reference to the definition that will hold the copy of the root or of a child (rule 2).
     fn definition_reference(&mut self, schema: &'a Value) -> Result<Value, UnusableSchema> {
         self.subschemas_left = self.subschemas_left.checked_sub(1).ok_or(UnusableSchema)?;
         let number = self.definition_numbers.entry(ptr::from_ref(schema)).or_insert_with(|| {
@@ -137,11 +139,17 @@ impl<'a> Rewriter<'a> {
             }
             self.has_negation |= can_pass_because_part_fails(keyword);
 
-            // These methods, in `keywords.rs`, add the keyword to `copy`. They also replace a `$ref` (rule 1).
-            if self.dialect == Dialect::ShapeOnly {
-                self.copy_shape_keyword(schema, keyword, value, depth, &mut copy)?;
-            } else {
-                self.copy_keyword(schema, keyword, value, depth, &mut copy)?;
+            match self.translate_keyword(schema, keyword, value, &mut copy)? {
+                LeftToCopy::Nothing => {}
+                // A `$ref` is replaced with a copy of its target (rule 1).
+                LeftToCopy::ReferenceTarget(target) => copy.also_require(self.copy_schema(target, depth + 1)?),
+                LeftToCopy::Value { keyword, kind } => {
+                    copy.set_keyword(keyword, self.copy_keyword_value(kind, value, depth)?);
+                }
+                LeftToCopy::Alternatives => {
+                    let alternatives = self.copy_keyword_value(KeywordKind::SameValueSchemas, value, depth)?;
+                    copy.also_require(json!({ "anyOf": alternatives }));
+                }
             }
         }
 

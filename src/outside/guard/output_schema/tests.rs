@@ -1,7 +1,13 @@
 //! Tests the guard's prediction of whether a client accepts the content of a result, given the tool's output schema.
 //!
-//! Content is `BothSdksAccept` if neither MCP's TypeScript SDK nor its Python SDK throws on it, `WrongShape` if it
-//! lacks a required field or has a wrong type, and `SdkMayThrow` if an SDK may throw for another reason.
+//! The guard makes two checks:
+//!
+//! 1. If MCP's TypeScript SDK and its Python SDK both certainly accept the content, it is `BothSdksAccept`.
+//! 2. Otherwise, the *shape check* looks for a missing required field or a wrong type. If it finds one, the content is
+//!    `WrongShape`. If it finds none, or cannot run, the content is `SdkMayThrow`.
+//!
+//! For example, under `{"type": "string", "maxLength": 1}`, "a" is accepted, 7 has the wrong shape, and an SDK may
+//! throw on "ab".
 
 use std::net::TcpListener;
 
@@ -14,6 +20,13 @@ const DRAFT_7: &str = "http://json-schema.org/draft-07/schema#";
 
 fn check(schema: &Value, content: &Value) -> Conformance {
     OutputSchema::new(schema.clone()).check(content)
+}
+
+fn assert_first_is_accepted_and_second_may_throw(rows: &Value) {
+    for row in rows.as_array().unwrap() {
+        let [schema, valid, invalid] = [&row[0], &row[1], &row[2]];
+        assert_eq!([check(schema, valid), check(schema, invalid)], [BothSdksAccept, SdkMayThrow], "{row}");
+    }
 }
 
 #[test]
@@ -53,21 +66,33 @@ fn a_missing_field_or_a_wrong_type_is_a_wrong_shape() {
     }
 }
 
+/// The shape check follows only references, `properties`, `additionalProperties`, `prefixItems`, `allOf`, `anyOf`,
+/// `oneOf`, and an `items` that is not a list.
+#[test]
+fn the_shape_check_ignores_types_and_required_fields_under_other_keywords() {
+    // Each row has a schema, a valid value and an invalid one.
+    let rows = json!([
+        [{ "patternProperties": { "^x": { "type": "string" } }, "additionalProperties": false }, { "x": "" }, { "x": 1 }],
+        [{ "dependencies": { "a": ["b"] } }, { "b": 1 }, { "a": 1 }],
+        [{ "dependentSchemas": { "a": { "required": ["b"] } } }, { "b": 1 }, { "a": 1 }],
+        [{ "if": { "required": ["a"] }, "then": { "required": ["b"] } }, {}, { "a": 1 }],
+        [{ "not": { "type": "string" } }, 1, ""],
+        [{ "contains": { "type": "string" } }, [1, ""], [1]],
+        [{ "$schema": DRAFT_7, "items": [{ "type": "string" }], "additionalItems": false }, [""], [1]],
+    ]);
+    assert_first_is_accepted_and_second_may_throw(&rows);
+}
+
 #[test]
 fn an_sdk_may_throw_if_any_other_keyword_is_violated() {
     // Each row has a schema, a valid value and an invalid one.
     let rows = json!([
         [{ "properties": { "a": {} }, "additionalProperties": false }, { "a": 1 }, { "b": 1 }],
         [{ "properties": { "a": false } }, {}, { "a": 1 }],
-        [{ "patternProperties": { "^x": { "type": "string" } }, "additionalProperties": false }, { "x": "" }, { "x": 1 }],
         [{ "allOf": [{ "properties": { "a": {} } }], "unevaluatedProperties": false }, { "a": 1 }, { "b": 1 }],
         [{ "$ref": "#/$defs/a", "unevaluatedProperties": false, "$defs": { "a": { "properties": { "a": {} } } } }, { "a": 1 }, { "b": 1 }],
         [{ "propertyNames": { "maxLength": 1 } }, { "a": 1 }, { "ab": 1 }],
         [{ "minProperties": 1 }, { "a": 1 }, {}],
-        [{ "dependencies": { "a": ["b"] } }, { "b": 1 }, { "a": 1 }],
-        [{ "dependentSchemas": { "a": { "required": ["b"] } } }, { "b": 1 }, { "a": 1 }],
-        [{ "if": { "required": ["a"] }, "then": { "required": ["b"] } }, {}, { "a": 1 }],
-        [{ "not": { "type": "string" } }, 1, ""],
         [{ "oneOf": [{ "type": "number" }, { "type": "integer" }] }, 1.5, 1],
         [{ "anyOf": [{ "type": "string", "enum": ["open"] }, { "type": "null" }] }, "open", "draft"],
         [{ "const": 1 }, 1.0, 2],
@@ -80,18 +105,13 @@ fn an_sdk_may_throw_if_any_other_keyword_is_violated() {
         [{ "format": "uri" }, "https://shop.test/1", "/1"],
         [{ "format": "uuid" }, "0b986fcd-627b-439f-96f1-0638e2eb50f6", "7"],
         [{ "uniqueItems": true }, [1, 2], [1, 1]],
-        [{ "contains": { "type": "string" } }, [1, ""], [1]],
         // The TypeScript SDK does not know `prefixItems`, so it applies `items` to every item.
         [{ "prefixItems": [{}], "items": false }, [], [1]],
-        [{ "$schema": DRAFT_7, "items": [{ "type": "string" }], "additionalItems": false }, [""], [1]],
         [{ "$schema": DRAFT_7, "items": [{ "type": "string" }], "additionalItems": false }, [""], ["", ""]],
         // Draft 7 ignores the keywords beside a `$ref`, but the TypeScript SDK applies them.
         [{ "$schema": DRAFT_7, "$ref": "#/definitions/a", "minimum": 1, "definitions": { "a": {} } }, 1, 0],
     ]);
-    for row in rows.as_array().unwrap() {
-        let [schema, valid, invalid] = [&row[0], &row[1], &row[2]];
-        assert_eq!([check(schema, valid), check(schema, invalid)], [BothSdksAccept, SdkMayThrow], "{row}");
-    }
+    assert_first_is_accepted_and_second_may_throw(&rows);
 }
 
 #[test]
@@ -148,7 +168,7 @@ fn a_schema_with_an_unusable_part_accepts_nothing_but_still_finds_a_wrong_shape(
         json!({ "$ref": remote }),
         json!({ "$ref": "#/$defs/missing" }),
         json!({ "not": { "$ref": remote } }),
-        // `text` is not a type. That makes the schema invalid, even in an unused definition.
+        // `text` is not a type. That makes the schema invalid, but the shape check never reads an unused definition.
         json!({ "$defs": { "unused": { "type": "text" } } }),
     ] {
         let schema = json!({
@@ -161,19 +181,19 @@ fn a_schema_with_an_unusable_part_accepts_nothing_but_still_finds_a_wrong_shape(
 }
 
 #[test]
-fn an_sdk_may_throw_on_an_invalid_circular_or_explosive_schema() {
+fn an_invalid_circular_or_explosive_schema_disables_even_the_shape_check() {
     // Each level refers to the next one 30 times, so the schema explodes when its references are replaced.
     let next = |level: usize| json!({ "$ref": format!("#/levels/{}", level + 1) });
     let levels: Value = (0..8).map(|level| json!({ "allOf": vec![next(level); 30] })).collect();
     let too_many_members: Map<_, _> = (0..10_000).map(|number| (number.to_string(), json!({}))).collect();
     for mut schema in [
+        // `record` is not a type, and the shape check does read this keyword.
         json!({ "type": "record" }),
         json!({ "anyOf": [{ "$ref": "#" }, { "$ref": "#" }] }),
         json!({ "$ref": "#/levels/1", "levels": levels }),
         json!({ "properties": too_many_members }),
     ] {
-        // These flaws also break the guard's fallback check of types and required fields, so the missing `id` is not
-        // found.
+        // If the shape check could run, the missing `id` would give `WrongShape`.
         schema["required"] = json!(["id"]);
         assert_eq!(check(&schema, &json!({})), SdkMayThrow);
     }

@@ -8,13 +8,15 @@
 //! For example, a client sends a [`Request`] to its guard, and the server runs the tool, which is a [`Write`]. The
 //! client times out, and asks again. If the tool now runs again without a warning, the first promise is broken.
 //!
-//! This file holds the observer's notes. [`requests`] fills them in for the clients, and [`server`] for the server.
+//! This file holds the observer's notes. [`requests`], [`replies`] and [`server`] fill them in.
 
+mod forgetting;
 mod knowledge;
 mod no_lost_write;
 mod no_silent_repeat;
 mod no_trouble;
 mod quotations;
+mod replies;
 mod requests;
 mod server;
 mod shared_knowledge;

@@ -1,4 +1,4 @@
-//! Copies a tool's output schema, and translates its keywords into standard JSON Schema (draft 2020-12). The copy
+//! Translates the keywords of a tool's output schema, for a copy in standard JSON Schema (draft 2020-12). The copy
 //! accepts what one MCP SDK accepts, so the guard can predict whether that SDK will throw on a result.
 //!
 //! Most keywords are copied unchanged. But to the TypeScript SDK, for example, `{"type": "string", "nullable": true}`
@@ -18,18 +18,37 @@ use crate::guard::output_schema::dialect::{Dialect, KeywordKind};
 use crate::guard::output_schema::pattern::Pattern;
 use crate::guard::output_schema::{formats, quirks};
 
+/// The part of a translated keyword that the caller must still copy, because it may hold further schemas.
+pub(super) enum LeftToCopy<'a> {
+    Nothing,
+    /// The schema to which a `$ref` points.
+    ReferenceTarget(&'a Value),
+    /// The keyword's value, which goes under `keyword` in the copy.
+    Value {
+        keyword: &'a str,
+        kind: KeywordKind,
+    },
+    /// The keyword's list of schemas, of which at least one must match.
+    Alternatives,
+}
+
 impl<'a> Rewriter<'a> {
-    /// Adds one keyword of `schema` to its copy.
-    pub(super) fn copy_keyword(
+    /// Translates one keyword of `schema`. Adds formats, patterns and other special checks to `copy` at once.
+    pub(super) fn translate_keyword(
         &mut self,
         schema: &'a Value,
-        keyword: &str,
+        keyword: &'a str,
         value: &'a Value,
-        depth: usize,
         copy: &mut SchemaCopy,
-    ) -> Result<(), UnusableSchema> {
+    ) -> Result<LeftToCopy<'a>, UnusableSchema> {
+        if self.dialect == Dialect::ShapeOnly
+            && let Some(relaxed) = self.relax_for_shape_check(keyword, value)
+        {
+            return Ok(relaxed);
+        }
+
         // Annotations, such as `title`, and unknown keywords are dropped.
-        let Some(kind) = KeywordKind::from_keyword(keyword) else { return Ok(()) };
+        let Some(kind) = KeywordKind::from_keyword(keyword) else { return Ok(LeftToCopy::Nothing) };
         let is_tuple = schema["items"].is_array();
         // OpenAPI's `nullable` is not part of JSON Schema, and the Python SDK ignores it.
         let is_nullable = schema["nullable"] == true && !matches!(self.dialect, Dialect::Python(_));
@@ -40,14 +59,22 @@ impl<'a> Rewriter<'a> {
             copy.mark_undecidable_unless(decidable_schema);
         }
 
-        match keyword {
+        Ok(match keyword {
             "$ref" | "$dynamicRef" | "$recursiveRef" => {
-                let target = self.resolve_reference(value).ok_or(UnusableSchema)?;
-                copy.also_require(self.copy_schema(target, depth + 1)?);
+                LeftToCopy::ReferenceTarget(self.resolve_reference(value).ok_or(UnusableSchema)?)
             }
-            "type" if is_nullable => copy.set_keyword(keyword, with_null(self.copy_literal(value)?)),
-            "format" => self.copy_format(value.as_str().ok_or(UnusableSchema)?, copy),
-            "pattern" => self.copy_pattern(value.as_str().ok_or(UnusableSchema)?, copy)?,
+            "type" if is_nullable => {
+                copy.set_keyword(keyword, with_null(self.copy_literal(value)?));
+                LeftToCopy::Nothing
+            }
+            "format" => {
+                self.copy_format(value.as_str().ok_or(UnusableSchema)?, copy);
+                LeftToCopy::Nothing
+            }
+            "pattern" => {
+                self.copy_pattern(value.as_str().ok_or(UnusableSchema)?, copy)?;
+                LeftToCopy::Nothing
+            }
             // An object is undecidable if the SDKs may disagree on whether a property's name matches. For example, `\w`
             // matches `é` in Python, but not in JavaScript.
             "patternProperties" => {
@@ -56,48 +83,35 @@ impl<'a> Rewriter<'a> {
                     let sdks_agree_on_all_names = json!({ "propertyNames": { "not": disputed_name } });
                     copy.mark_undecidable_unless(sdks_agree_on_all_names);
                 }
-                copy.set_keyword(keyword, self.copy_keyword_value(kind, value, depth)?);
+                LeftToCopy::Value { keyword, kind }
             }
             // Older drafts write a tuple with `items: [..]` and `additionalItems`. Draft 2020-12 calls these
             // `prefixItems` and `items`.
-            "items" if is_tuple => copy.set_keyword("prefixItems", self.copy_keyword_value(kind, value, depth)?),
-            "additionalItems" => {
-                if is_tuple {
-                    copy.set_keyword("items", self.copy_keyword_value(kind, value, depth)?);
-                }
-            }
-            _ => copy.set_keyword(keyword, self.copy_keyword_value(kind, value, depth)?),
-        }
-        Ok(())
+            "items" if is_tuple => LeftToCopy::Value { keyword: "prefixItems", kind },
+            "additionalItems" if is_tuple => LeftToCopy::Value { keyword: "items", kind },
+            "additionalItems" => LeftToCopy::Nothing,
+            _ => LeftToCopy::Value { keyword, kind },
+        })
     }
 
-    /// Like [`Self::copy_keyword`], but for [`Dialect::ShapeOnly`], which imitates no SDK.
+    /// The exceptions for [`Dialect::ShapeOnly`], which imitates no SDK. `None` if the usual translation applies.
     ///
     /// Once the guard has found that an SDK may throw, it asks a second question: is the result so wrong that it does
     /// not even prove a success? For that, it checks only the result's *shape*: its required fields and its types.
     /// The caller has already dropped other keywords, such as `pattern`.
-    pub(super) fn copy_shape_keyword(
-        &mut self,
-        schema: &'a Value,
-        keyword: &str,
-        value: &'a Value,
-        depth: usize,
-        copy: &mut SchemaCopy,
-    ) -> Result<(), UnusableSchema> {
+    fn relax_for_shape_check(&self, keyword: &str, value: &Value) -> Option<LeftToCopy<'a>> {
         match keyword {
             // Skip a broken reference, because the other keywords can still reveal a wrong result.
-            "$ref" | "$dynamicRef" | "$recursiveRef" if self.resolve_reference(value).is_none() => {}
+            "$ref" | "$dynamicRef" | "$recursiveRef" if self.resolve_reference(value).is_none() => {
+                Some(LeftToCopy::Nothing)
+            }
             // Skip a tuple in the older form, because not every SDK reads that form.
-            "items" if value.is_array() => {}
+            "items" if value.is_array() => Some(LeftToCopy::Nothing),
             // Relax `oneOf` to `anyOf`. Two alternatives that differ only in a `pattern` have the same shape, so a
             // valid value would match both, and `oneOf` demands exactly one match.
-            "oneOf" => {
-                let alternatives = self.copy_keyword_value(KeywordKind::SameValueSchemas, value, depth)?;
-                copy.also_require(json!({ "anyOf": alternatives }));
-            }
-            _ => self.copy_keyword(schema, keyword, value, depth, copy)?,
+            "oneOf" => Some(LeftToCopy::Alternatives),
+            _ => None,
         }
-        Ok(())
     }
 
     /// `None` unless the reference is a JSON pointer into this schema. Nothing is ever fetched.

@@ -34,18 +34,8 @@ impl World {
             self.add_responses(&mut events);
             self.add_resolve_commands(&mut events);
         } else {
-            // The guards have nothing left to send, so no duplicate can arise, and most events need not be tried.
-            //
-            // But a response to a *resend* can still lose a write. Suppose that all this has already happened:
-            //
-            // 1. "Light on" took effect, but its client timed out. "Light off" followed.
-            // 2. The client asked for "light on" again, which the guard took for a retry.
-            // 3. The guard resent the first idempotency key, as `--trust-keys` allows. That resend is still in flight.
-            //
-            // The server will now replay its first success, with the light still off. Try that response, to check that
-            // the guard does not pass it on.
-            let resends = (0..self.open_sends.len()).filter(|index| self.open_sends[*index].is_resend);
-            events.extend(resends.map(|open_send| Event::Respond { open_send, response: ResponseKind::Success }));
+            // The guards have nothing left to send, so no duplicate can arise. But a client can still be misled.
+            self.add_replayed_successes(&mut events);
         }
         events
     }
@@ -54,7 +44,8 @@ impl World {
         self.observer.requests.len() < self.setup.requests_max
     }
 
-    /// Whether a guard is holding back a request that it may yet send.
+    /// A request is *pending* until it is answered or cancelled. Unless it is in flight, it may yet be sent. For
+    /// example, a retry that waits for an earlier call may be sent if that call turns out to have had no effect.
     fn may_send_pending_request(&self) -> bool {
         self.guards.iter().flat_map(|guard| &guard.pending).any(|request| !request.is_in_flight())
     }
@@ -91,8 +82,7 @@ impl World {
 
         // A guard delays a possible retry for a few seconds, in case the earlier call ends. `ReachWaitLimit` moves the
         // clock to the end of that delay.
-        let has_delayed_request =
-            self.guards.iter().flat_map(|guard| &guard.pending).any(PendingRequest::is_waiting_unbound);
+        let has_delayed_request = self.guards.iter().flat_map(|guard| &guard.pending).any(PendingRequest::is_delayed);
         if has_delayed_request && !self.has_reached_wait_limit {
             events.push(Event::ReachWaitLimit);
         }
@@ -110,6 +100,14 @@ impl World {
             events.extend(responses.map(|response| Event::Respond { open_send, response }));
             events.push(Event::CrashWhileReplying { open_send });
         }
+    }
+
+    /// A *resend* reuses an earlier write's idempotency key, so the server replays that write's success. After "light
+    /// on" and "light off", a resent "light on" succeeds with the light still off, and the guard must not pass that on.
+    /// Errors are not tried, because they would not make the client believe that the light is on.
+    fn add_replayed_successes(&self, events: &mut Vec<Event>) {
+        let resends = (0..self.open_sends.len()).filter(|index| self.open_sends[*index].is_resend);
+        events.extend(resends.map(|open_send| Event::Respond { open_send, response: ResponseKind::Success }));
     }
 
     /// A person runs `guard resolve`, to say whether a write took effect.

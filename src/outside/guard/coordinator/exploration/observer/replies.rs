@@ -1,0 +1,61 @@
+//! The guard's model checker is a test with simulated clients. This file checks each reply of a guard, and notes what
+//! the client learns from it. That knowledge decides whether the guard may send the client's next request.
+//!
+//! For example, a client asks for the email "Hello". The tool runs, which is a *write*, and the guard replies "sent":
+//!
+//! | The reply comes | The write is in the client's | A second "Hello" must normally |
+//! |---|---|---|
+//! | in time | `successes` | be sent, as a new email |
+//! | after the timeout, and is assumed to be read | `ever_in_doubt` and `apparent_failures` | get a warning first |
+//! | after the timeout, and is not read | `ever_in_doubt` | get the first write's result |
+
+use super::{ClientKnowledge, Observer, PromiseResult, Request, RequestStatus};
+use crate::guard::coordinator::ReplyContent;
+
+impl Observer {
+    /// The guard replies to the request at `index`. Fails if the reply breaks one of the guard's promises.
+    pub(in super::super) fn reply(&mut self, index: usize, answer: &ReplyContent) -> PromiseResult {
+        let asks_person = answer.call_to_ask_about().is_some();
+        if asks_person {
+            self.check_asking_person_is_justified()?;
+        }
+        self.check_no_lost_write(index, answer)?;
+        self.check_no_result_from_other_environment(index, answer)?;
+
+        // A warning can quote an earlier result, such as "sent". A client that reads it and still asks again wants a
+        // second email, so that result is now *outdated*: the guard must no longer reuse it.
+        self.outdated_writes.extend(self.results_quoted_in_warning(index, answer));
+
+        let conveyed = self.knowledge_from_reply(index, answer)?;
+        let request = &mut self.requests[index];
+        match request.status {
+            RequestStatus::Waiting => {
+                request.knowledge_gained = conveyed;
+                request.status = RequestStatus::JustAnswered;
+            }
+            // By default, the guard does not know the client's real timeout, and may assume that a late result is read.
+            RequestStatus::TimedOut if self.setup.assumes_late_replies_are_read => {
+                request.learn_from_late_reply(conveyed);
+            }
+            // The reply counts as unread.
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+impl Request {
+    /// The client reads a reply after its timeout. By then, it may already have reported that timeout to its model.
+    fn learn_from_late_reply(&mut self, reply: ClientKnowledge) {
+        let mut ever_in_doubt = self.knowledge_gained.ever_in_doubt;
+        ever_in_doubt.extend(reply.ever_in_doubt);
+
+        // To a model that has seen only the timeout, even a write that returned "sent" looks like a failure.
+        let mut apparent_failures = reply.apparent_failures;
+        apparent_failures.extend(reply.successes);
+
+        // A late warning is dropped. If the model missed it, the next retry would be a silent duplicate, so the guard
+        // must warn again.
+        self.knowledge_gained = ClientKnowledge { apparent_failures, ever_in_doubt, ..ClientKnowledge::default() };
+    }
+}

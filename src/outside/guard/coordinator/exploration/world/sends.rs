@@ -1,0 +1,63 @@
+//! Carries messages between the guards and the server in the guard's model checker, a test that tries every order of a
+//! few events. The `observer`, which is the checker's referee, simulates the server itself.
+//!
+//! A *send* is one message from a guard to the server, and a *write* is one execution of the tool. For example, a guard
+//! sends a request, which starts write 0. With `--trust-keys`, it also sends the retry, under the same idempotency key.
+//! The server recognises that key, so two sends now wait for write 0.
+
+use super::{GuardIndex, PromiseResult, RequestIndex, ResponseKind, World, WriteIndex};
+use crate::guard::coordinator::{ProxyAction, SendId};
+use crate::guard::record::SendOutcome;
+
+/// An index into `World::open_sends`.
+type OpenSendIndex = usize;
+
+/// A send that has no response yet.
+#[derive(Clone, Copy, Hash)]
+pub(super) struct OpenSend {
+    pub(super) guard: GuardIndex,
+    send_id: SendId,
+    write: WriteIndex,
+    /// Whether the server recognised the key, so that `write` is an earlier write.
+    pub(super) is_resend: bool,
+}
+
+impl World {
+    /// Fails if the send may cause an unwanted duplicate.
+    pub(super) fn send_to_server(
+        &mut self,
+        guard: GuardIndex,
+        request: RequestIndex,
+        send_id: SendId,
+        key: Option<String>,
+    ) -> PromiseResult {
+        let write_count_before = self.observer.writes.len();
+        let write = self.observer.server_receives(request, send_id.call, key)?;
+        // If the server recognises the key, it returns an existing write instead of adding one.
+        let is_resend = write < write_count_before;
+        self.open_sends.push(OpenSend { guard, send_id, write, is_resend });
+        Ok(())
+    }
+
+    /// Gives the server's response to the guard, and returns what the guard wants to do next.
+    pub(super) fn respond(
+        &mut self,
+        open_send: OpenSendIndex,
+        response: ResponseKind,
+    ) -> Vec<ProxyAction<RequestIndex>> {
+        let OpenSend { guard, send_id, write, .. } = self.open_sends.remove(open_send);
+        let outcome = match response {
+            ResponseKind::Success => SendOutcome::Success,
+            ResponseKind::Rejection => SendOutcome::Rejected,
+            ResponseKind::OrdinaryError => SendOutcome::Failed,
+            ResponseKind::ReadsLikeTimeout => SendOutcome::ReadsLikeTimeout,
+            ResponseKind::AmbiguousError => SendOutcome::Unknown,
+        };
+        let text = self.observer.respond(write, response);
+        // Some tests plant a bug, to prove that the checker notices. One such bug acts only while this flag is set.
+        self.journal.is_recording_response = true;
+        let actions = self.guards[guard].finish_send(&mut self.journal, send_id, outcome, Some(&text), self.now);
+        self.journal.is_recording_response = false;
+        actions
+    }
+}
