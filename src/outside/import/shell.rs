@@ -15,6 +15,7 @@ mod hashtable;
 mod http;
 mod preconditions;
 mod programs;
+mod scripts;
 mod syntax;
 mod tokens;
 mod visibility;
@@ -112,7 +113,7 @@ impl SourceText {
         // Commands inside `$(...)` are skipped.
         let first_command = commands.iter().find(|command| !command.is_substituted);
         let program = first_command
-            .map(|command| programs::base_name(&command.words[0]))
+            .map(|command| scripts::base_name(&command.words[0]))
             .filter(|name| looks_like_program_name(name));
 
         CommandWrite {

@@ -7,6 +7,7 @@
 //! 5. [`effects`] counts the database writes of each delivery.
 //! 6. [`tasks`] groups a call and its retries into one task.
 
+mod annotations;
 mod calls;
 mod effects;
 pub(super) mod genai;
@@ -16,9 +17,9 @@ pub(super) mod request;
 mod roles;
 pub(super) mod span;
 pub(super) mod sql;
-mod surroundings;
 mod tasks;
 mod tree;
+mod unsent;
 
 use self::calls::CallNode;
 pub(super) use self::orphans::OrphanSpan;
@@ -49,7 +50,7 @@ pub(super) fn analyze(
     // Warn if the log names a task, but has no call for it. `--match` imports only the calls that fit a pattern, so
     // missing calls are expected with that option.
     if !options.has_match_option() {
-        warnings.extend(surroundings::warning_about_unsent_tasks(&tree, &calls.nodes));
+        warnings.extend(unsent::warning_about_unsent_tasks(&tree, &calls.nodes));
     }
     limit_hits.append(&mut calls.limit_hits);
     limit_hits.extend(limit_hits_that_matter(&tree, &calls.nodes));

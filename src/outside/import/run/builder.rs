@@ -10,20 +10,25 @@
 //! Events are collected kind by kind, with the log's times in nanoseconds. At the end they are sorted by time, and
 //! their times become milliseconds since the first call.
 
-use std::collections::BTreeMap;
+mod attempts;
+mod clocks;
+mod contents;
+
 use std::sync::Arc;
 
 use retryscope_core::model::key::canonical as canonical_json;
-use retryscope_core::model::{AgentId, ArgsId, Scenario, TaskId, Text, Time};
+use retryscope_core::model::{AgentId, Scenario, TaskId, Text, Time};
 use retryscope_core::trace::observed::Observed;
 use retryscope_core::trace::{
     ChargeId, Delivery as MessageFate, Event, EventKind, Key, Message, MessageId, Payload, Recorder as _, Response,
     Trace,
 };
 
-use super::{ONE_WAY_MIN_NS, ROUND_TRIP_MIN_NS, ReceivedResponse, received_response, refusal_of_status, scenario_args};
+use self::clocks::CorrectedTimes;
+use self::contents::CallContent;
+use super::{ReceivedResponse, received_response, refusal_of_status};
 use crate::import::input::time::MILLISECOND_NS;
-use crate::import::task::{Call, CallOutcome, Delivery, LoggedKey, Task};
+use crate::import::task::{Call, CallOutcome, Task};
 
 /// `source` names the file, and `scenario` is the one that explains the task.
 pub(in crate::import) fn build_trace(task: &Task, scenario: Scenario, source: Text) -> Trace {
@@ -75,14 +80,6 @@ struct PendingResponse {
     arrives_at: Option<u64>,
 }
 
-/// What a call carries, in the trace's terms.
-#[derive(Clone, Copy)]
-struct CallContent {
-    attempt: u32,
-    key: Option<Key>,
-    args: ArgsId,
-}
-
 #[derive(Clone, Copy)]
 struct Commit {
     at: u64,
@@ -98,7 +95,8 @@ struct TraceBuilder<'a> {
     commits: Vec<Commit>,
     /// Messages are numbered as they are added, and renumbered at the end.
     message_count: u32,
-    /// The messages of which the log has only the sending or only the arrival.
+    /// The messages of which the log has only the sending or only the arrival. The run's story says that the other end
+    /// "was not observed", and does not call such a message lost.
     half_logged: Vec<MessageId>,
     events: Vec<PendingEvent>,
     /// When the first call was sent.
@@ -109,71 +107,11 @@ fn saturating_u32(index: usize) -> u32 {
     u32::try_from(index).unwrap_or(u32::MAX)
 }
 
-/// The times of one delivery, corrected so that the service works between the client's sending and receiving.
-///
-/// The two sides have separate clocks. In this example, the service's clock is ahead:
-///
-/// | | Client sends | Request arrives | Effect | Service responds | Client receives |
-/// |---|---|---|---|---|---|
-/// | Logged | 0 | 40 | 60 | 70 | 50 |
-/// | Corrected | 0 | 40 | 50 | 50 | 50 |
-struct CorrectedTimes {
-    arrived_at: u64,
-    responded_at: Option<u64>,
-    effect_times: Vec<u64>,
-}
-
-impl CorrectedTimes {
-    fn new(logged: &Delivery, client_sent_at: u64, client_received_at: Option<u64>) -> Self {
-        let arrived_at = clamp(logged.arrived_at, client_sent_at + ONE_WAY_MIN_NS, client_received_at);
-        let responded_at =
-            logged.responded_at.or(client_received_at).map(|at| clamp(at, arrived_at, client_received_at));
-
-        let effect_times = logged.effect_times.iter().map(|&logged_effect_at| match logged.responded_at {
-            // The service responded first and acted later, so the response does not limit this effect's time.
-            Some(logged_response_at) if logged_response_at < logged_effect_at => logged_effect_at.max(arrived_at),
-            _ => clamp(logged_effect_at, arrived_at, responded_at),
-        });
-        Self { arrived_at, responded_at, effect_times: effect_times.collect() }
-    }
-}
-
-/// Moves a time between two limits. If the limits conflict, `earliest` wins.
-fn clamp(at: u64, earliest: u64, latest: Option<u64>) -> u64 {
-    at.min(latest.unwrap_or(u64::MAX)).max(earliest)
-}
-
 impl<'a> TraceBuilder<'a> {
     fn new(task: &'a Task, scenario: Scenario) -> Self {
-        // The task's own arguments have the default id.
-        let mut known_args = BTreeMap::from([(canonical_json(&scenario.task.args.to_value()), ArgsId::default())]);
-        let mut known_keys = BTreeMap::new();
+        let task_args_json = canonical_json(&scenario.task.args.to_value());
         let mut trace = Trace::new(Arc::new(scenario));
-
-        let mut call_contents = Vec::new();
-        let mut attempt = 0;
-        for call in &task.calls {
-            // A resend by the HTTP library belongs to the attempt before it.
-            if attempt == 0 || !call.is_transport_retry {
-                attempt += 1;
-            }
-            let mut assign_id = |key: &str| Key::Given(trace.learn_key(Text::new(key)));
-            let key = match &call.key {
-                LoggedKey::Absent => None,
-                // Two keys that the log hides may differ, so each gets an id of its own.
-                LoggedKey::Unknown => Some(assign_id("[not known]")),
-                LoggedKey::Known(key) => Some(*known_keys.entry(key).or_insert_with(|| assign_id(key))),
-            };
-            let args = scenario_args(call.argument_map());
-            // A call without logged arguments is shown with those of the task.
-            let args = if args.map().is_empty() {
-                ArgsId::default()
-            } else {
-                *known_args.entry(canonical_json(&args.to_value())).or_insert_with(|| trace.learn_args(args))
-            };
-            call_contents.push(CallContent { attempt, key, args });
-        }
-
+        let call_contents = contents::assign_ids(&task.calls, task_args_json, &mut trace);
         let start = task.calls.iter().map(|call| call.sent_at).min().unwrap_or_default();
         Self {
             task,
@@ -254,6 +192,7 @@ impl<'a> TraceBuilder<'a> {
     fn add_message(&mut self, at: u64, phase: Phase, arrives_at: Option<u64>, payload: Payload) -> MessageId {
         let id = MessageId::from_index(self.message_count);
         self.message_count += 1;
+        // `Lost` is the only fate without an arrival, so it also serves for an arrival that is missing from the log.
         let fate = arrives_at.map_or(MessageFate::Lost, |at| MessageFate::Arrives(self.trace_time(at)));
         let message = Message { id, agent: AgentId::default(), sent_at: self.trace_time(at), delivery: fate, payload };
         self.add_event(at, phase, EventKind::Sent(message));
@@ -357,45 +296,6 @@ impl<'a> TraceBuilder<'a> {
         }
     }
 
-    /// Adds the client's own events: the start of each attempt, its timeout, and the pause before the next call.
-    fn add_attempts(&mut self) {
-        let task = self.task;
-        for (index, call) in task.calls.iter().enumerate() {
-            let CallContent { attempt, key, .. } = self.call_contents[index];
-            if index == 0 || !call.is_transport_retry {
-                self.add_event(
-                    call.sent_at,
-                    Phase::AttemptStarts,
-                    EventKind::AttemptStarted { attempt, key, times_out_at: None },
-                );
-            }
-
-            let Some(end) = call.end else { continue };
-            let at = end.at.max(call.sent_at + ROUND_TRIP_MIN_NS);
-            let next = task.calls.get(index + 1);
-            if let Some(resend) = next.filter(|next| next.is_transport_retry) {
-                // Some libraries send again before the first request has ended.
-                if at <= resend.sent_at {
-                    self.add_event(
-                        at,
-                        Phase::Backoff,
-                        EventKind::Resending { attempt, until: self.trace_time(resend.sent_at) },
-                    );
-                }
-                continue;
-            }
-            if end.outcome == CallOutcome::TimedOut {
-                self.add_event(at, Phase::Timeout, EventKind::TimedOut { attempt });
-            }
-            // Only the client's own log shows when it sent the next call, and so how long it paused.
-            if task.has_timestamps
-                && let Some(next) = next.filter(|next| at < next.sent_at && next.is_logged_by_client)
-            {
-                self.add_event(at, Phase::Backoff, EventKind::Paused { until: self.trace_time(next.sent_at) });
-            }
-        }
-    }
-
     fn add_report(&mut self) {
         if let Some(report) = self.task.report {
             let last_end = self.task.calls.iter().filter_map(Call::ended_at).max().unwrap_or_default();
@@ -409,30 +309,10 @@ impl<'a> TraceBuilder<'a> {
         let end = events.last().map_or(0, |last| last.at);
         events.push(PendingEvent { at: end, phase: Phase::Report, kind: EventKind::Ended { never_landed: 0 } });
 
-        // A trace numbers its messages in sending order.
-        let mut final_ids = vec![MessageId::from_index(0); self.message_count as usize];
-        let mut sent_count = 0;
-        for event in &events {
-            if let EventKind::Sent(message) = event.kind {
-                final_ids[message.id.index()] = MessageId::from_index(sent_count);
-                sent_count += 1;
-            }
-        }
-
-        let renumber = |id: &mut MessageId| *id = final_ids[id.index()];
-        for PendingEvent { at, mut kind, .. } in events {
-            if let Some(id) = kind.message_mut() {
-                renumber(id);
-            }
-            if let EventKind::Sent(Message { payload, .. }) = &mut kind
-                && let Payload::Request { copy_of: Some(id), .. } | Payload::Response { to: id, .. } = payload
-            {
-                renumber(id);
-            }
+        self.renumber_messages_in_sending_order(&mut events);
+        for PendingEvent { at, kind, .. } in events {
             self.trace.record(Event { at: self.trace_time(at), agent: AgentId::default(), what: kind });
         }
-        self.half_logged.iter_mut().for_each(renumber);
-        self.half_logged.sort_unstable();
 
         self.trace.observe(Observed {
             ledger_known: self.task.effect_visibility.shows_all_effects(),
@@ -444,5 +324,31 @@ impl<'a> TraceBuilder<'a> {
             ..Observed::whole(source)
         });
         self.trace
+    }
+
+    /// A trace requires this numbering. The events must already be in time order.
+    fn renumber_messages_in_sending_order(&mut self, events: &mut [PendingEvent]) {
+        let mut final_ids = vec![MessageId::from_index(0); self.message_count as usize];
+        let mut sent_count = 0;
+        for event in &*events {
+            if let EventKind::Sent(message) = event.kind {
+                final_ids[message.id.index()] = MessageId::from_index(sent_count);
+                sent_count += 1;
+            }
+        }
+
+        let renumber = |id: &mut MessageId| *id = final_ids[id.index()];
+        for PendingEvent { kind, .. } in events {
+            if let Some(id) = kind.message_mut() {
+                renumber(id);
+            }
+            if let EventKind::Sent(Message { payload, .. }) = kind
+                && let Payload::Request { copy_of: Some(id), .. } | Payload::Response { to: id, .. } = payload
+            {
+                renumber(id);
+            }
+        }
+        self.half_logged.iter_mut().for_each(renumber);
+        self.half_logged.sort_unstable();
     }
 }

@@ -15,7 +15,7 @@ use super::programs::{self, ProgramWrite};
 use super::syntax::{Command, Parser, StandardInput};
 use super::visibility::{OutputVisibility, PrintedFile};
 use super::wrappers::{self, InnerSource, WrappedCommand};
-use super::{SourceText, WriteList, code};
+use super::{SourceText, WriteList, code, scripts};
 use crate::evidence::words;
 use crate::import::failure::command::PlaceInCommand;
 use crate::import::limit::{Limit, SHELL_DEPTH_MAX};
@@ -112,7 +112,7 @@ impl Finder {
     fn search_command(&mut self, command: Command, scope: &Scope) {
         let Some(program) = command.words.first() else { return };
         if let Some((file, contents)) = command.written_file() {
-            self.written_files.insert(programs::base_name(file).to_owned(), contents);
+            self.written_files.insert(scripts::base_name(file).to_owned(), contents);
         }
         if words::list_contains(INFALLIBLE, program) {
             return;
@@ -125,17 +125,17 @@ impl Finder {
         // This command may fail, so the line's error need not come from an earlier write.
         self.list.note_fallible_step();
         // In `curl A; curl B`, an error message from curl may be about B, and so proves nothing about A.
-        if programs::base_name(program) == "curl" {
+        if scripts::base_name(program) == "curl" {
             self.list.mark_earlier_writes_as_followed_by_curl();
         }
 
         if let Some(WrappedCommand { target, inner }) = wrappers::wrapped_command(&command) {
             self.search_inner(inner, command.input, &scope.nested_on(&target));
-        } else if let Some(code) = programs::inline_code(&command) {
-            self.search_code(code, programs::without_version(programs::base_name(program)), scope);
+        } else if let Some(code) = scripts::inline_code(&command) {
+            self.search_code(code, scripts::without_version(scripts::base_name(program)), scope);
         } else if let Some(write) = programs::write_of(&command) {
             self.add_write(write, scope);
-        } else if let Some(file) = programs::script_file(&command)
+        } else if let Some(file) = scripts::script_file(&command)
             && let Some(script) = self.written_files.remove(file)
         {
             // The line runs a script that it wrote earlier, as in `cat > a.sh <<EOF ...; sh a.sh`. Removing the file

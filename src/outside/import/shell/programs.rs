@@ -1,7 +1,6 @@
 //! Decides whether one command writes to another system. [`write_of`] is the entry point.
 //!
-//! A program has the first kind that fits, so `./bin/gh` is a service client, and not a script. The last row is a
-//! fallback for a runner, script or unknown program whose own row finds no write.
+//! A program has the first kind that fits, so `./bin/gh` is a service client, and not a script.
 //!
 //! | Kind of program | Judged by | Writes | Does not write |
 //! |---|---|---|---|
@@ -13,14 +12,14 @@
 //! | `grpcurl` | Its method | `grpcurl HOST Shop/CreateOrder` | `grpcurl HOST Shop/GetOrder` |
 //! | Script | Its name or first argument | `./send_mail.py` | `./build.sh` |
 //! | Unknown program | A verb in its arguments | `chat send --to ann` | `chat history` |
-//! | Runner, script or unknown program with standard input | A verb, even as the last argument | `mailer send < a.eml` | `grep send < a.txt` |
-//!
-//! The end of the file answers other questions about a command, such as which script or inline code it runs.
 
 mod service;
+mod verbs;
 
 use self::service::service_write;
-use super::arguments::{ComparedArguments, is_ignored_flag};
+use self::verbs::{is_outward_verb, stdin_sender_write, subcommand_write};
+use super::arguments::ComparedArguments;
+use super::scripts::{base_name, has_script_extension, is_script_runner, is_task_runner, without_version};
 use super::syntax::{Command, StandardInput};
 use super::wrappers::skip_options;
 use super::{ProgramKind, http};
@@ -29,23 +28,15 @@ use crate::import::access::{self, Access};
 use crate::import::spans::sql;
 use crate::import::tool_kind::ToolKind;
 
-const INTERPRETERS: &str = "python py node deno bun tsx ts-node ruby php perl bash sh zsh pwsh go mongosh mongo";
-/// Programs that run a named script or task of a project.
-const TASK_RUNNERS: &str = "npm pnpm yarn make just task rake rails java dotnet mix";
 /// The options of task runners and interpreters that take a value.
 const RUNNER_OPTIONS: &str = "-d -r -C -F -W -X --filter --prefix --cwd --dir --workspace --require --import --loader";
-const SCRIPT_EXTENSIONS: &str = "sh bash py js mjs cjs ts mts rb php pl ps1";
 const DATABASE_CLIENTS: &str = "psql mysql mariadb sqlite sqlcmd duckdb clickhouse-client cqlsh bq";
 /// Programs whose only job is to send a message or queue a job.
 const SENDERS: &str =
     "mail mailx sendmail msmtp mutt swaks sbatch qsub mosquitto_pub kafka-console-producer kafka-console-producer.sh";
-/// Subcommands that reach outside the machine, whatever the program.
-const OUTWARD_VERBS: &str = "send post submit notify enqueue pay charge refund transfer invite publish pub trigger";
 /// The operands of these programs may be any word, so `grep send log.txt` is not taken for a write.
 const LOCAL_UTILITIES: &str = "grep egrep rg ag ack git find fd ls mkdir touch man pytest jest vitest cargo cd rm cp mv \
     which type sed awk wc diff poetry uv conda docker podman kind";
-/// Further programs that search or change their standard input. In `findstr send < log.txt`, `send` is not a verb.
-const FILTERS: &str = "findstr select-string sls jq yq tr fzf read sort uniq less more";
 /// Clients of a service, and how many words their subcommands have at most.
 const SERVICE_CLIENTS: [(&str, usize); 3] =
     [("kubectl oc heroku", 1), ("gh glab aws stripe jira temporal", 2), ("gcloud az doctl twilio", 4)];
@@ -102,6 +93,8 @@ pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
         words::list_contains(SENDERS, program) || (program == "kcat" && arguments.iter().any(|word| word == "-P"));
     // A path such as `./bin/deploy` is taken for a script.
     let is_path_without_extension = path.contains('/') && !program.contains('.');
+
+    // An interpreter, script or unknown program that shows no write may still send its input: `mailer send < a.eml`.
     let mut write = if is_sender {
         ProgramWrite::new(program, Access::Create, ComparedArguments::of_arguments(arguments))
     } else if let Some((_, subcommand_words_max)) = service {
@@ -142,82 +135,6 @@ fn is_dry_run_option(word: &str) -> bool {
     DRY_RUN_OPTIONS.contains(&word.trim_end_matches("=client").trim_end_matches("=true"))
 }
 
-/// A script writes if its name says so, as `send_mail.py` does, or if its first argument does, as in `cli.py send`.
-fn script_write(path: &str, arguments: &[String]) -> Option<ProgramWrite> {
-    let has_outward_verb =
-        arguments.first().is_some_and(|word| words::list_contains(OUTWARD_VERBS, word.trim_start_matches("--")));
-    // `cli.py` and `bin/cli` are files, but in `npm run cli`, `path` is only the name of a task.
-    let looks_like_file = path.contains(['.', '/']);
-    let access_by_verb = if looks_like_file && has_outward_verb { Some(Access::MayWrite) } else { None };
-    let access = access::of_script(base_name(path)).or(access_by_verb)?;
-    Some(ProgramWrite {
-        program_kind: ProgramKind::Script,
-        ..ProgramWrite::new(base_name(path), access, ComparedArguments::of_arguments(arguments))
-    })
-}
-
-/// An unknown program writes if it is called like a service's client: `chat send --to ann`,
-/// `tracker issue create --title a`.
-fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramWrite> {
-    if words::list_contains(LOCAL_UTILITIES, program) {
-        return None;
-    }
-    if arguments.iter().any(|word| word.to_lowercase().starts_with("insert into ")) {
-        return database_write(program, arguments, None);
-    }
-
-    let (subcommand, options) = arguments.split_at(writing_subcommand_length(arguments)?);
-    Some(ProgramWrite {
-        subcommand: unified_subcommand(subcommand),
-        ..ProgramWrite::new(program, Access::MayWrite, ComparedArguments::of_arguments(options))
-    })
-}
-
-/// The number of words in the subcommand, if the arguments start with a subcommand that writes.
-fn writing_subcommand_length(arguments: &[String]) -> Option<usize> {
-    match arguments {
-        // `acme send hello`
-        [verb, _, ..] if words::list_contains(OUTWARD_VERBS, verb) => Some(1),
-        // `acme message send hello`
-        [noun, verb, _, ..] if words::list_contains(OUTWARD_VERBS, verb) && !noun.starts_with('-') => Some(2),
-        // `acme ticket create --title Bug`
-        [_, verb, option, ..] if verb == "create" && option.starts_with("--") => Some(2),
-        _ => None,
-    }
-}
-
-/// The write of a program that sends its standard input. Its verb may be the last argument, as in
-/// `mailer -a work message send < note.eml`.
-fn stdin_sender_write(command: &Command) -> Option<ProgramWrite> {
-    let (path, arguments) = command.words.split_first()?;
-    let program = base_name(path);
-    let is_filter = program.ends_with("grep") || words::list_contains(FILTERS, &program.to_lowercase());
-    if command.input.is_none() || is_filter || has_free_text_operands(program) {
-        return None;
-    }
-
-    // The subcommand is the verb, with the noun before it if there is one.
-    let verb_index = words::first_listed(OUTWARD_VERBS, arguments)?;
-    let subcommand_start = match arguments[..verb_index].last() {
-        None => verb_index,
-        Some(noun) if !noun.starts_with('-') => verb_index - 1,
-        Some(option) if option.contains('=') || is_ignored_flag(option) => verb_index,
-        // Any other option probably takes the verb as its value, as in `--method post`.
-        Some(_) => return None,
-    };
-    // Options before the subcommand are compared as if they came last: `mailer message send -a work`.
-    let options = [&arguments[verb_index + 1..], &arguments[..subcommand_start]].concat();
-    Some(ProgramWrite {
-        subcommand: unified_subcommand(&arguments[subcommand_start..=verb_index]),
-        ..ProgramWrite::new(program, Access::MayWrite, ComparedArguments::of_arguments(&options))
-    })
-}
-
-/// Joins the words of a subcommand, so that `topic publish` and `topic pub` are equal.
-fn unified_subcommand(subcommand: &[String]) -> String {
-    subcommand.join(" ").replace("publish", "pub")
-}
-
 /// The write of the script or task that a runner's arguments name.
 fn runner_write(arguments: &[String]) -> Option<ProgramWrite> {
     let takes_value = |option: &str| words::list_contains(RUNNER_OPTIONS, option);
@@ -229,6 +146,29 @@ fn runner_write(arguments: &[String]) -> Option<ProgramWrite> {
     }
     // `yarn add` and `npm create` only change the workspace, and a registry refuses a second `publish` of one version.
     if words::list_contains("add create make publish", operand) { None } else { script_write(operand, after_operand) }
+}
+
+/// A script writes if its name says so, as `send_mail.py` does, or if its first argument does, as in `cli.py send`.
+fn script_write(path: &str, arguments: &[String]) -> Option<ProgramWrite> {
+    let has_outward_verb = arguments.first().is_some_and(|word| is_outward_verb(word.trim_start_matches("--")));
+    // `cli.py` and `bin/cli` are files, but in `npm run cli`, `path` is only the name of a task.
+    let looks_like_file = path.contains(['.', '/']);
+    let access_by_verb = if looks_like_file && has_outward_verb { Some(Access::MayWrite) } else { None };
+    let access = access::of_script(base_name(path)).or(access_by_verb)?;
+    Some(ProgramWrite {
+        program_kind: ProgramKind::Script,
+        ..ProgramWrite::new(base_name(path), access, ComparedArguments::of_arguments(arguments))
+    })
+}
+
+fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramWrite> {
+    if words::list_contains(LOCAL_UTILITIES, program) {
+        return None;
+    }
+    if arguments.iter().any(|word| word.to_lowercase().starts_with("insert into ")) {
+        return database_write(program, arguments, None);
+    }
+    subcommand_write(program, arguments)
 }
 
 /// The statement may be any argument, or the standard input.
@@ -257,60 +197,10 @@ fn option_value(word: &str) -> &str {
     long.or_else(|| word.strip_prefix("-e")).or_else(|| word.strip_prefix("-c")).unwrap_or(word)
 }
 
-/// A program's name without its directory and `.exe`.
-pub(super) fn base_name(path: &str) -> &str {
-    let name = path.rsplit(['/', '\\']).next().unwrap_or(path);
-    name.strip_suffix(".exe").unwrap_or(name)
-}
-
-/// `python` for `python3.12`, and `tsx` for `tsx@latest`.
-pub(super) fn without_version(program: &str) -> &str {
-    let program = program.split('@').next().unwrap_or(program);
-    program.trim_end_matches(|letter: char| letter.is_ascii_digit() || letter == '.')
-}
-
-pub(super) fn is_script_runner(program: &str) -> bool {
-    words::list_contains(INTERPRETERS, without_version(program))
-        || words::list_contains(TASK_RUNNERS, program)
-        || program == "cargo"
-}
-
-/// The code that an interpreter gets as an argument or on its standard input.
-pub(super) fn inline_code(command: &Command) -> Option<&str> {
-    let (program, arguments) = command.words.split_first()?;
-    if !words::list_contains(INTERPRETERS, without_version(base_name(program))) {
-        return None;
-    }
-
-    // `python -c CODE`. In `python app.py -c config`, however, the option belongs to the script.
-    if let Some(option) = words::first_listed("-c -e -p --eval eval", arguments)
-        && !arguments[..option].iter().any(|word| has_script_extension(word))
-    {
-        return arguments.get(option + 1).map(String::as_str);
-    }
-    // `python` and `python -` run their input, but for `python -m json.tool` it is data.
-    let runs_input = arguments.first().is_none_or(|first| first.starts_with('-') && first != "-m");
-    if runs_input { command.input.as_ref()?.text() } else { None }
-}
-
-/// The name of the file that a command runs: `pay.py` for both `./pay.py` and `python pay.py`. `None` for a runner that
-/// names no script file, as in `npm test`.
-pub(super) fn script_file(command: &Command) -> Option<&str> {
-    let (program, arguments) = command.words.split_first()?;
-    let path = if is_script_runner(base_name(program)) {
-        arguments.iter().find(|word| has_script_extension(word))?
-    } else {
-        program
-    };
-    Some(base_name(path))
-}
-
 /// Whether a program's operands are text, even if they name another program. `grep curl`, `make curl` and `gh search
 /// curl` do not run curl.
 pub(super) fn has_free_text_operands(program: &str) -> bool {
-    words::list_contains(LOCAL_UTILITIES, program)
-        || words::list_contains(TASK_RUNNERS, program)
-        || is_service_client(program)
+    words::list_contains(LOCAL_UTILITIES, program) || is_task_runner(program) || is_service_client(program)
 }
 
 fn is_service_client(program: &str) -> bool {
@@ -334,8 +224,4 @@ pub(super) fn is_certain_write(arguments: &[String]) -> bool {
     let Some(path) = arguments.first().filter(|path| is_client(path)) else { return false };
     let write = write_of(&Command { words: arguments.to_vec(), ..Command::default() });
     write.is_some_and(|write| is_http_or_database_client(base_name(path)) || write.access == Access::Create)
-}
-
-fn has_script_extension(path: &str) -> bool {
-    path.rsplit_once('.').is_some_and(|(_, extension)| words::list_contains(SCRIPT_EXTENSIONS, extension))
 }

@@ -5,94 +5,35 @@
 //!
 //! Conditions are not evaluated, so the commands of every branch are returned. An invalid line is split at white space
 //! and separators instead, so that it cannot hide a write.
-//!
-//! The parser also notes where each command's output goes, because a log has only what was printed. In
-//! `{ curl URL; date; } > out`, the braces form a *group*, and the output of both commands ends up in `out`.
+
+mod command;
+mod redirections;
 
 use std::collections::{BTreeSet, HashMap};
 use std::mem;
-use std::rc::Rc;
 
+pub(super) use self::command::{Command, Separator, StandardInput};
+use self::redirections::Group;
 use super::budget::ExpansionBudget;
 use super::tokens::{self, Token, Word, WordPiece};
-use crate::evidence::{Fingerprint, words};
+use crate::evidence::words;
 use crate::import::limit::{Limit, TOKENS_MAX};
 
 /// A space-separated list of the reserved words that make a line more than a plain chain of commands.
 const NESTING: &str = "if while until for case function { !";
-/// A space-separated list of the reserved words and built-ins that may come before a command or an assignment.
+/// A space-separated list of the reserved words and built-ins that are dropped from the start of a command.
+///
+/// `done`, `fi` and `esac` are not among them, so `while a; do b; done` gives the commands `a`, `b` and `done`.
 const PREFIXES: &str = "if then elif else while until do ! { } export local readonly";
 
-/// The operator between a command and the one before it. It helps to tell which commands ran: in `make && curl`, curl
-/// runs only if make succeeds.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Separator {
-    /// `;`, `&`, a line break or nothing.
-    Sequence,
-    And,
-    /// The `; A=1 &&` in `make; A=1 && curl`. It counts as one separator, because an assignment is not a command.
-    /// curl runs whether or not make succeeds, but only if the assignment does.
-    SequenceButMayNotRun,
-    /// `||`. An unknown separator is treated as `||` too, which assumes the least about which commands ran.
-    #[default]
-    Or,
-    Pipe,
-}
-
-impl Separator {
-    fn of(operator: &str) -> Self {
-        match operator {
-            ";" | "&" | "\n" => Self::Sequence,
-            "&&" => Self::And,
-            "|" | "|&" => Self::Pipe,
-            _ => Self::Or,
-        }
-    }
-}
-
-/// A command's standard input.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum StandardInput {
-    /// Text that the line spells out. It is an `Rc`, so that `echo hi | cat | cat` need not copy the text.
-    Text(Rc<str>),
-    File(Rc<str>),
-    /// The output of other commands, identified by their words and their own input.
-    Piped(Fingerprint),
-}
-
-impl StandardInput {
-    pub(super) fn text(&self) -> Option<&str> {
-        if let Self::Text(text) = self { Some(text) } else { None }
-    }
-}
-
-#[derive(Debug, Default, PartialEq, Eq)]
-#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
-pub(super) struct Command {
-    pub separator_before: Separator,
-    /// Whether its line has a branch, a loop, a group or a subshell.
-    pub line_has_nesting: bool,
-    /// Whether it is inside `$(...)`, so that its output becomes part of another command.
-    pub is_substituted: bool,
-    pub is_redirected: bool,
-    /// The program and its arguments, without quotes and redirections.
-    pub words: Vec<String>,
-    /// Its standard input, if the line gives it any.
-    pub input: Option<StandardInput>,
-    /// The file that the command itself overwrites: `out` in `echo hi > out`.
-    pub overwritten_file: Option<String>,
-    /// The file in which the command's output ends up. In `curl URL | jq . >> out`, that is `out` for both commands.
-    pub final_output_file: Option<Rc<str>>,
-    /// Whether its pipeline ends with `&`.
-    pub is_detached: bool,
-}
-
-/// A subshell, a loop, a branch or `{ ... }`.
-struct Group {
-    /// The index of the first command whose output goes into the group's output. That is `a` in both `{ a; b; }` and
-    /// `a | { b; }`.
-    first_command: usize,
-    closing_token: &'static str,
+/// Parses the lines of one tool call.
+#[derive(Debug)]
+pub(super) struct Parser {
+    variables: HashMap<String, String>,
+    /// Limits the bytes that variables expand to, because each `A=$A$A` doubles a value.
+    budget: ExpansionBudget,
+    /// The size limits that stopped the parser from reading a line fully.
+    pub limits_reached: BTreeSet<Limit>,
 }
 
 /// The line as parsed so far.
@@ -104,20 +45,10 @@ struct PartialLine {
     pending_redirection: Option<&'static str>,
     /// The index in `finished` at which the current pipeline starts.
     pipeline_start: usize,
-    /// The groups that have not ended yet. The innermost comes last.
+    /// The subshells, loops, branches and braces that have not ended yet. The innermost comes last.
     open_groups: Vec<Group>,
     /// The group that the latest closing token ended, if it ended one. A redirection may follow, as in `(a; b) > out`.
     last_closed_group: Option<Group>,
-}
-
-/// Parses the lines of one tool call.
-#[derive(Debug)]
-pub(super) struct Parser {
-    variables: HashMap<String, String>,
-    /// Limits the bytes that variables expand to, because each `A=$A$A` doubles a value.
-    budget: ExpansionBudget,
-    /// The size limits that stopped the parser from reading a line fully.
-    pub limits_reached: BTreeSet<Limit>,
 }
 
 impl Parser {
@@ -136,26 +67,6 @@ impl Parser {
                 self.split_roughly(line)
             }
         }
-    }
-
-    /// The fallback if tokenising fails. It splits the line at every separator and space, even inside quotes.
-    fn split_roughly(&mut self, line: &str) -> Vec<Command> {
-        let mut commands = Vec::new();
-        let mut words_left = TOKENS_MAX;
-        for part in line.replace("\\\n", " ").split(['\n', ';', '|', '&', '(', ')']) {
-            let mut unread = part.split_whitespace().map(|word| word.trim_matches(['\'', '"']).to_owned());
-            let mut words: Vec<String> = unread.by_ref().take(words_left).collect();
-            words_left -= words.len();
-            words.drain(..prefix_length(&words));
-            if !words.is_empty() {
-                commands.push(Command { words, ..Command::default() });
-            }
-            if unread.next().is_some() {
-                self.limits_reached.insert(Limit::Tokens);
-                break;
-            }
-        }
-        commands
     }
 
     fn group_into_commands(&mut self, tokens: &[Token<'_>]) -> Vec<Command> {
@@ -188,7 +99,7 @@ impl Parser {
             return;
         }
 
-        let separator = line.current.separator_after(operator);
+        let separator = separator_after(&line.current, operator);
         let next = Command {
             separator_before: separator,
             line_has_nesting: line.current.line_has_nesting,
@@ -257,6 +168,26 @@ impl Parser {
         }
         Some(value)
     }
+
+    /// The fallback if tokenising fails. It splits the line at every separator and space, even inside quotes.
+    fn split_roughly(&mut self, line: &str) -> Vec<Command> {
+        let mut commands = Vec::new();
+        let mut words_left = TOKENS_MAX;
+        for part in line.replace("\\\n", " ").split(['\n', ';', '|', '&', '(', ')']) {
+            let mut unread = part.split_whitespace().map(|word| word.trim_matches(['\'', '"']).to_owned());
+            let mut words: Vec<String> = unread.by_ref().take(words_left).collect();
+            words_left -= words.len();
+            words.drain(..prefix_length(&words));
+            if !words.is_empty() {
+                commands.push(Command { words, ..Command::default() });
+            }
+            if unread.next().is_some() {
+                self.limits_reached.insert(Limit::Tokens);
+                break;
+            }
+        }
+        commands
+    }
 }
 
 impl PartialLine {
@@ -268,127 +199,23 @@ impl PartialLine {
         }
         self.current.words.push(word);
     }
-
-    fn open_or_close_group(&mut self, token: &str) {
-        match token {
-            "(" => self.open_group(")"),
-            "{" => self.open_group("}"),
-            "if" => self.open_group("fi"),
-            "for" | "while" | "until" => self.open_group("done"),
-            "case" => self.open_group("esac"),
-            ")" | "}" | "fi" | "done" | "esac" => {
-                // A group ends only at its own closing token. The `)` in `case x in a) b;; esac` closes nothing.
-                self.last_closed_group = self.open_groups.pop_if(|group| group.closing_token == token);
-            }
-            _ => {}
-        }
-    }
-
-    fn open_group(&mut self, closing_token: &'static str) {
-        self.open_groups.push(Group { first_command: self.pipeline_start, closing_token });
-    }
-
-    fn start_redirection(&mut self, operator: &'static str) {
-        // In `mail < <(render)`, `mail` reads the output of `render`. The tokenizer yields two `<` in a row for that.
-        let is_process_substitution = self.pending_redirection == Some("<");
-        if is_process_substitution {
-            // Known limit: the inner command is not hashed, so `< <(render)` and `< <(date)` count as the same input.
-            let placeholder = Fingerprint::of(operator);
-            self.current.input = Some(StandardInput::Piped(placeholder));
-        }
-        self.pending_redirection = Some(operator);
-        self.current.is_redirected = true;
-    }
-
-    /// Applies a redirection such as `< note.txt`.
-    fn finish_redirection(&mut self, operator: &str, word: String) {
-        let redirects_output = matches!(operator, ">" | ">>" | ">|" | "&>" | "&>>");
-        // Output that goes to `/dev/stdout` or `/dev/stderr` is still printed.
-        if redirects_output && !word.starts_with("/dev/std") {
-            self.set_final_output_file(&word);
-        }
-        match operator {
-            "<<<" => self.current.input = Some(StandardInput::Text(word.into())),
-            "<" if word == "/dev/null" => self.current.input = None,
-            "<" => self.current.input = Some(StandardInput::File(word.into())),
-            ">" => self.current.overwritten_file = Some(word),
-            _ => {}
-        }
-    }
-
-    /// Notes `file` in the current command, and in the earlier commands whose output also ends up there.
-    fn set_final_output_file(&mut self, file: &str) {
-        /// Without this limit, a long line with many redirections would take quadratic time.
-        const EARLIER_COMMANDS_MAX: usize = 64;
-
-        let start = self.first_command_covered_by_redirection();
-        let earlier = &mut self.finished[start..];
-        let file = Rc::from(file);
-        for command in earlier.iter_mut().rev().take(EARLIER_COMMANDS_MAX).chain([&mut self.current]) {
-            command.final_output_file.get_or_insert_with(|| Rc::clone(&file));
-        }
-    }
-
-    /// The index in `finished` of the first command whose output a redirection at this point captures.
-    fn first_command_covered_by_redirection(&self) -> usize {
-        let may_follow_group = match self.current.words.first() {
-            // `{ a; b; } > out`
-            Some(word) => matches!(word.as_str(), "}" | "done" | "fi" | "esac"),
-            // In `(a; b) > out`, the `)` is an operator, so the current command has no words.
-            None => true,
-        };
-        let follows_group = may_follow_group && self.current.line_has_nesting;
-        if !follows_group {
-            // `a | b > out`
-            return self.pipeline_start;
-        }
-        match &self.last_closed_group {
-            Some(group) => group.first_command,
-            // The group's start is unknown. Cover the whole line, so that no redirected output is taken for printed.
-            None => 0,
-        }
-    }
 }
 
-impl Command {
-    /// The separator between this command and the next, if `operator` ends this command.
-    fn separator_after(&self, operator: &str) -> Separator {
-        let separator = Separator::of(operator);
-        let has_no_program = prefix_length(&self.words) == self.words.len();
-        if separator != Separator::And || !has_no_program {
-            return separator;
-        }
-
-        // This is an assignment followed by `&&`. An assignment is not listed as a command, so the separators on its
-        // two sides must be combined into one.
-        match self.separator_before {
-            // In `make; A=1 && curl`, curl does not depend on make, but runs only if the assignment succeeds.
-            Separator::Sequence => Separator::SequenceButMayNotRun,
-            // `make || A=1 && curl` is treated as `make || curl`.
-            before_assignment => before_assignment,
-        }
+/// The separator between `command` and the next command, if `operator` ends `command`.
+fn separator_after(command: &Command, operator: &str) -> Separator {
+    let separator = Separator::of(operator);
+    let has_no_program = prefix_length(&command.words) == command.words.len();
+    if separator != Separator::And || !has_no_program {
+        return separator;
     }
 
-    /// The name and contents of the file that it writes, if the line spells them out.
-    pub(super) fn written_file(&self) -> Option<(&str, Rc<str>)> {
-        Some((self.overwritten_file.as_deref()?, self.constant_output()?))
-    }
-
-    /// The command's output, if the line spells it out, as `echo hi` does.
-    fn constant_output(&self) -> Option<Rc<str>> {
-        if let StandardInput::Text(text) = self.output()? { Some(text) } else { None }
-    }
-
-    /// The command's output, as the next command in a pipeline would read it.
-    fn output(&self) -> Option<StandardInput> {
-        match self.words.as_slice() {
-            [program] if program == "cat" => self.input.clone(),
-            [program, file] if program == "cat" && file != "-" => Some(StandardInput::File(file.as_str().into())),
-            [program, arguments @ ..] if program == "echo" || program == "printf" => {
-                Some(StandardInput::Text(arguments.join(" ").into()))
-            }
-            words => Some(StandardInput::Piped(Fingerprint::of((words, &self.input)))),
-        }
+    // This is an assignment followed by `&&`. An assignment is not listed as a command, so the separators on its
+    // two sides must be combined into one.
+    match command.separator_before {
+        // In `make; A=1 && curl`, curl does not depend on make, but runs only if the assignment succeeds.
+        Separator::Sequence => Separator::SequenceButMayNotRun,
+        // `make || A=1 && curl` is treated as `make || curl`.
+        before_assignment => before_assignment,
     }
 }
 

@@ -3,8 +3,8 @@
 //! For example, `sudo -u app psql`, `ssh db1 psql`, `docker exec db1 psql` and `bash -c psql` all run `psql`. Wrappers
 //! with a regular syntax are rows of [`WRAPPERS`], and the others are special cases in [`wrapped_command`].
 
-use super::programs;
 use super::syntax::{Command, assignment};
+use super::{programs, scripts};
 use crate::evidence::words;
 use crate::import::limit::{CLIENTS_MAX, Limit};
 
@@ -82,7 +82,7 @@ pub(super) enum InnerSource {
 /// | `ssh db1` | `db1` | Standard input |
 pub(super) fn wrapped_command(command: &Command) -> Option<WrappedCommand> {
     let (program, arguments) = command.words.split_first()?;
-    let program = programs::base_name(program);
+    let program = scripts::base_name(program);
     if program == "eval" {
         return Some(WrappedCommand::without_target(InnerSource::Line(arguments.join(" "))));
     }
@@ -111,7 +111,7 @@ pub(super) fn wrapped_command(command: &Command) -> Option<WrappedCommand> {
     // `kubectl exec POD -- COMMAND`, `doppler run -- COMMAND` and many more. In `npm run test -- ARGUMENTS`, however,
     // the words after `--` are not a command.
     let after_verb = after_exec_or_run(arguments)?;
-    if programs::is_script_runner(program) {
+    if scripts::is_script_runner(program) {
         return None;
     }
     let separator = after_verb.iter().position(|word| word == "--")?;
@@ -154,7 +154,7 @@ pub(super) fn known_program_in_arguments(command: &Command) -> Result<Option<Inn
     let Some((program, arguments)) = command.words.split_first() else { return Ok(None) };
     // `find . -exec curl ...` runs the client, but `grep curl ...` only searches for its name.
     let exec_option = arguments.iter().position(|word| word == "-exec");
-    if exec_option.is_none() && programs::has_free_text_operands(programs::base_name(program)) {
+    if exec_option.is_none() && programs::has_free_text_operands(scripts::base_name(program)) {
         return Ok(None);
     }
     let start = exec_option.map_or(0, |option| option + 1);

@@ -72,15 +72,14 @@ pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, opt
         };
 
         // A service that is killed may have logged its `INSERT`, but not the server's span around it. The attributor
-        // then has to guess the delivery, and `found_by` says which guess it made. That matters for durability,
-        // because a killed service may never have committed the write.
-        let has_missing_ancestor = work.has_missing_ancestor(index);
+        // uses this flag only for a write with no request above it, whose top is normally its highest logged ancestor.
+        let has_missing_ancestor = work.top(index).parent.is_some();
         if let Some(attribution) = attributor.attribute(index, has_missing_ancestor) {
             writes.push(AttributedWrite {
                 delivery: attribution.delivery,
                 span: write_span,
                 at: span.end_or_start(),
-                durability: work.durability(index, database, attribution.found_by),
+                durability: work.durability(index, database, attribution.presumed_outcome),
                 handler: work.handler(index),
             });
         } else if !attributor.is_in_ignored_request(index) {

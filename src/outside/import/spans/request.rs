@@ -3,29 +3,25 @@
 //! A [`Request`] has the same form for HTTP, RPC, a message and a tool: what was called, with which key and arguments,
 //! and how it ended.
 
+mod access;
 mod attributes;
 mod form;
+mod route;
 
 use std::sync::Arc;
-
-use percent_encoding::percent_decode_str;
-use serde_json::{Map, Value};
 
 pub(in crate::import) use self::form::{payload_from_form, payload_from_pairs};
 use super::record::{SpanKind, SpanRecord};
 use super::span::Interner;
-use crate::evidence::arguments::{Arguments, is_retry_setting};
-use crate::evidence::{self, Fingerprint, fields, spelling};
+use crate::evidence::arguments::Arguments;
+use crate::evidence::{self, Fingerprint};
 use crate::import::access::Access;
 use crate::import::limit::Limit;
 use crate::import::options::TrackedOptions;
-use crate::import::pattern::Pattern;
 use crate::import::task::{CallOutcome, LoggedKey, excerpt};
 use crate::import::tool::{Payload, ToolUses, response_with_object_id};
 use crate::import::tool_kind::ToolKind;
 
-/// Query parameters that only defeat caches.
-const CACHE_BUSTERS: [&str; 4] = ["_", "t", "cb", "rnd"];
 /// The attributes that identify a message in a queue.
 const MESSAGE_IDS: [&str; 3] = ["messaging.message.id", "messaging.message_id", "celery.task_id"];
 
@@ -109,38 +105,32 @@ impl Request {
             call;
 
         // The query is parsed like a payload, so that the same rules find its key and hash its parameters.
-        let query = Payload::new(&operation, query_parameters(record), options);
-        // The key may be in an attribute, the payload or the query. The first that is known wins.
-        let mut key = attributes::idempotency_key(record, options);
-        key.fill_if_missing(&payload.key);
-        key.fill_if_missing(&query.key);
-
-        let target = match (record.method(), record.path()) {
-            (Some(method), Some(path)) => strings.intern(&format!("{} {path}", method.to_uppercase())),
-            _ => strings.intern(operation.trim_start_matches('/')),
+        let query = Payload::new(&operation, route::query_parameters(record), options);
+        let key = best_key(record, &payload, &query, options);
+        let target = route::target(record, &operation, strings);
+        let access = if inclusion == Inclusion::Matched {
+            access::of_matched_span(guessed_access, record, options)
+        } else {
+            guessed_access
         };
 
         let ending = Ending::of(record);
         // An unread result matters only if the call could cause a duplicate. Known limit: this is judged by the guess,
-        // even if `--match` overrules that guess below.
+        // even if `--match` overrules that guess.
         if guessed_access.may_duplicate() && ending.is_too_deep {
             limits_reached.push(Limit::ResultDepth);
         }
+
         // If no payload was logged, the application's own attributes, such as `order.id`, serve as the arguments.
         let arguments =
             payload.arguments.or_else(|| attributes::as_arguments(record, &key, options, &mut limits_reached));
-        let access = if inclusion == Inclusion::Matched {
-            matched_access(guessed_access, record, options)
-        } else {
-            guessed_access
-        };
 
         Self {
             protocol,
             tool_kind,
             operation: strings.intern(&operation),
-            route: route(&target, &query),
-            route_without_ids: route_without_ids(&target, &query),
+            route: route::hash(&target, &query),
+            route_without_ids: route::hash_without_ids(&target, &query),
             target,
             host: record.host().map(Fingerprint::of),
             access,
@@ -179,6 +169,29 @@ impl Request {
             _ => self.target == other.target,
         }
     }
+}
+
+fn protocol(record: &SpanRecord) -> Protocol {
+    if record.attribute(&["rpc.system", "rpc.system.name"]).is_some() && !record.runs_tool() {
+        Protocol::Rpc
+    } else if record.method().is_some() {
+        Protocol::Http
+    } else if matches!(record.kind, SpanKind::Producer | SpanKind::Consumer) {
+        Protocol::Message
+    } else if record.runs_tool() {
+        Protocol::Tool
+    } else {
+        Protocol::Unknown
+    }
+}
+
+/// The key may be in an attribute, the payload or the query. A `Known` key beats an `Unknown` one, which beats
+/// `Absent`. Of several known keys, the first wins.
+fn best_key(record: &SpanRecord, payload: &Payload, query: &Payload, options: &TrackedOptions) -> LoggedKey {
+    let mut key = attributes::idempotency_key(record, options);
+    key.fill_if_missing(&payload.key);
+    key.fill_if_missing(&query.key);
+    key
 }
 
 /// What a span asks for. A tool says that in its arguments, and any other call in its attributes and body.
@@ -228,7 +241,7 @@ impl CallDetails {
         let body = record.body.clone().or(input);
         Self {
             tool_kind: if protocol == Protocol::Http { ToolKind::Http } else { ToolKind::Other },
-            access: guess_access(record, protocol, &operation, options),
+            access: access::guess(record, protocol, &operation, options),
             payload: body.map(|body| Payload::new(&operation, body, options)).unwrap_or_default(),
             operation: operation.into(),
             is_shell_or_code: false,
@@ -271,93 +284,4 @@ impl Ending {
             excerpt: error.or_else(|| excerpt(&result?.text)),
         }
     }
-}
-
-/// Hashes a target with its query, so that `POST /pay?to=ann` and `POST /pay?to=bob` are different routes.
-fn route(target: &str, query: &Payload) -> Fingerprint {
-    let query_hashes = query.arguments.as_ref().and_then(|arguments| arguments.fingerprints);
-    // The `essential` hash ignores parameters that a retry may change, such as a timestamp or free text.
-    hash_route(target, query_hashes.map(|hashes| hashes.essential))
-}
-
-/// Like [`route`], but equal for `?client_order_id=7` and `?client_order_id=8`, because a retry may make up a new ID.
-fn route_without_ids(target: &str, query: &Payload) -> Option<Fingerprint> {
-    let query_hashes = query.arguments.as_ref()?.fingerprints_without_made_up_ids()?;
-    Some(hash_route(target, Some(query_hashes.essential)))
-}
-
-/// Ignores the target's percent-encoding and Unicode form.
-fn hash_route(target: &str, query_hash: Option<Fingerprint>) -> Fingerprint {
-    let decoded = percent_decode_str(target).decode_utf8().unwrap_or_else(|_| target.into());
-    Fingerprint::of((spelling::normalized_text(&decoded), query_hash))
-}
-
-/// The access of a span that `--match` names. Users name writes with that option, so a matched `POST /search` may
-/// write, although it looks like a read.
-fn matched_access(guess: Access, record: &SpanRecord, options: &TrackedOptions) -> Access {
-    if guess != Access::Read {
-        return guess;
-    }
-    let has_read_method = record.method().is_some_and(|method| Access::of_method(method) == Access::Read);
-    if !has_read_method {
-        return Access::MayWrite;
-    }
-
-    // A pattern such as `*orders*` also matches `GET /orders`, which must stay a read. So a `GET` may write only if
-    // a pattern names it with its method, as in `GET /send`.
-    let match_patterns = &options.given.selection.calls;
-    let is_named_with_method =
-        match_patterns.iter().any(|pattern| matches!(pattern, Pattern::Http(..)) && pattern.matches_span(record));
-    if is_named_with_method { Access::MayWrite } else { Access::Read }
-}
-
-fn protocol(record: &SpanRecord) -> Protocol {
-    if record.attribute(&["rpc.system", "rpc.system.name"]).is_some() && !record.runs_tool() {
-        Protocol::Rpc
-    } else if record.method().is_some() {
-        Protocol::Http
-    } else if matches!(record.kind, SpanKind::Producer | SpanKind::Consumer) {
-        Protocol::Message
-    } else if record.runs_tool() {
-        Protocol::Tool
-    } else {
-        Protocol::Unknown
-    }
-}
-
-/// Guesses whether a span reads or writes. Tool runs are judged by [`CallDetails::from_tool_arguments`] instead.
-fn guess_access(record: &SpanRecord, protocol: Protocol, operation: &str, options: &TrackedOptions) -> Access {
-    // `--write-tool` and `--read-tool` override every guess.
-    if let Some(access) = options.declared_access(&[operation]) {
-        return access;
-    }
-    if let Some(kind) = record.string_attribute(&["graphql.operation.type"]) {
-        return if kind == "mutation" { Access::MayWrite } else { Access::Read };
-    }
-    match protocol {
-        Protocol::Http => {
-            let by_payload = record.body.clone().and_then(|body| Access::of_graphql_or_json_rpc(&Value::Object(body)));
-            let by_path = || Access::of_request(record.method().unwrap_or_default(), record.path().unwrap_or_default());
-            by_payload.unwrap_or_else(by_path)
-        }
-        Protocol::Message => Access::MayWrite,
-        Protocol::Rpc | Protocol::Tool | Protocol::Unknown => {
-            // An MCP request that runs no tool, such as `tools/list`, only reads.
-            let is_mcp = record.attribute(&["mcp.method.name"]).is_some();
-            let exports_telemetry = operation.contains("opentelemetry.proto");
-            if is_mcp || exports_telemetry {
-                return Access::Read;
-            }
-            let method = record.string_attribute(&["rpc.method"]).unwrap_or(operation);
-            Access::of_name(method.rsplit('/').next().unwrap_or(method)).unwrap_or(Access::MayWrite)
-        }
-    }
-}
-
-fn query_parameters(record: &SpanRecord) -> Map<String, Value> {
-    let mut parameters = record.query().map(payload_from_form).unwrap_or_default();
-    parameters.retain(|name, _| {
-        !CACHE_BUSTERS.contains(&name.as_str()) && !fields::is_credential(name) && !is_retry_setting(name)
-    });
-    parameters
 }

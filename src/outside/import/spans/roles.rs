@@ -12,19 +12,15 @@
 //! | The proxy's own `POST /charges` | `Other` | It is below a proxy. |
 //! | The service's handler | `Delivery` | It does the work. |
 //!
-//! The *client spans*, here the tool and the two `POST`s, all start as a `Call`. One pass from the top then corrects
-//! them, and classifies the handlers.
-//!
 //! The user can name the only requests to import, as in `--match "POST /charges"`. Those requests are *selected*.
 //! Without that option, all requests are selected, except those to a language model.
 
+mod candidates;
 mod proxies;
-
-use std::collections::HashSet;
 
 use super::request::{Protocol, Request};
 use super::span::{Activity, Span};
-use super::tree::{NearestSpans, SpanIndex, SpanTree};
+use super::tree::{NearestSpans, SpanTree};
 use crate::import::options::TrackedOptions;
 
 /// A span's part in the path of a call.
@@ -57,35 +53,23 @@ enum CallPathPosition {
 
 /// Returns the role of each span, by its index.
 pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
-    let mut roles = candidate_calls(tree, options);
-    let nearest_call_or_handler =
-        tree.nearest_by_span(|index| roles[index] == SpanRole::Call || is_handler(&tree.spans[index]));
-    // A handler *only forwards* if it writes nothing, and passes on the request that it received. If the log lacks the
-    // service behind it, it must also have made just one call, because its retries would otherwise be hidden.
-    let only_forwards = proxies::find_proxies(tree, &roles, &nearest_call_or_handler);
+    // The *candidates* for a call are the client spans that may write: in the example, the tool and both `POST`s.
+    let is_candidate = candidates::find(tree, options);
+    let callers = tree.nearest_by_span(|index| is_candidate[index] || is_handler(&tree.spans[index]));
+    let only_forwards = proxies::find_proxies(tree, &is_candidate, &callers);
 
+    let mut roles = vec![SpanRole::Other; tree.spans.len()];
     let mut position_of_children = vec![CallPathPosition::OutsideCall; tree.spans.len()];
     for &index in &tree.top_down {
         let position = tree.parent(index).map_or(CallPathPosition::OutsideCall, |parent| position_of_children[parent]);
-        let caller = nearest_call_or_handler.above(index);
-
-        match &tree.spans[index].activity {
+        roles[index] = match &tree.spans[index].activity {
             Activity::Handler(request) => {
-                let caller_is_tool = caller.is_some_and(|caller| tree.spans[caller].is_tool());
-                roles[index] = handler_role(request, position, caller_is_tool, only_forwards[index]);
+                let caller_is_tool = callers.above(index).is_some_and(|caller| tree.spans[caller].is_tool());
+                handler_role(request, position, caller_is_tool, only_forwards[index])
             }
-            Activity::Client(request) if roles[index] == SpanRole::Call => {
-                roles[index] = client_role(request, position, options);
-                // A call that contains another call only wraps it, as the agent's tool wraps its `POST`.
-                if let Some(caller) = caller
-                    && roles[caller] == SpanRole::Call
-                {
-                    roles[caller] = SpanRole::Wrapper;
-                }
-            }
-            _ => {}
-        }
-
+            Activity::Client(request) if is_candidate[index] => client_role(request, position, options),
+            _ => SpanRole::Other,
+        };
         position_of_children[index] = match roles[index] {
             SpanRole::Call | SpanRole::Wrapper => CallPathPosition::BelowCall,
             SpanRole::Proxy => CallPathPosition::BelowProxy,
@@ -93,6 +77,15 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole>
             SpanRole::IgnoredRequest => CallPathPosition::OutsideCall,
             SpanRole::Other => position,
         };
+    }
+
+    // A call that contains another candidate only wraps it, as the agent's tool wraps its `POST`.
+    for candidate in (0..tree.spans.len()).filter(|index| is_candidate[*index]) {
+        if let Some(caller) = callers.above(candidate)
+            && roles[caller] == SpanRole::Call
+        {
+            roles[caller] = SpanRole::Wrapper;
+        }
     }
     roles
 }
@@ -149,74 +142,8 @@ fn handler_role(request: &Request, position: CallPathPosition, caller_is_tool: b
     if caller_is_tool && !request.is_selected {
         return SpanRole::IgnoredRequest;
     }
+
+    // If a proxy retried and the log lacks the service behind it, `only_forwards` is false. Its handler is then a
+    // delivery and its requests are calls, so that those retries are checked too.
     if only_forwards { SpanRole::Proxy } else { SpanRole::Delivery }
-}
-
-/// Marks the client spans that may write, except those that talk to a model.
-fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
-    // A `POST` inside a model request only talks to the model, unless a tool or a handler lies between the two.
-    let nearest_model_or_tool_or_handler = tree.nearest_by_span(|index| match &tree.spans[index].activity {
-        Activity::ModelRequest | Activity::Handler(_) => true,
-        Activity::Client(request) => request.protocol == Protocol::Tool,
-        _ => false,
-    });
-    // With `--match`, the user has named the calls, so the guesses below are not applied.
-    let has_match_option = options.has_match_option();
-
-    let mut roles = vec![SpanRole::Other; tree.spans.len()];
-    for (index, span) in tree.spans.iter().enumerate() {
-        let Activity::Client(request) = &span.activity else { continue };
-        let is_for_model = !has_match_option
-            && nearest_model_or_tool_or_handler
-                .at_or_above(index)
-                .is_some_and(|nearest| matches!(tree.spans[nearest].activity, Activity::ModelRequest));
-        if request.is_selected && !request.has_read_only_method() && !is_for_model {
-            roles[index] = SpanRole::Call;
-        }
-    }
-    if !has_match_option {
-        // A span has an *unknown protocol* if it is not recognisably HTTP, RPC, a message or a tool.
-        unmark_unknown_spans_around_reads(tree, &mut roles);
-        unmark_unknown_spans_inside_tools(tree, &nearest_model_or_tool_or_handler, &mut roles);
-    }
-    roles
-}
-
-/// A span of unknown protocol is not a call if it wraps a read, such as a `GET` or a request to a model.
-fn unmark_unknown_spans_around_reads(tree: &SpanTree, roles: &mut [SpanRole]) {
-    for (index, span) in tree.spans.iter().enumerate() {
-        if let Some(parent) = tree.parent(index)
-            && has_unknown_protocol(&tree.spans[parent])
-            && (matches!(span.activity, Activity::ModelRequest)
-                || span.request().is_some_and(Request::has_read_only_method))
-        {
-            roles[parent] = SpanRole::Other;
-        }
-    }
-}
-
-/// Inside a tool, a span of unknown protocol is only part of the tool's work, unless a server answered that span.
-fn unmark_unknown_spans_inside_tools(
-    tree: &SpanTree,
-    nearest_model_or_tool_or_handler: &NearestSpans<'_>,
-    roles: &mut [SpanRole],
-) {
-    let servers = (0..tree.spans.len()).filter(|index| tree.spans[*index].kind.is_server_or_consumer());
-    let answered_by_server: HashSet<SpanIndex> = servers
-        .filter_map(|server| tree.parent(server))
-        .filter(|parent| has_unknown_protocol(&tree.spans[*parent]))
-        .collect();
-
-    for (index, span) in tree.spans.iter().enumerate() {
-        if has_unknown_protocol(span)
-            && nearest_model_or_tool_or_handler.above(index).is_some_and(|nearest| tree.spans[nearest].is_tool())
-            && !answered_by_server.contains(&index)
-        {
-            roles[index] = SpanRole::Other;
-        }
-    }
-}
-
-fn has_unknown_protocol(span: &Span) -> bool {
-    span.request().is_some_and(|request| request.protocol == Protocol::Unknown)
 }

@@ -7,7 +7,13 @@
 //!    client passed on no trace context, or if a span in between is missing.
 //! 3. It is not in the log, so a call is made from the server span alone.
 //!
-//! A *node* holds one call together with the indices of its spans.
+//! A *node* holds one call together with the indices of its spans:
+//!
+//! ```text
+//! execute_tool pay              `outermost_span`
+//! └ POST /charges (client)      `span`
+//!   └ POST /charges (server)    `server_span`, which is set here
+//! ```
 
 use std::collections::HashMap;
 
@@ -23,12 +29,7 @@ use crate::import::task::{CallOutcome, Delivery, LoggedKey};
 
 impl CallsBuilder<'_> {
     pub(super) fn add_deliveries(&mut self) {
-        // A proxy's span is not a delivery, but it may be the only span that recorded the key.
-        for (index, _, request) in self.spans_with_role(SpanRole::Proxy) {
-            if let Some(call_node) = self.call_by_ancestry(index) {
-                self.calls.nodes[call_node].call.key.fill_if_missing(&request.key);
-            }
-        }
+        self.take_keys_from_proxies();
 
         let mut unmatched = Vec::new();
         for (index, span, request) in self.spans_with_role(SpanRole::Delivery) {
@@ -45,18 +46,26 @@ impl CallsBuilder<'_> {
         for (index, span, request) in unmatched {
             let same_content = content_hash(&request.key, request).and_then(|content| calls_by_content.get(&content));
             let candidates = same_content.map(Vec::as_slice).unwrap_or_default();
-            if let Some(call_node) = self.choose_call(candidates, span) {
-                self.add_server_span(call_node, index, span, request);
-                continue;
-            }
-
-            // `choose_call` tries a limited number of candidates. Warn the user if that may have hidden a duplicate.
-            let has_untried_calls = candidates.len() > CANDIDATE_CALLS_MAX;
-            if has_untried_calls && request.access.may_duplicate() {
-                self.calls.limit_hits.push(span.limit_hit_here(Limit::Callers));
-            }
-            let call_node = self.add_call_without_client(index, span, request);
+            let call_node = if let Some(call_node) = self.choose_call(candidates, span) {
+                call_node
+            } else {
+                // Only a limited number of candidates were tried. Warn the user if that may have hidden a duplicate.
+                let has_untried_calls = candidates.len() > CANDIDATE_CALLS_MAX;
+                if has_untried_calls && request.access.may_duplicate() {
+                    self.calls.limit_hits.push(span.limit_hit_here(Limit::Callers));
+                }
+                self.add_call_without_client(index, span, request)
+            };
             self.add_server_span(call_node, index, span, request);
+        }
+    }
+
+    /// A proxy's span is not a delivery, but it may be the only span that recorded the key.
+    fn take_keys_from_proxies(&mut self) {
+        for (index, _, request) in self.spans_with_role(SpanRole::Proxy) {
+            if let Some(call_node) = self.call_by_ancestry(index) {
+                self.calls.nodes[call_node].call.key.fill_if_missing(&request.key);
+            }
         }
     }
 
@@ -92,19 +101,19 @@ impl CallsBuilder<'_> {
         by_content
     }
 
-    /// Chooses among the calls with the content of a server span. The first that has no delivery yet is preferred.
+    /// Chooses among the calls with the content of a server span. The first that has no delivery yet is preferred, even
+    /// if the client's clock says that it was sent after the arrival.
     fn choose_call(&self, candidates: &[NodeIndex], server: &Span) -> Option<NodeIndex> {
         let nodes = &self.calls.nodes;
-        let sent_before_arrival = candidates.partition_point(|node| nodes[*node].call.sent_at <= server.start);
-
-        let window = window_around(candidates, sent_before_arrival);
-        let mut undelivered = window.filter(|node| nodes[*node].call.deliveries.is_empty());
+        let position_of_arrival = candidates.partition_point(|node| nodes[*node].call.sent_at <= server.start);
+        let last_sent_before_arrival = candidates[..position_of_arrival].last().copied();
+        let mut undelivered =
+            window_around(candidates, position_of_arrival).filter(|node| nodes[*node].call.deliveries.is_empty());
 
         // If the span names no parent, the client passed on no trace context. The call may then be in any trace.
         if server.is_root() {
-            // If every call already has a delivery, this span is taken for a redelivery of the last one sent.
-            let last_sent = candidates[..sent_before_arrival].last().copied();
-            return undelivered.next().or(last_sent);
+            // If every call already has a delivery, this span is taken for a redelivery.
+            return undelivered.next().or(last_sent_before_arrival);
         }
         // The client did pass on its trace context, but a span above the server's is missing from the log. The call
         // must still be in the same trace.

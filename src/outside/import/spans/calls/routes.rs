@@ -30,11 +30,9 @@ type GroupingRoute = Fingerprint;
 type FirstRequests = HashMap<LoggedRouteInTrace, GroupingRoute>;
 
 impl CallsBuilder<'_> {
-    /// Separates the requests by a general rule, and then joins calls again in two special cases.
     pub(super) fn adjust_routes_in_wrappers(&mut self) {
         let first_requests = self.separate_requests_of_different_tasks();
-        self.join_tools_without_requests(&first_requests);
-        self.join_requests_of_sdk(&first_requests);
+        self.join_calls_named_like_wrappers(&first_requests);
     }
 
     /// Adds two things to the grouping route of each request inside a wrapper:
@@ -49,7 +47,7 @@ impl CallsBuilder<'_> {
     /// └ POST /charges  201    (pay, POST /charges, 1)    another task
     /// ```
     ///
-    /// Returns each wrapper's first request, for the special cases. For `pay`, that is `(pay, POST /charges, 0)`.
+    /// Returns each wrapper's first request. For `pay`, that is `(pay, POST /charges, 0)`.
     fn separate_requests_of_different_tasks(&mut self) -> FirstRequests {
         let spans = &self.tree.spans;
         // The number of successful requests so far, by wrapper and logged route. Each run of `pay` counts from 0.
@@ -79,48 +77,27 @@ impl CallsBuilder<'_> {
         first_requests
     }
 
-    /// Lets a tool's run that logged no request be one task with another run that did. The empty run takes the grouping
-    /// route of that tool's first request:
+    /// If a tool's call has the logged route of a wrapper, it takes the grouping route of that wrapper's first request.
+    /// This joins two kinds of calls to their task:
     ///
     /// ```text
-    ///                          before                     after
-    /// pay  timed out           pay                        (pay, POST /charges, 0)
+    /// pay  timed out                   A run that logged no request is itself a call, named like the wrapper below.
     /// pay
-    /// └ POST /charges  201     (pay, POST /charges, 0)    unchanged
-    /// ```
-    fn join_tools_without_requests(&mut self, first_requests: &FirstRequests) {
-        for node in &mut self.calls.nodes {
-            let span = &self.tree.spans[node.span];
-            // If the tool had sent a request, the node would hold that request's span instead.
-            let is_tool_without_request = span.is_tool();
-            if is_tool_without_request && let Some(&route) = first_requests.get(&LoggedRouteInTrace::of(span)) {
-                node.grouping_route = route;
-            }
-        }
-    }
-
-    /// If a tool calls an SDK, lets that SDK's requests be one task even after a success. An SDK that is asked for one
-    /// charge does not mean to make two. So each request takes the grouping route of the SDK's first request:
+    /// └ POST /charges  201             The first run joins this request.
     ///
-    /// ```text
-    /// pay                              earlier successes in the grouping route
-    /// └ POST /charges, the SDK's span  before    after
-    ///   ├ POST /charges  201           0         0
-    ///   └ POST /charges  201           1         0
+    /// order
+    /// └ POST /orders, an SDK's span    An SDK that is asked for one order does not mean to make two.
+    ///   ├ POST /orders  201
+    ///   └ POST /orders  201            This request is named like its wrapper, so it joins the first.
     /// ```
-    fn join_requests_of_sdk(&mut self, first_requests: &FirstRequests) {
-        for node in &mut self.calls.nodes {
-            let span = &self.tree.spans[node.span];
-            let is_request_inside_tool = node.is_tool_or_inside_tool && !span.is_tool();
-            if !is_request_inside_tool {
-                continue;
-            }
-
-            // An SDK's span is recognised by having the same logged route as its requests, here `POST /charges`.
-            // `first_requests` is keyed by the routes of wrappers, so the request's own route finds only such a span.
-            let sdk_route = LoggedRouteInTrace::of(span);
-            if let Some(&first_request_of_sdk) = first_requests.get(&sdk_route) {
-                node.grouping_route = first_request_of_sdk;
+    ///
+    /// Known limit: the wrapper may be anywhere in the trace. Once the trace has that SDK's span, the `POST /orders` of
+    /// all tools share one grouping route.
+    fn join_calls_named_like_wrappers(&mut self, first_requests: &FirstRequests) {
+        for node in self.calls.nodes.iter_mut().filter(|node| node.is_tool_or_inside_tool) {
+            let logged_route = LoggedRouteInTrace::of(&self.tree.spans[node.span]);
+            if let Some(&route_of_first_request) = first_requests.get(&logged_route) {
+                node.grouping_route = route_of_first_request;
             }
         }
     }

@@ -13,6 +13,7 @@
 
 use std::collections::HashMap;
 
+use super::durability::WorkOutcome;
 use crate::import::limit::{CANDIDATE_CALLS_MAX, Limit};
 use crate::import::spans::calls::{CallNode, Calls, DeliveryRef, NodeIndex};
 use crate::import::spans::roles::{self, SpanRole};
@@ -22,17 +23,8 @@ use crate::import::task::Delivery;
 /// The delivery that made a write.
 pub(super) struct Attribution {
     pub delivery: DeliveryRef,
-    pub found_by: FoundBy,
-}
-
-#[derive(Clone, Copy)]
-pub(super) enum FoundBy {
-    /// The write lies below the server's or the client's span.
-    Ancestor,
-    /// The write lacks an ancestor, and a call in its trace lacks the server's span.
-    MissingServerSpan,
-    /// The write has no request above it, but its trace has only one call, which arrived once.
-    OnlyDeliveryInTrace,
+    /// How the service's work probably ended. It applies only if no server's span above the write says so.
+    pub presumed_outcome: WorkOutcome,
 }
 
 pub(super) struct Attributor<'a> {
@@ -64,7 +56,8 @@ impl<'a> Attributor<'a> {
             // The write lies in an ignored request, or in a tool's span but outside that tool's calls.
             _ => return None,
         };
-        Some(Attribution { delivery, found_by: FoundBy::Ancestor })
+        // A client's span does not say how the service's work ended.
+        Some(Attribution { delivery, presumed_outcome: WorkOutcome::NotLogged })
     }
 
     /// The write has no request above it, so this guesses among the calls with the same trace id.
@@ -81,17 +74,19 @@ impl<'a> Attributor<'a> {
         if has_missing_ancestor && let Some(&node) = latest_calls.find(|node| nodes[**node].server_span.is_none()) {
             return Some(Attribution {
                 delivery: self.implied_delivery(node, write),
-                found_by: FoundBy::MissingServerSpan,
+                presumed_outcome: WorkOutcome::Failed,
             });
         }
 
+        // The server's span may be in the log, while a span between it and the write is missing. If the trace has only
+        // one delivery, the write goes to that. The service lived to export its span, so its work presumably succeeded.
         if let &[node] = in_trace.as_slice()
             && nodes[node].server_span.is_some()
             && nodes[node].call.deliveries.len() == 1
         {
             return Some(Attribution {
                 delivery: DeliveryRef { node, delivery: 0 },
-                found_by: FoundBy::OnlyDeliveryInTrace,
+                presumed_outcome: WorkOutcome::Succeeded,
             });
         }
 

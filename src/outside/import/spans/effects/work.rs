@@ -13,7 +13,6 @@
 
 use std::collections::HashMap;
 
-use super::attribution::FoundBy;
 use super::durability::{Durability, TimedBoundary, WorkOutcome};
 use crate::evidence::Fingerprint;
 use crate::import::spans::span::{Activity, Span};
@@ -48,14 +47,21 @@ impl<'a> UnitsOfWork<'a> {
         units
     }
 
-    /// Decides whether a write was committed. `found_by` says how the write was matched to its request.
-    pub(super) fn durability(&self, write: SpanIndex, database: Option<DatabaseId>, found_by: FoundBy) -> Durability {
+    /// Decides whether a write was committed. If its unit has neither a `COMMIT` nor a `ROLLBACK`, that depends on how
+    /// the handler ended. If the unit has no handler either, `presumed_outcome` is used instead.
+    pub(super) fn durability(
+        &self,
+        write: SpanIndex,
+        database: Option<DatabaseId>,
+        presumed_outcome: WorkOutcome,
+    ) -> Durability {
         let span = &self.tree.spans[write];
         let by_transaction = match database {
             Some(database) => {
                 let in_unit =
                     self.boundaries.get(&(self.unit_id(write), database)).map(Vec::as_slice).unwrap_or_default();
-                Durability::of_write(in_unit, span.end_or_start(), self.outcome(write, found_by))
+                let outcome = self.outcome_of_handler(write).unwrap_or(presumed_outcome);
+                Durability::of_write(in_unit, span.end_or_start(), outcome)
             }
             // An effect outside a database, such as an e-mail, cannot be rolled back.
             None => Durability::Committed,
@@ -66,35 +72,17 @@ impl<'a> UnitsOfWork<'a> {
         if is_unconfirmed { Durability::Unknown } else { by_transaction }
     }
 
-    /// How a write's unit ended. It is used when the log has neither a `COMMIT` nor a `ROLLBACK`.
-    fn outcome(&self, write: SpanIndex, found_by: FoundBy) -> WorkOutcome {
-        if let Some(handler) = self.handler(write) {
-            let has_failed = self.tree.spans[handler].failure.is_some();
-            return if has_failed { WorkOutcome::Failed } else { WorkOutcome::Succeeded };
-        }
-        // No server span is above the write. So guess from how the write was matched to the client's request.
-        match found_by {
-            // The write lies below the client's span, which does not say how the service's work ended.
-            FoundBy::Ancestor => WorkOutcome::NotLogged,
-            // The request has no server span at all. The service was probably killed before it could export one.
-            FoundBy::MissingServerSpan => WorkOutcome::Failed,
-            // The write was matched to the only request in its trace. That request has a server span, though the write
-            // is not below it. The service lived to export that span, so assume success.
-            FoundBy::OnlyDeliveryInTrace => WorkOutcome::Succeeded,
-        }
+    fn outcome_of_handler(&self, write: SpanIndex) -> Option<WorkOutcome> {
+        let has_failed = self.tree.spans[self.handler(write)?].failure.is_some();
+        Some(if has_failed { WorkOutcome::Failed } else { WorkOutcome::Succeeded })
     }
 
     pub(super) fn handler(&self, span: SpanIndex) -> Option<SpanIndex> {
         self.tops.at_or_above(span).filter(|top| self.tree.spans[*top].kind.is_server_or_consumer())
     }
 
-    /// Whether the span's highest logged ancestor still names a parent. The answer holds only if the span has no
-    /// handler above it, which this does not check.
-    pub(super) fn has_missing_ancestor(&self, span: SpanIndex) -> bool {
-        self.top(span).parent.is_some()
-    }
-
-    fn top(&self, span: SpanIndex) -> &'a Span {
+    /// The top of the unit that contains `span`.
+    pub(super) fn top(&self, span: SpanIndex) -> &'a Span {
         &self.tree.spans[self.tops.at_or_above(span).unwrap_or(span)]
     }
 

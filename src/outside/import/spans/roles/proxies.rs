@@ -9,7 +9,7 @@
 //! If the proxy also ran an `INSERT` or sent `POST /emails`, it would be a service in its own right. The importer
 //! checks a service's outgoing calls for duplicates too, but skips the calls of a proxy that only forwards.
 
-use super::{SpanRole, is_handler};
+use super::is_handler;
 use crate::import::spans::request::Protocol;
 use crate::import::spans::span::Activity;
 use crate::import::spans::sql::Statement;
@@ -41,7 +41,7 @@ impl Work {
 /// Returns, for each span index, whether that span is a handler that only forwards.
 pub(super) fn find_proxies(
     tree: &SpanTree,
-    roles: &[SpanRole],
+    is_candidate_call: &[bool],
     nearest_call_or_handler: &NearestSpans<'_>,
 ) -> Vec<bool> {
     let handlers = tree.nearest_by_span(|index| is_handler(&tree.spans[index]));
@@ -77,8 +77,8 @@ pub(super) fn find_proxies(
                     work.has_traced_backend = true;
                 }
             }
-            // The span is an outgoing call. A request that only reads, such as a `GET`, does not have the role `Call`.
-            Activity::Client(outgoing) if roles[index] == SpanRole::Call => {
+            // The span is an outgoing call. A request that only reads, such as a `GET`, is not a candidate.
+            Activity::Client(outgoing) if is_candidate_call[index] => {
                 work.outgoing_calls = work.outgoing_calls.saturating_add(1);
                 // A proxy passes the client's key on. Another key shows another operation.
                 let has_own_key = outgoing.key.text().is_some() && outgoing.key != incoming.key;

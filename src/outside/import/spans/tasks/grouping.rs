@@ -54,7 +54,7 @@ impl TaskBuilder<'_> {
         // `outermost_span` is the tool or SDK span around the call. If there is none, it is the call's own span.
         let trace = Fingerprint::of(&self.tree.spans[node.outermost_span].trace_id);
         // An agent's spans may name their chat, as in `gen_ai.conversation.id`. One chat can cover several traces.
-        let conversation = self.surroundings.conversation(node.span);
+        let conversation = self.annotations.conversation(node.span);
         // This is the part of the log in which a failed call's retry is expected.
         let retry_scope = conversation.unwrap_or(trace);
         // The grouping route says what was called, such as `POST /charges` inside the tool `pay`.
@@ -89,14 +89,12 @@ impl TaskBuilder<'_> {
             return None;
         }
         // "Order, order" in one trace is one task. A deletion starts a new scope, so "order, cancel, order" is two.
-        Some(Fingerprint::of((trace, self.surroundings.deletions_before(node))))
+        Some(Fingerprint::of((trace, self.deletions.count_before(node))))
     }
 
     fn operation_id_from_attributes(&self, node: &CallNode) -> Option<Fingerprint> {
         // The server's span may be the only one with the attribute.
-        self.surroundings
-            .operation_id_hash(node.span)
-            .or_else(|| self.surroundings.operation_id_hash(node.server_span?))
+        self.annotations.operation_id_hash(node.span).or_else(|| self.annotations.operation_id_hash(node.server_span?))
     }
 
     /// Says whether a retry of this call may appear outside its retry scope: its conversation, or else its trace.
