@@ -11,6 +11,7 @@ mod hooks;
 pub(super) mod key;
 mod masking;
 mod puts;
+mod quiet_period;
 mod state;
 mod streaming;
 mod upstream;

@@ -1,31 +1,28 @@
 //! Drives one run: starts the client, waits for an end condition, and collects the result.
 //!
-//! A [`Session`] goes through three phases:
-//!
-//! 1. It *runs* until the client exits, the time of `--for` is over, or the client reports under `--until-report`.
-//! 2. It *closes* on another thread, which stops the client and waits for the requests in flight. That can take
-//!    minutes, during which the caller keeps polling.
-//! 3. It has *ended*, and holds the result.
+//! For example, the client exits while a fault still delays its request. The [`Session`] must wait for that request,
+//! which can take minutes. So it closes the run on another thread, while its caller keeps polling.
 
 pub(super) mod child;
+mod signals;
 pub(super) mod stdio;
 mod stopping;
 mod watch;
 pub(super) mod watched;
 
 use std::ffi::OsString;
-use std::io;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
+use std::{io, mem};
 
 use clap::Args;
 use retryscope_core::model::text::capital;
 use retryscope_core::model::{SimDuration, Text};
-use retryscope_platform::signals;
 
 use self::child::{Child, Output};
+pub use self::signals::Signals;
 use self::stopping::{ClientEnd, drain_requests, stop_client};
 pub use super::deprecated::session::*;
 use super::engine::Engine;
@@ -66,15 +63,23 @@ pub struct Session {
     output: Output,
     child: Option<Child>,
     started: Instant,
-    /// The closing thread, or the error in starting it. `None` in the other two phases.
-    closing: Option<io::Result<JoinHandle<LabResult>>>,
+    phase: Phase,
     /// Set to kill the client without a grace period.
     kill_now: Arc<AtomicBool>,
     /// The closing thread holds the `Arc` until it has stopped the client. `wait_for_client_exit` waits for that.
     stopping_client: Weak<()>,
-    /// The result, once the run has ended.
-    result: Option<LabResult>,
 }
+
+#[derive(Debug)]
+enum Phase {
+    /// Lasts until the client exits, the time of `--for` is over, or the client reports under `--until-report`.
+    Running,
+    Closing(ClosingThread),
+    Ended(Box<LabResult>),
+}
+
+/// The thread that stops the client and waits for the requests in flight, or the error in starting that thread.
+type ClosingThread = io::Result<JoinHandle<LabResult>>;
 
 impl Session {
     /// Starts the client, if there is one.
@@ -95,10 +100,9 @@ impl Session {
             output: Output::Passed,
             child: None,
             started: Instant::now(),
-            closing: None,
+            phase: Phase::Running,
             kill_now: Arc::default(),
             stopping_client: Weak::new(),
-            result: None,
         }
     }
 
@@ -131,8 +135,7 @@ impl Session {
         self.save_new_events();
         self.engine.reset(None);
         self.started = Instant::now();
-        self.closing = None;
-        self.result = None;
+        self.phase = Phase::Running;
         // Replace the flag instead of clearing it, because the old closing thread shares it.
         self.kill_now = Arc::default();
         // `trouble` is not cleared, because an earlier error in saving the record still applies.
@@ -149,24 +152,24 @@ impl Session {
 
     /// Whether the session is closing or has ended.
     pub const fn is_ending(&self) -> bool {
-        self.closing.is_some() || self.result.is_some()
+        !matches!(self.phase, Phase::Running)
     }
 
     /// Checks the end conditions without blocking, and returns whether the run has ended.
     pub fn poll_ended(&mut self) -> bool {
         if !self.is_ending() && self.should_end() {
-            self.closing = Some(self.start_closing());
+            self.phase = Phase::Closing(self.start_closing());
         }
-        let is_ready_to_end = match &self.closing {
-            None => false,
-            Some(Ok(thread)) => thread.is_finished(),
-            Some(Err(_)) => true,
+        let is_ready_to_end = match &self.phase {
+            Phase::Running | Phase::Ended(_) => false,
+            Phase::Closing(Ok(thread)) => thread.is_finished(),
+            Phase::Closing(Err(_)) => true,
         };
         if is_ready_to_end {
             self.end();
         }
         self.save_new_events();
-        self.result.is_some()
+        matches!(self.phase, Phase::Ended(_))
     }
 
     fn save_new_events(&mut self) {
@@ -183,7 +186,7 @@ impl Session {
     }
 
     /// Stops the client and finishes the run on another thread, because both can take a while.
-    fn start_closing(&mut self) -> io::Result<JoinHandle<LabResult>> {
+    fn start_closing(&mut self) -> ClosingThread {
         let engine = self.engine.clone();
         let run_number = self.engine.run_number();
         let kill_now = Arc::clone(&self.kill_now);
@@ -197,6 +200,7 @@ impl Session {
         thread::Builder::new().spawn(move || {
             let client_end = child.map(|child| stop_client(child, &engine, &url, &kill_now));
             drop(stopping_client);
+            // If `restart` has begun another run in the meantime, this does nothing, and nobody reads the result.
             engine.finish(run_number);
 
             // A client is cut off if the lab stopped it before it had exited or reported. It may have sent no request,
@@ -209,11 +213,19 @@ impl Session {
 
     /// Stops the client, finishes the run and waits for the result.
     pub fn end(&mut self) -> LabResult {
-        if let Some(result) = &self.result {
-            return result.clone();
-        }
+        let result = match mem::replace(&mut self.phase, Phase::Running) {
+            Phase::Running => {
+                let closing = self.start_closing();
+                self.wait_for_result(closing)
+            }
+            Phase::Closing(closing) => self.wait_for_result(closing),
+            Phase::Ended(result) => *result,
+        };
+        self.phase = Phase::Ended(Box::new(result.clone()));
+        result
+    }
 
-        let closing = self.closing.take().unwrap_or_else(|| self.start_closing());
+    fn wait_for_result(&mut self, closing: ClosingThread) -> LabResult {
         let result = closing.ok().and_then(|closing| closing.join().ok()).unwrap_or_else(|| {
             // The closing thread could not start, or has panicked.
             self.engine.finish(self.engine.run_number());
@@ -221,7 +233,7 @@ impl Session {
             LabResult::of(&self.engine, self.started.elapsed(), cut_off)
         });
         self.save_new_events();
-        self.result.insert(result).clone()
+        result
     }
 
     /// The last line that the client has written, safe to show.
@@ -245,40 +257,17 @@ pub fn follow(
 ) -> io::Result<LabResult> {
     while !session.poll_ended() && signals.status().is_none() {
         // Ending can take minutes, so keep handling signals and output meanwhile.
-        if session.closing.is_none() && is_gone() {
-            session.closing = Some(session.start_closing());
+        if !session.is_ending() && is_gone() {
+            session.phase = Phase::Closing(session.start_closing());
         }
         on_poll()?;
         thread::sleep(POLL_INTERVAL);
     }
     if signals.status().is_some() {
+        // Stop waiting for delayed requests, and give the service only a few seconds to respond.
         session.engine.hurry();
     }
     let result = session.end();
     on_poll()?;
     Ok(result)
-}
-
-/// Records termination signals instead of exiting. Holds the number of the last signal, or 0 if there was none.
-#[derive(Clone, Debug)]
-pub struct Signals(Arc<AtomicUsize>);
-
-impl Signals {
-    /// Installs the signal handlers.
-    pub fn capture() -> Self {
-        Self(signals::record_termination())
-    }
-
-    /// Raises the last signal again, for a TUI that was not yet listening.
-    pub fn reraise(&self) {
-        if let Ok(signal @ 1..) = i32::try_from(self.0.swap(0, Ordering::Relaxed)) {
-            signals::raise(signal);
-        }
-    }
-
-    /// The exit status for the last signal, if there was one: 128 plus its number, as in a shell.
-    pub fn status(&self) -> Option<u8> {
-        let number = u8::try_from(self.0.load(Ordering::Relaxed)).ok().filter(|number| *number > 0);
-        number.map(|number| number.saturating_add(128))
-    }
 }

@@ -7,7 +7,7 @@
 //! |---|---|
 //! | [`Runner::send_batch`] | Several requests concurrently, each of them once |
 //! | [`Runner::send`] | One request, and again while the service responds with 429 Too Many Requests |
-//! | [`Runner::retry_until_usual_answer`] | Like `send`, and again until the service gives a final response |
+//! | [`Runner::retry_until_final_answer`] | Like `send`, and again until the service gives a final response |
 //!
 //! A service *locks* a key while it handles a request. For example, a retry may get 409 "in progress" twice, and then
 //! the stored 201. The *lock wait* is how long the probe retries before it regards the key as stuck.
@@ -186,21 +186,21 @@ impl<'a> Runner<'a> {
     /// Retries for at most the lock wait, until the service gives its usual answer to a repeat, which is *final*. That
     /// is the operation's result, or the refusal with which this service responds to every repeat of a completed
     /// operation, such as "409, already done".
-    pub(super) async fn retry_until_usual_answer(&mut self, request: &Request) {
-        self.retry_until_usual_answer_or(request, |_| false).await;
+    pub(super) async fn retry_until_final_answer(&mut self, request: &Request) {
+        self.retry_until_final_answer_or(request, |_| false).await;
     }
 
     /// Retries for at most the lock wait, until a response is final or `also_stops_on` accepts it.
-    pub(super) async fn retry_until_usual_answer_or(
+    pub(super) async fn retry_until_final_answer_or(
         &mut self,
         request: &Request,
         also_stops_on: impl Fn(&Exchange) -> bool,
     ) {
-        self.retry_until_usual_answer_within(Role::Retry, request, self.lock_wait(), also_stops_on).await;
+        self.retry_until_final_answer_within(Role::Retry, request, self.lock_wait(), also_stops_on).await;
     }
 
     /// Retries under `role` for at most `budget`, until a response is final or `also_stops_on` accepts it.
-    pub(super) async fn retry_until_usual_answer_within(
+    pub(super) async fn retry_until_final_answer_within(
         &mut self,
         role: Role,
         request: &Request,

@@ -2,10 +2,6 @@
 //!
 //! For example, a delivery of `POST /orders` gets a 201, and the count rises from 4 to 5. The ledger credits one effect
 //! to that delivery. The simulator then *commits* the effect, which adds it to the trace.
-//!
-//! An effect can also appear late. Suppose that the service responds with 202, and the count rises 4 s later. Those 4 s
-//! are the effect's *lag*. So a count is final only after it has stayed unchanged for a *quiet period*, which
-//! `Engine::quiet_period` chooses from the responses and the longest lag.
 
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
@@ -22,13 +18,6 @@ use crate::evidence::{Counting, DeliveryId, Doubt, Effect, Ledger, Outcome, Resp
 
 /// How long an HTTP upstream may take to respond once the run is ending.
 pub(crate) const IN_FLIGHT_TIMEOUT: Duration = Duration::from_secs(30);
-
-// The user can set the quiet period with `--settle`. Otherwise these defaults apply.
-
-/// The quiet period after a response that an effect may still follow, such as "202 Accepted".
-const DEFAULT_QUIET_PERIOD: Duration = Duration::from_secs(2);
-/// The quiet period after a delivery that timed out or got no response, and has had no effect yet.
-pub(super) const LONGEST_DEFAULT_QUIET_PERIOD: Duration = Duration::from_secs(10);
 
 /// The engine's instruction to deliver a call to the upstream once.
 #[derive(Clone, Copy, Debug)]
@@ -54,14 +43,6 @@ pub(super) struct UpstreamLink {
     pub counting: Counting,
     /// The longest time from a response to the count that showed its effect. It is kept from run to run.
     pub longest_effect_lag: Duration,
-}
-
-impl UpstreamLink {
-    /// Limits the lag that is remembered for the next run. The quiet period grows with the lag, so one overestimate
-    /// would slow every later run.
-    pub(super) fn cap_effect_lag(&mut self) {
-        self.longest_effect_lag = self.longest_effect_lag.min(LONGEST_DEFAULT_QUIET_PERIOD);
-    }
 }
 
 impl Engine {
@@ -110,7 +91,7 @@ impl Engine {
             state.current_run.deliveries[delivery].responded_at = Some(Instant::now());
             let Some(ledger) = state.ledger() else { return };
             let effects = ledger.finish_delivery(delivery, response, count);
-            let trace_outcome = outcome_in_trace(&response, delivery, &effects, ledger);
+            let outcome_if_whole = outcome_in_trace(&response, delivery, &effects, ledger);
 
             // For example, an MCP tool asks "Confirm?" before it acts.
             let service_needs_more_input = response.outcome == Outcome::Interim;
@@ -120,14 +101,7 @@ impl Engine {
             }
 
             state.add_effects_to_trace(&effects);
-            // Both branches pass the response to the simulator, which returns false if a fault replaces it.
-            let reaches_client = if response.is_broken {
-                // The real client gets the part that arrived, while the trace shows a broken connection.
-                state.record_broken_upstream_response(dispatch.call);
-                break_off_upstream(&mut state.simulator, dispatch.request)
-            } else {
-                state.simulator.respond_upstream(dispatch.request, trace_outcome)
-            };
+            let reaches_client = state.pass_response_to_simulator(dispatch, &response, outcome_if_whole);
             if reaches_client {
                 send_to_client();
             }
@@ -142,7 +116,7 @@ impl Engine {
         });
     }
 
-    /// Records a count that was taken apart from any response, and measures the lag of the effects that it reveals.
+    /// Records a count that was taken apart from any response, and measures how late its new effects appeared.
     pub(crate) fn record_count(&self, run: u32, count: u64) {
         self.update_if_current_run(run, |state| {
             let effects = state.ledger().map(|ledger| ledger.record_count(count)).unwrap_or_default();
@@ -170,26 +144,25 @@ impl Engine {
             }
         });
     }
-
-    /// How long the count must stay unchanged before it is final. `None` if `run` is no longer the current run.
-    pub(crate) fn quiet_period(&self, run: u32) -> Option<Duration> {
-        self.update_if_current_run(run, |state| {
-            let lag = state.upstream.as_ref().map_or(Duration::ZERO, |link| link.longest_effect_lag);
-            let Some(ledger) = state.ledger() else { return Duration::ZERO };
-            let quiet = match self.options().settle {
-                Some(stated) => stated,
-                None if ledger.has_unanswered_work() => LONGEST_DEFAULT_QUIET_PERIOD,
-                None if ledger.may_grow() => DEFAULT_QUIET_PERIOD,
-                None => Duration::ZERO,
-            };
-            // A delivery without an effect may still get one, so wait at least 1.5 times the longest lag so far. If an
-            // earlier effect took 4 s to appear in the count, that is 6 s.
-            if ledger.has_delivery_without_effect() { quiet.max(lag * 3 / 2) } else { quiet }
-        })
-    }
 }
 
 impl EngineState {
+    /// Returns false if a fault replaces the response.
+    fn pass_response_to_simulator(
+        &mut self,
+        dispatch: Dispatch,
+        response: &Response,
+        outcome_if_whole: UpstreamOutcome,
+    ) -> bool {
+        if response.is_broken {
+            // The real client gets the part that arrived, while the trace shows only a broken connection.
+            self.record_broken_upstream_response(dispatch.call);
+            break_off_upstream(&mut self.simulator, dispatch.request)
+        } else {
+            self.simulator.respond_upstream(dispatch.request, outcome_if_whole)
+        }
+    }
+
     fn add_effects_to_trace(&mut self, effects: &[Effect]) {
         for effect in effects {
             let Dispatch { call, request, .. } = self.current_run.deliveries[effect.delivery].dispatch;

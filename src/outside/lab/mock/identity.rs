@@ -12,7 +12,7 @@
 
 use hyper::header::HeaderMap;
 use retryscope_core::model::task::Args;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::evidence::{Identity, fields, payload};
 use crate::lab::engine::Engine;
@@ -21,9 +21,24 @@ use crate::lab::engine::call::Call;
 /// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
 
-/// Requests that differ only in a field with this name are one task if they have the same idempotency key. That rule is
-/// meant for single-use card tokens. This file stores the payer's ID under the name, to get the same treatment.
-const FIELD_IGNORED_UNDER_SAME_KEY: &str = "card_token";
+/// The call to submit to the engine for a charge.
+pub(super) fn charge_call(
+    engine: &Engine,
+    headers: &HeaderMap,
+    payer: &Payer,
+    idempotency_key: Option<String>,
+    args: Args,
+) -> Call {
+    let task_field = engine.options().task_field();
+    let operation_id =
+        task_field.and_then(|field| find_operation_id(field, headers, idempotency_key.as_deref(), &args));
+    let stable_name = if let Payer::Customer { stable_name } = payer { Some(stable_name.as_str()) } else { None };
+    let identity = Identity::new("charge", &comparable_payload(&args, payer))
+        .with_key(idempotency_key.as_deref())
+        .with_name(operation_id.as_deref())
+        .with_customer(stable_name);
+    Call::mock_charge(idempotency_key, args, identity)
+}
 
 /// Who pays for a charge.
 ///
@@ -53,45 +68,29 @@ impl Payer {
     }
 }
 
-/// The call to submit to the engine for a charge.
-pub(super) fn charge_call(
-    engine: &Engine,
-    headers: &HeaderMap,
-    payer: &Payer,
-    idempotency_key: Option<String>,
-    args: Args,
-) -> Call {
-    let task_field = engine.options().task_field();
-    let operation_id =
-        task_field.and_then(|field| find_operation_id(field, headers, idempotency_key.as_deref(), &args));
-    let stable_name = if let Payer::Customer { stable_name } = payer { Some(stable_name.as_str()) } else { None };
-    let identity = Identity::new("charge", &comparable_payload(&args, payer))
-        .with_key(idempotency_key.as_deref())
-        // Despite its name, `with_name` sets the operation ID.
-        .with_name(operation_id.as_deref())
-        .with_customer(stable_name);
-    Call::mock_charge(idempotency_key, args, identity)
-}
-
-/// Prepares the arguments for clue 3, which decides if neither an operation ID nor a stable name does.
-///
-/// For example, a client repeats its whole checkout for a customer without an email address. It charges `cus_1`, and
-/// then `cus_2`. Under the same idempotency key, the second request is a retry. Otherwise, it is another task.
+/// The arguments by which requests are compared if neither an operation ID nor a stable name decides.
 fn comparable_payload(args: &Args, payer: &Payer) -> Value {
     let mut payload = args.map().clone();
     // A payment intent is Stripe's object for one checkout. A retry may create a new one, so its ID is never compared.
     payload.remove("payment_intent");
 
-    // Replace the customer and the card with one ID for the payer. The card serves as that ID only if there is no
-    // customer, because a customer may retry with another card.
+    // A client that repeats its whole checkout charges `cus_1`, and then `cus_2`. Under the same idempotency key, that
+    // is a retry, and otherwise it is another task. A single-use card token changes in the same way, and
+    // `evidence::fields` already lists it as a field that a retry may change. So the payer's ID takes that name.
+    let payer_id = take_payer_id(&mut payload, payer);
+    payload.insert("card_token".to_owned(), payer_id);
+    payload.into()
+}
+
+/// Removes both the customer and the card, and returns the one that identifies the payer.
+fn take_payer_id(payload: &mut Map<String, Value>, payer: &Payer) -> Value {
     let customer_id = payload.remove("customer").unwrap_or_default();
     let card: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
-    let payer_id = match payer {
+    match payer {
+        // A customer may retry with another card.
         Payer::Customer { .. } | Payer::CustomerWithoutEmail => customer_id,
         Payer::NoCustomer => card,
-    };
-    payload.insert(FIELD_IGNORED_UNDER_SAME_KEY.to_owned(), payer_id);
-    payload.into()
+    }
 }
 
 /// The value of the task field, such as "A-17" under `--key order_id`. Headers are searched before arguments.

@@ -16,6 +16,7 @@
 //! Two clients may both use the JSON-RPC request id 7. So an id always comes with its *scope*: the session or caller.
 
 mod delivery;
+mod description;
 pub(super) mod http;
 mod http_count;
 mod legacy;
@@ -35,13 +36,12 @@ use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
 use self::delivery::{Delivery, DeliveryResult, ServerResponse, TrackedCall};
+use self::description::describe_call;
 use self::resume::ReconnectTracker;
 pub use self::summary::executions;
 use super::meter::EffectMeter;
-use crate::evidence::{Fingerprint, payload};
+use crate::evidence::Fingerprint;
 use crate::http::ApiError;
-use crate::http::key::truncate_key;
-use crate::lab::engine::call::{Call, ShownKeyKind};
 use crate::lab::engine::{CallEnd, CallHooks, Dispatch, Engine};
 use crate::lab::error_format::mcp::failed_call_response;
 use crate::mcp::message::Message;
@@ -102,8 +102,9 @@ impl Interceptor {
     {
         self.engine.record_tool_call();
         let tracked = self.track(scope, request.id());
-        // If the client reconnects later, the tracker needs this ID to tell the engine which call was answered.
-        self.reconnect_tracker.remember_call(scope, request.id(), Arc::clone(&tracked.engine_call_id));
+        // The slot is empty until `submit` stores the call's *ticket*, which is the engine's ID for it. If the client
+        // reconnects later, the tracker needs that ticket to tell the engine which call was answered.
+        self.reconnect_tracker.remember_call(scope, request.id(), Arc::clone(&tracked.ticket_slot));
 
         let (response_sender, mut response_receiver) = mpsc::unbounded_channel();
         let hooks = self.delivery_hooks(Arc::clone(&tracked), send_with_id, response_sender);
@@ -150,8 +151,7 @@ impl Interceptor {
         R: Send + 'static,
         F: Future<Output = DeliveryResult<R>> + Send + 'static,
     {
-        // The engine fills in this ID when it accepts the call.
-        let ticket = Arc::clone(&call.engine_call_id);
+        let ticket_slot = Arc::clone(&call.ticket_slot);
         let meter = Arc::clone(&self.meter);
         // The engine may call the hook from a thread outside the runtime.
         let runtime = Handle::current();
@@ -160,7 +160,7 @@ impl Interceptor {
             let send_future = send_with_id(delivery.request_id());
             runtime.spawn(delivery.run(Arc::clone(&meter), dispatch, send_future, response_sender.clone()));
         };
-        CallHooks { ticket, ..CallHooks::for_proxy(Box::new(deliver)) }
+        CallHooks { ticket: ticket_slot, ..CallHooks::for_proxy(Box::new(deliver)) }
     }
 
     /// A tool is read-only if the server says so, or if the lab itself calls the tool to count effects
@@ -203,31 +203,6 @@ impl Interceptor {
     fn error_response(&self, request: &Message, error: &ApiError) -> Value {
         failed_call_response(request.id(), error, self.engine.setup().errors)
     }
-}
-
-/// Describes a tool call for the engine.
-///
-/// The user can choose a `task_field` that identifies a task, as with `--key order_id`. The value of that field is the
-/// operation ID.
-fn describe_call(request: &Message, headers: &HeaderMap, task_field: Option<&str>) -> Call {
-    let mut call =
-        Call::mcp_tool(request.called_tool_name().unwrap_or_default(), request.arguments(), headers, task_field);
-
-    // `Call::mcp_tool` reads the arguments and headers. But a harness may put the idempotency key or the task's name in
-    // `_meta`, out of the model's reach. Add those to the identity, by which the lab groups calls into tasks.
-    let meta_idempotency_key = payload::find_key(request.meta());
-    let meta_operation_id = task_field.and_then(|field| payload::find_field(request.meta(), field));
-    call.identity = call.identity.with_key(meta_idempotency_key.as_deref()).with_name(meta_operation_id.as_deref());
-
-    // The run's trace shows only one value as the call's key. An idempotency key in `_meta` takes
-    // precedence over any value from the arguments or headers. An operation ID in `_meta` is the last resort.
-    if meta_idempotency_key.is_some() {
-        call.key_kind = ShownKeyKind::Idempotency;
-    }
-    let from_arguments_or_headers = call.key_or_operation_id.take();
-    call.key_or_operation_id =
-        meta_idempotency_key.or(from_arguments_or_headers).or(meta_operation_id).as_deref().map(truncate_key);
-    call
 }
 
 fn no_response() -> ApiError {

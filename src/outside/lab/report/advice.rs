@@ -11,9 +11,15 @@
 //! A fix is a list of sentences. The `*_hint` methods of [`AdviceContext`] supply those that depend on the user's
 //! options, and return an empty string if none applies. Other sentences come from the *recipe*, the four steps that pin
 //! a key.
+//!
+//! A hint must work: any option that it names is allowed in this set-up, and comes with the options that it needs.
 
+mod at_most_once_hints;
+mod connection_hints;
 mod context;
-mod remedies;
+mod count_hints;
+mod fault_hints;
+mod key_hints;
 
 use retryscope_core::internal::recipe;
 use retryscope_core::model::text::wrap;
@@ -188,11 +194,7 @@ impl Problem {
             ),
             Self::MisplacedKey => (
                 "The idempotency key is not in the place from which the service reads it.",
-                Fix::other(&[
-                    context.move_key_hint(),
-                    "If an SDK puts it there, check its version and how you pass the key.",
-                    context.other_key_place_hint(),
-                ]),
+                Fix::other(&context.misplaced_key_hints()),
             ),
             Self::KeyNotLocked => (
                 "The service stores the key only after the handler, or ignores it, so simultaneous copies all run.",

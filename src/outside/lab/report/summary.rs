@@ -28,10 +28,6 @@ use super::suite::SuiteResult;
 use crate::evidence::{Doubt, Source};
 use crate::lab::engine::{AtMostOnceViolation, Baseline, TestShortfall};
 
-/// The note on a run with an [`UncheckedCompletion`].
-const COMPLETION_UNCHECKED: &str = "The client did not report completed, and it was not checked that it completes \
-    without a fault. To check that, run it with --faults and include none.";
-
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]

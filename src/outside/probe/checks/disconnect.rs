@@ -103,7 +103,7 @@ impl Runner<'_> {
             }
         }
 
-        self.retry_until_usual_answer(&request).await;
+        self.retry_until_final_answer(&request).await;
         if hang_up.is_retried_at_once() {
             // The abandoned handler may still be running.
             sleep(response_time).await;

@@ -81,7 +81,7 @@ impl<'a> Runner<'a> {
         let used_operations = history::operations(steps);
         for operation in used_operations.iter().map(|index| &operations[*index]) {
             let template = if self.other_body_claimed_key(operation) { other_body } else { original };
-            self.retry_until_usual_answer(&template.request(operation)).await;
+            self.retry_until_final_answer(&template.request(operation)).await;
             if !self.observations.got_final_answer(self.current_trial.last()) {
                 // The key is stuck, which ends the history. It is now unknown how many effects to wait for.
                 return self.store_trial_when_count_is_steady(Check::History).await;

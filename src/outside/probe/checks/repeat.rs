@@ -11,7 +11,7 @@
 //!
 //! - A *lasting refusal* is one that waiting will not change, such as "409, already done" or "422, wrong payload".
 //! - The *usual answer* to a repeat is the result itself, or the particular lasting refusal that this service gave in
-//!   `replay`. That check runs first, so all the others can use `retry_until_usual_answer`.
+//!   `replay`. That check runs first, so all the others can use `retry_until_final_answer`.
 //!
 //! A [`Template`] builds the requests. A check that needs another URL or body has its own, in `self.target.variants`.
 
@@ -101,7 +101,7 @@ impl Runner<'_> {
 
             // A service may wrongly free the key, or overwrite the stored response, when it refuses a copy. One more
             // retry reveals that mistake.
-            self.retry_until_usual_answer(&second_request).await;
+            self.retry_until_final_answer(&second_request).await;
             self.finish_single_operation_trial(check).await;
             if self.has_failed_or_is_unknown(check) {
                 return;
@@ -127,7 +127,7 @@ impl Runner<'_> {
         let operation = template.new_operation();
         self.send_first_and_await_effect(&template.request_with_new_trace_headers(&operation)).await;
         if self.current_trial.first_request_succeeded() {
-            self.retry_until_usual_answer(&template.request_with_new_trace_headers(&operation).in_new_session()).await;
+            self.retry_until_final_answer(&template.request_with_new_trace_headers(&operation).in_new_session()).await;
         }
         self.finish_single_operation_trial(Check::VolatileHeaders).await;
     }
@@ -144,7 +144,7 @@ impl Runner<'_> {
 
             // The service may take the reordered JSON for another payload, and refuse it with a 422. Stop there too.
             let is_payload_refused = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
-            self.retry_until_usual_answer_or(&request, is_payload_refused).await;
+            self.retry_until_final_answer_or(&request, is_payload_refused).await;
         }
         self.finish_single_operation_trial(Check::ReorderedJson).await;
     }
@@ -156,7 +156,7 @@ impl Runner<'_> {
         let request = self.target.template.new_request();
         self.send_first_and_await_effect(&request).await;
         if self.current_trial.first_request_succeeded() {
-            self.retry_until_usual_answer(&second.request(&request.operation)).await;
+            self.retry_until_final_answer(&second.request(&request.operation)).await;
         }
         self.finish_single_operation_trial(check).await;
 
@@ -180,7 +180,7 @@ impl Runner<'_> {
             // The handler may have written before it failed. Wait for those writes, or the retry would get the blame.
             self.count_until_steady().await;
 
-            self.retry_until_usual_answer_or(&request, |retry| got_same_error(retry, &first)).await;
+            self.retry_until_final_answer_or(&request, |retry| got_same_error(retry, &first)).await;
         }
         self.finish_single_operation_trial(Check::AfterError).await;
     }
@@ -191,7 +191,7 @@ impl Runner<'_> {
         self.send_first_and_await_effect(&request).await;
         if self.current_trial.first_request_succeeded() {
             self.stay_idle(std_duration(self.target.options.retention.unwrap_or_default())).await;
-            self.retry_until_usual_answer(&request).await;
+            self.retry_until_final_answer(&request).await;
         }
         self.finish_single_operation_trial(Check::Retention).await;
     }

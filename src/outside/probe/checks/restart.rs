@@ -44,7 +44,7 @@ impl Runner<'_> {
             let is_lasting_refusal = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
             match self.restart_service(&request).await {
                 Ok(()) => {
-                    self.retry_until_usual_answer_within(
+                    self.retry_until_final_answer_within(
                         Role::Retry,
                         &request,
                         self.target.timeout(),

@@ -78,7 +78,7 @@ impl Runner<'_> {
             _ => !exchange.is_temporary_error(),
         };
         let time_limit = self.lock_wait();
-        self.retry_until_usual_answer_within(role, &under_used_key, time_limit, should_stop).await;
+        self.retry_until_final_answer_within(role, &under_used_key, time_limit, should_stop).await;
         let expected_effects = self.current_trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
         self.finish_variant_trial(check, role, expected_effects).await;
 

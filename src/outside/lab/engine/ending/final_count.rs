@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use crate::count::settle_limit;
 use crate::lab::engine::Engine;
-use crate::lab::engine::upstream::{IN_FLIGHT_TIMEOUT, LONGEST_DEFAULT_QUIET_PERIOD};
+use crate::lab::engine::quiet_period::LONGEST_DEFAULT_QUIET_PERIOD;
+use crate::lab::engine::upstream::IN_FLIGHT_TIMEOUT;
 
 impl Engine {
     /// Asks the proxy to count the upstream's effects, and waits until that count has stopped changing. The lab also

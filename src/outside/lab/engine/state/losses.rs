@@ -3,20 +3,15 @@
 //! The call passes through a simulated network, while the lab holds the real client as a *waiter*. If a fault loses the
 //! response, the client gets silence, a gateway's error, a connection reset or only a part of the response.
 //!
-//! The simulator cannot send a part of a response, so that takes three steps:
-//!
-//! 1. Tell the lab's HTTP server to stop in the middle of the next body that it sends to this client.
-//! 2. Store the whole response in the waiter.
-//! 3. Break the simulated connection. The engine then hands the stored response to the server.
-//!
-//! A real service can also break off its own response, without any fault. The client then gets the bytes that arrived:
-//! see `record_broken_upstream_response`.
+//! The simulator cannot send a part of a response. It can only break the connection, so each waiter has an
+//! [`OnConnectionBreak`], which says what that break means for the real client. Under the fault `broken-response`, for
+//! example, the client gets the headers of its "201 Created", and then a body that stops in the middle.
 
 use hyper::StatusCode;
 use retryscope_core::internal::live::{fail_at_gateway, lost_response};
+use retryscope_core::trace::Response;
 
 use super::EngineState;
-use super::waiter::OnConnectionBreak;
 use crate::lab::config::faults::LostResponseSubstitute;
 use crate::lab::engine::{CallError, CallHooks, LossMode};
 
@@ -26,7 +21,7 @@ const UPSTREAM_BROKE_OFF_WARNING: &str =
 impl EngineState {
     /// Call this when a fault has lost the response to `call`.
     pub(super) fn show_loss_to_client(&mut self, call: u32) {
-        // Undo any `record_broken_upstream_response`, because the fault loses even a partial response of the service.
+        // A real service may also have broken off this response. The fault then loses even the part that arrived.
         if let Some(waiter) = self.current_run.waiters.get_mut(&call) {
             waiter.on_connection_break = OnConnectionBreak::Reset;
         }
@@ -37,11 +32,11 @@ impl EngineState {
             Some(LostResponseSubstitute::GatewayError(status)) => self.send_gateway_error(call, status),
             Some(LostResponseSubstitute::BrokenResponse) => {
                 self.prepare_partial_response(call);
-                self.break_connection(call);
+                self.break_stream_or_connection(call);
             }
             // Silence: the connection stays open until the client times out.
             None if self.setup.lost == LossMode::Hold => {}
-            None => self.break_connection(call),
+            None => self.break_stream_or_connection(call),
         }
     }
 
@@ -53,23 +48,24 @@ impl EngineState {
         }
     }
 
-    /// Steps 1 and 2 of sending a part of the response.
+    /// Arranges for the lab's HTTP server to get the whole response, and to stop sending in the middle of its body.
     fn prepare_partial_response(&mut self, call: u32) {
         let Some(waiter) = self.current_run.waiters.get_mut(&call) else { return };
 
-        // `body_cutter` is the switch for step 1. An event stream that has already begun has no such switch, and needs
-        // none: its client already has a part of the response.
+        // An event stream that has already begun has no cutter, and needs none: its client already has a part of the
+        // response.
         let Some(body_cutter) = &waiter.body_cutter else { return };
         body_cutter.trip();
 
         // The simulator keeps the lost response as long as the client waits.
         if let Some(whole_response) = lost_response(&self.simulator, call) {
-            waiter.on_connection_break = OnConnectionBreak::SendTruncated(whole_response);
+            waiter.on_connection_break = OnConnectionBreak::SendUntilCut(whole_response);
         }
     }
 
-    fn break_connection(&mut self, call: u32) {
-        // Some MCP clients can reconnect to their event stream. Close only the stream, and leave the call open.
+    fn break_stream_or_connection(&mut self, call: u32) {
+        // Some MCP clients can reconnect to their event stream. Close only the stream. The simulated connection
+        // stays open, so `on_connection_break` does not apply.
         if let Some(close_stream) = self.hooks(call).and_then(CallHooks::take_stream_closer) {
             close_stream();
             return;
@@ -77,12 +73,37 @@ impl EngineState {
         self.simulator.reset_connection(call);
     }
 
-    /// Records that a real service broke off its own response. The caller must then break the simulated connection. The
-    /// client gets the bytes that the lab's proxy has received from the service.
+    /// Call this if a real service broke off its own response to `call`, before telling the simulator.
     pub(in crate::lab::engine) fn record_broken_upstream_response(&mut self, call: u32) {
         if let Some(waiter) = self.current_run.waiters.get_mut(&call) {
             waiter.on_connection_break = OnConnectionBreak::RelayUpstreamBytes;
         }
         self.simulator.warn(UPSTREAM_BROKE_OFF_WARNING);
+    }
+}
+
+/// What the real client gets if its connection breaks in the simulated network.
+#[derive(Clone, Copy)]
+pub(super) enum OnConnectionBreak {
+    /// A connection reset, without any response.
+    Reset,
+    /// This response, until the waiter's `body_cutter` cuts it short.
+    SendUntilCut(Response),
+    /// The bytes that a real service sent to the lab's proxy before it broke off its own response.
+    RelayUpstreamBytes,
+}
+
+impl OnConnectionBreak {
+    /// Translates the simulator's response for the real client. `None` resets the client's connection.
+    pub(super) const fn response_for_client(self, simulated: Response) -> Option<Response> {
+        if !matches!(simulated, Response::Broken { .. }) {
+            return Some(simulated);
+        }
+        match self {
+            Self::Reset => None,
+            Self::SendUntilCut(whole_response) => Some(whole_response),
+            // `Broken` makes the proxy relay the part that arrived. The service did not refuse the connection.
+            Self::RelayUpstreamBytes => Some(Response::Broken { refused: false }),
+        }
     }
 }

@@ -18,7 +18,6 @@ use retryscope_core::sim::live::Outgoing;
 use retryscope_core::trace::{Refusal, Response};
 
 use super::EngineState;
-use super::waiter::OnConnectionBreak;
 use crate::lab::engine::delays::is_delayed;
 use crate::lab::engine::{CallHooks, Dispatch, LossMode, call_index};
 
@@ -70,7 +69,7 @@ impl EngineState {
         let Some(waiter) = self.current_run.waiters.remove(&call) else { return };
         self.record_seen_by_client(call, simulated, waiter.sent_at);
 
-        let Some(response) = response_for_client(simulated, &waiter.on_connection_break) else {
+        let Some(response) = waiter.on_connection_break.response_for_client(simulated) else {
             // Dropping the waiter without a response resets the client's connection.
             return;
         };
@@ -124,20 +123,5 @@ impl EngineState {
 
     pub(super) fn hooks(&mut self, call: u32) -> Option<&mut CallHooks> {
         self.current_run.waiters.get_mut(&call).map(|waiter| &mut waiter.hooks)
-    }
-}
-
-/// The response that the real client gets, if any. It differs from `simulated` only if the simulated connection broke.
-const fn response_for_client(simulated: Response, on_break: &OnConnectionBreak) -> Option<Response> {
-    if !matches!(simulated, Response::Broken { .. }) {
-        return Some(simulated);
-    }
-    match *on_break {
-        OnConnectionBreak::Reset => None,
-        // The lab's HTTP server will cut this response off in the middle of its body.
-        OnConnectionBreak::SendTruncated(whole_response) => Some(whole_response),
-        // The real service accepted the connection, and then broke off its own response. `Broken` makes the proxy relay
-        // the part that arrived.
-        OnConnectionBreak::RelayUpstreamBytes => Some(Response::Broken { refused: false }),
     }
 }

@@ -2,10 +2,10 @@
 //! real client as a [`Waiter`]. This file has that type, and the ways in which the wait ends.
 
 use retryscope_core::model::Time;
-use retryscope_core::trace::Response;
 use tokio::sync::oneshot;
 
 use super::EngineState;
+use super::losses::OnConnectionBreak;
 use crate::http::broken::ResponseBreaker;
 use crate::lab::config::faults::LostResponseSubstitute;
 use crate::lab::engine::{CallError, CallHooks, ChargeResponse, call_index};
@@ -23,17 +23,6 @@ pub(super) struct Waiter {
 }
 
 pub(super) type Responder = oneshot::Sender<Result<ChargeResponse, CallError>>;
-
-/// What the real client gets if its connection breaks in the simulated network.
-#[derive(Clone, Copy)]
-pub(super) enum OnConnectionBreak {
-    /// A connection reset, without any response.
-    Reset,
-    /// The beginning of this response. The waiter's `body_cutter` cuts the body short while it is being sent.
-    SendTruncated(Response),
-    /// The bytes that a real service sent to the lab's proxy before it broke off its own response.
-    RelayUpstreamBytes,
-}
 
 impl Waiter {
     pub(super) fn new(

@@ -77,12 +77,6 @@ impl Account {
         self.customers.get(customer_id).ok()?["default_source"].as_str()
     }
 
-    /// Whether the payment has a card to charge. A customer that was not created in this run is assumed to have one.
-    pub(super) fn has_card(&self, params: &Params) -> bool {
-        self.card_to_charge(params).is_some()
-            || params.text("customer").is_some_and(|id| self.customers.get(id).is_err())
-    }
-
     /// Who pays. A client that retries its whole checkout creates a second customer object for the same person. So a
     /// customer created in this run is identified by email address, not by id.
     pub(super) fn payer(&self, params: &Params) -> Payer {

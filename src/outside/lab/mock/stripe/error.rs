@@ -13,6 +13,8 @@ use crate::lab::error_format::{ErrorFormat, add_error_headers, stripe};
 pub(super) enum StripeError {
     /// The request was invalid or the card was declined. `details` are further fields of the error object.
     Rejected { error: ApiError, details: Map<String, Value> },
+    /// A rejection that the engine has recorded, so the mock must not record it a second time.
+    AlreadyRecorded(Box<Self>),
     /// The engine refused or failed the request, and has recorded that.
     Service(ApiError),
     /// The response is lost.
@@ -102,6 +104,7 @@ impl StripeError {
                 add_error_headers(&mut response, error);
                 Some(response)
             }
+            Self::AlreadyRecorded(rejection) => rejection.response(),
             Self::Service(error) => Some(ErrorFormat::Stripe.response(error)),
             Self::ConnectionReset => None,
         }

@@ -64,7 +64,7 @@ impl Account {
     /// `POST /v1/charges`.
     pub(super) fn prepare_charge(&self, params: &Params) -> Result<Payment, StripeError> {
         params.validate_charge()?;
-        if !self.has_card(params) {
+        if !self.has_known_or_assumed_card(params) {
             return Err(match params.text("customer") {
                 Some(_) => StripeError::bad_request_with_code("missing", "This customer has no card to charge.")
                     .with_field("param", "card"),
@@ -77,7 +77,7 @@ impl Account {
     /// `POST /v1/payment_intents` with `confirm=true`. After a decline the intent exists, and can be confirmed again.
     pub(super) fn prepare_intent(&mut self, params: &Params) -> Result<Payment, StripeError> {
         params.validate_intent()?;
-        if !self.has_card(params) {
+        if !self.has_known_or_assumed_card(params) {
             let message = "This PaymentIntent cannot be confirmed without a payment method.";
             return Err(StripeError::bad_request_with_code("payment_intent_unexpected_state", message));
         }
@@ -98,18 +98,20 @@ impl Account {
 
         // An unknown id fails here. The errors below include this JSON.
         let intent_json = self.render_current_intent(id)?;
+        // No confirmation paid such an intent, so this request cannot be a retry that needs a replay.
         if self.was_paid_on_creation(id) {
             return Err(StripeError::unexpected_state("confirm", intent_json));
         }
 
         let params = self.intents.get(id)?.params.with_changes(params);
         params.validate_intent()?;
-        if self.card_to_charge(&params).is_none() {
+        let has_known_card = self.card_to_charge(&params).is_some();
+        if !has_known_card {
             return Err(StripeError::unexpected_state("confirm", intent_json));
         }
 
         match self.check_card_and_build_payment(Endpoint::ConfirmIntent { id: id.to_owned() }, &params) {
-            // Accept a valid request even if its intent is already paid, because it may be a retry that needs a replay.
+            // An earlier confirmation may have paid the intent. Accept this one anyway, because a retry needs a replay.
             // The engine checks the state of the intent when the request arrives.
             Ok(payment) => Ok(payment),
             // The request is invalid, and the intent is also paid or cancelled. Report the state of the intent.
@@ -120,6 +122,12 @@ impl Account {
             }
             Err(error) => Err(error),
         }
+    }
+
+    /// A customer that was not created in this run is assumed to have a card.
+    fn has_known_or_assumed_card(&self, params: &Params) -> bool {
+        self.card_to_charge(params).is_some()
+            || params.text("customer").is_some_and(|id| self.customers.get(id).is_err())
     }
 
     fn check_card_and_build_payment(&self, endpoint: Endpoint, params: &Params) -> Result<Payment, StripeError> {
@@ -161,7 +169,7 @@ impl StripeMock {
         }
 
         let Response::Success { replayed, .. } = result else {
-            return self.failed_payment_response(result, &payment.endpoint);
+            return Err(self.payment_error(result, &payment.endpoint));
         };
 
         // Show the charge in its initial state, because a replay repeats the original response even after a refund.
@@ -180,17 +188,17 @@ impl StripeMock {
         Ok(response)
     }
 
-    fn failed_payment_response(&self, failure: Response, endpoint: &Endpoint) -> Result<BufferedResponse, StripeError> {
+    /// Translates a failure that the engine has returned, and has already recorded for the lab's report.
+    fn payment_error(&self, failure: Response, endpoint: &Endpoint) -> StripeError {
         match (failure, endpoint) {
             // The intent was already paid or cancelled when this confirmation arrived.
             (Response::Refused(Refusal::Status { .. }), Endpoint::ConfirmIntent { id }) => {
-                let rejection = StripeError::unexpected_state("confirm", self.account().render_current_intent(id)?);
-                // The engine has already recorded this rejection. `StripeMock::handle` would record `Err(rejection)` a
-                // second time, so return its finished response, which a rejection always has.
-                rejection.response().ok_or(StripeError::ConnectionReset)
+                match self.account().render_current_intent(id) {
+                    Ok(intent) => StripeError::AlreadyRecorded(StripeError::unexpected_state("confirm", intent).into()),
+                    Err(unknown_intent) => unknown_intent,
+                }
             }
-            // `StripeMock::handle` sends a `Service` error without recording it.
-            _ => Err(StripeError::Service(ApiError::from_service(failure))),
+            _ => StripeError::Service(ApiError::from_service(failure)),
         }
     }
 }

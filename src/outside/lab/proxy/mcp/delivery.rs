@@ -37,8 +37,8 @@ const UNSENT_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) struct TrackedCall {
     engine: Engine,
     client_request_id: Value,
-    /// Set when the engine accepts the call.
-    pub(super) engine_call_id: Arc<OnceLock<Ticket>>,
+    /// The engine stores its ID for the call here, when it accepts the call.
+    pub(super) ticket_slot: Arc<OnceLock<Ticket>>,
     is_cancelled: watch::Sender<bool>,
     was_delivered: AtomicBool,
     /// Read-locked by each delivery until it is sent. A cancellation waits for them all by taking the write lock.
@@ -50,7 +50,7 @@ impl TrackedCall {
         Self {
             engine,
             client_request_id,
-            engine_call_id: Arc::default(),
+            ticket_slot: Arc::default(),
             is_cancelled: watch::Sender::default(),
             was_delivered: AtomicBool::default(),
             unsent_deliveries: Arc::default(),
@@ -59,7 +59,7 @@ impl TrackedCall {
 
     /// Records the client's cancellation, and waits until it may be forwarded to the server.
     pub(super) async fn cancel_once_sent(&self) {
-        if let Some(id) = self.engine_call_id.get() {
+        if let Some(id) = self.ticket_slot.get() {
             self.engine.cancel(*id);
         }
         self.is_cancelled.send_replace(true);

@@ -4,24 +4,14 @@
 //! selected tool is *intercepted* instead: the engine decides when and how often the server gets it, and what the
 //! client gets back. The engine does that by passing the call through a simulated network.
 //!
-//! The proxy also makes calls of its own. With `--count-tool list_orders`, it calls that tool to count the effects, and
-//! keeps the response from the client.
-//!
-//! # Shutdown
-//!
-//! 1. The proxy disconnects the client if the client closes its output (`relay_client`, after a wait for responses), if
-//!    the server's output ends (`relay_server`), or if a fault breaks the connection (`intercept`).
-//! 2. `StdioLab`, which runs the proxy, notices that and tells the engine to finish the run. A signal or the lab's time
-//!    limit starts the shutdown at this step.
-//! 3. The engine delivers delayed requests, waits for the server's responses, and asks for the final count of effects.
-//! 4. The proxy's `EffectMeter` takes that count. The server's input is still open, because `--count-tool` needs it.
-//! 5. The future from `StdioProxy::start` disconnects the client if it is still connected, stops both relay tasks, and
-//!    closes the server's input.
-//! 6. That future gives the server up to [`SHUTDOWN_TIMEOUT`] to exit, and then kills it by dropping its `Process`.
+//! The proxy outlives its client. Suppose that a fault delays a call, and the client exits. The server must still get
+//! that call, and its effects must then be counted. So the server is shut down only after the run's final count.
+
+mod counter;
 
 use std::ffi::OsString;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use hyper::header::HeaderMap;
@@ -33,25 +23,28 @@ use tokio::sync::watch;
 use tokio::task::{JoinSet, spawn_blocking, yield_now};
 use tokio::time::sleep;
 
-use super::{DeliveryResult, Interception, Interceptor, POLL_INTERVAL, no_response};
-use crate::count::{CountTool, Counter};
+use self::counter::effect_counter;
+use super::{DeliveryResult, Interception, Interceptor, POLL_INTERVAL};
 use crate::evidence::{Fingerprint, object_id};
-use crate::http::BoxError;
 use crate::lab::engine::Engine;
 use crate::lab::proxy::meter::EffectMeter;
 use crate::mcp::client::Session;
 use crate::mcp::message::Message;
-use crate::mcp::pending::{PendingRequests, fresh_id};
+use crate::mcp::pending::PendingRequests;
 use crate::mcp::pipes::{Line, Pipes, start_server};
 use crate::mcp::rpc::{CALLS_MAX, too_many_calls};
 use crate::process::Process;
 
-/// How long the server may take to finish its calls after the client has gone, and then again to exit.
-pub const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
+// If the client closes its output, these four waits follow one another.
+
 /// A client may close its output and keep reading. The lab then waits up to this long for its running tool calls.
 const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// After the wait of [`HALF_CLOSE_TIMEOUT`], the client still gets responses for this long.
 const HALF_CLOSE_GRACE: Duration = Duration::from_millis(500);
+/// How long the server may take to finish its calls after the client has gone.
+const LAST_RESPONSES_TIMEOUT: Duration = SHUTDOWN_TIMEOUT;
+/// How long the server may take to exit.
+pub const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 type LineSender = Sender<String>;
 
@@ -90,12 +83,11 @@ pub(in crate::lab) struct StdioProxy {
 impl StdioProxy {
     /// Attaches to the engine. The future relays messages until the run ends, and then shuts the server down.
     pub(in crate::lab) fn start(client: Pipes, server: ServerProcess, engine: Engine) -> impl Future<Output = ()> {
-        let ServerProcess { mut process, pipes: server_pipes, tool_patterns } = server;
-        // The proxy owns the meter, which counts the server's effects by calling `--count-tool` through that same
-        // proxy.
+        let ServerProcess { process, pipes: server_pipes, tool_patterns } = server;
+        // The meter counts the server's effects, and may do so by calling a tool through this same proxy.
         let proxy = Arc::new_cyclic(|proxy| {
-            // The meter only passes the timeout to the engine, which waits that long for responses in shutdown step 3.
-            let meter = EffectMeter::new(engine.clone(), effect_counter(&engine, proxy.clone()), SHUTDOWN_TIMEOUT);
+            let meter =
+                EffectMeter::new(engine.clone(), effect_counter(&engine, proxy.clone()), LAST_RESPONSES_TIMEOUT);
             Self {
                 interceptor: Interceptor::new(engine, meter),
                 tool_patterns,
@@ -110,21 +102,30 @@ impl StdioProxy {
             relays.spawn(Arc::clone(&proxy).relay_client(client.incoming));
             relays.spawn(Arc::clone(&proxy).relay_server(server_pipes.incoming));
 
-            // Take each count that the engine asks for, up to the one that ends the run. The loop also ends if the
-            // engine can never ask again.
-            while proxy.interceptor.meter.serve_next_count_request().await {
-                if proxy.interceptor.engine.is_closing() {
-                    break;
-                }
-            }
-
-            proxy.disconnect_client();
-            relays.shutdown().await;
-            // The end of its input tells the server to exit.
-            *proxy.server_input.lock() = None;
-            let never_interrupted = AtomicBool::new(false);
-            _ = spawn_blocking(move || process.wait_for_exit(SHUTDOWN_TIMEOUT, &never_interrupted)).await;
+            proxy.count_until_run_ends().await;
+            proxy.shut_down(relays, process).await;
         }
+    }
+
+    /// Takes each count that the engine asks for. The run starts to close if the client is disconnected, a signal
+    /// arrives or the time is up. The engine then completes the calls in flight, and asks for a final count.
+    async fn count_until_run_ends(&self) {
+        while self.interceptor.meter.serve_next_count_request().await {
+            if self.interceptor.engine.is_closing() {
+                break;
+            }
+        }
+    }
+
+    async fn shut_down(&self, mut relays: JoinSet<()>, mut server: Process) {
+        self.disconnect_client();
+        // Stop the relays first, or `relay_server` would report the server's exit as unexpected.
+        relays.shutdown().await;
+
+        // The end of its input tells the server to exit. If it does not, dropping its `Process` kills it.
+        *self.server_input.lock() = None;
+        let never_interrupted = AtomicBool::new(false);
+        _ = spawn_blocking(move || server.wait_for_exit(SHUTDOWN_TIMEOUT, &never_interrupted)).await;
     }
 
     async fn relay_client(self: Arc<Self>, mut lines: Receiver<Line>) {
@@ -212,15 +213,6 @@ impl StdioProxy {
         DeliveryResult { evidence, response: Some(response.with_id(request.id())) }
     }
 
-    async fn count(&self, tool: &CountTool) -> Result<u64, BoxError> {
-        let pending = self.pending.register(fresh_id());
-        let request = tool.request(&self.count_session.lock(), pending.id, &[]);
-        self.send_to_server(request.text).await;
-        let response = pending.response.await.map_err(|_| no_response().message)?;
-        let count_json_pointer = &self.interceptor.engine.options().pointer;
-        Ok(CountTool::read_count(&response, count_json_pointer)?)
-    }
-
     async fn relay_server(self: Arc<Self>, mut lines: Receiver<Line>) {
         while let Some(line) = lines.recv().await {
             match line {
@@ -228,13 +220,15 @@ impl StdioProxy {
                 Err(error_response) => self.on_unreadable_server_line(&error_response).await,
             }
         }
+
+        // A normal shutdown stops this task before the server exits, and so never gets here.
         self.interceptor.engine.record_fatal_error("the MCP server exited unexpectedly".to_owned());
         self.pending.close();
         self.disconnect_client();
     }
 
     async fn on_server_message(&self, message: Message) {
-        // A response that `deliver_once` or `count` waits for is taken here. Any other message goes on to the client.
+        // A response to a delivery or to `--count-tool` is taken here. Any other message goes on to the client.
         let Some(message) = self.pending.deliver_or_return(message) else { return };
         self.interceptor.update_read_only_tools(&message);
         self.send_to_client(message.text).await;
@@ -279,19 +273,4 @@ impl StdioProxy {
 /// The scope in which request ids are unique. It is constant, because there is only one client.
 fn request_id_scope() -> Fingerprint {
     Fingerprint::of(())
-}
-
-fn effect_counter(engine: &Engine, proxy: Weak<StdioProxy>) -> Option<Counter> {
-    let options = engine.options();
-    let Some(tool) = options.mcp.count_tool.clone() else {
-        return options.count_command.as_ref().map(|command| Counter::command(command, &options.pointer));
-    };
-    Some(Counter::custom(move || {
-        let proxy = proxy.upgrade();
-        let tool = tool.clone();
-        async move {
-            let proxy = proxy.ok_or_else(|| tool.describe_error("the lab has stopped"))?;
-            proxy.count(&tool).await.map_err(|error| tool.describe_error(&error))
-        }
-    }))
 }

@@ -1,7 +1,7 @@
 //! The facts about a failed run that decide the wording of its advice.
 //!
 //! For example, "Check that the count covers every row" only makes sense for a real service whose effects the lab
-//! counts. The `remedies` module chooses such sentences from these facts.
+//! counts. The `*_hints` modules choose such sentences from these facts.
 
 use retryscope_core::sim::live::FaultSchedule;
 

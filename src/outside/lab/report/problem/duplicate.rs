@@ -13,10 +13,7 @@
 //! | Keys, but the mock's contract takes none | `KeylessApi`, or `CopiedToKeylessApi` if the network made the copy |
 //! | No sign of being a retry or a copy | `UnexplainedEffects` |
 //!
-//! An operation ID is the value of a field that the user has chosen to identify tasks, such as `order_id`.
-//!
-//! Sometimes the lab knows only the total, such as 3 effects instead of 2. It then compares the keys of all requests
-//! that took effect. If none had a key, for example, the problem is `NoKey`.
+//! If the lab knows only the total, such as 3 effects instead of 2, it looks for a cause that fits the whole run.
 
 use std::collections::BTreeMap;
 
@@ -24,10 +21,10 @@ use retryscope_core::model::contract::Keys;
 use retryscope_core::model::fault::ServiceOutcome;
 use retryscope_core::sim::live::Live;
 
-use super::{Problem, fault_of, is_mock};
-use crate::evidence::OperationIdComparison;
+use super::{Problem, fault_of};
+use crate::evidence::OperationIdComparison::{Different, Same};
 use crate::lab::config::options::Options;
-use crate::lab::engine::{Judgement, RepeatedEffect};
+use crate::lab::engine::{Judgement, RepeatedEffect, is_mock};
 
 impl Problem {
     pub(super) fn of_duplicate(judgement: &Judgement, simulator: &Live, options: &Options) -> Self {
@@ -54,79 +51,65 @@ impl Problem {
         if is_key_misplaced && could_key_help { Self::MisplacedKey } else { problem }
     }
 
-    /// Explains a duplicate by the keys of the two requests that took effect.
-    ///
-    /// The `key` of a request without an idempotency key holds its operation ID, if it has one. So the rule for
-    /// operation IDs must precede the rules that blame a key. `CallerChanged` applies to both, and comes first.
+    /// Explains a duplicate by the two requests that took effect.
     fn of_known_request_pair(
         pair: &RepeatedEffect,
         judgement: &Judgement,
         simulator: &Live,
         options: &Options,
     ) -> Self {
-        let RepeatedEffect { first, second, operation_id_comparison, has_same_caller } = pair;
-        let have_same_key = first.key.is_some() && first.key == second.key;
-        // The client sent one request, and the network delivered it twice.
-        let are_copies = first.call == second.call;
-        // If no request took longer than the normal latency, both copies arrived together.
-        let were_simultaneous =
-            are_copies && simulator.longest_request_delay() <= simulator.trace().scenario().network.latency;
-
         // A real service may keep separate keys for each caller, and so miss a retry that has other credentials.
-        if !is_mock(simulator) && have_same_key && !has_same_caller {
+        if !is_mock(simulator) && have_same_key_or_id(pair) && !pair.has_same_caller {
             return Self::CallerChanged;
         }
 
-        // This is `Some` only if both requests have an operation ID, and neither has an idempotency key.
-        if let Some(operation_id_comparison) = operation_id_comparison {
-            return match operation_id_comparison {
-                // A new operation ID looks like a new task. But if the run may contain a retry, such as a request after
-                // a timeout, the client may have given that retry a new ID.
-                OperationIdComparison::Different if judgement.has_possible_retry => Self::NewOperationId,
-                OperationIdComparison::Different => Self::UnexplainedEffects,
-                // A real service may deduplicate by the operation ID, but fail to do so for copies that arrive
-                // together.
-                OperationIdComparison::Same if were_simultaneous && !is_mock(simulator) => Self::KeyNotLocked,
-                OperationIdComparison::Same => Self::SameOperationId,
-            };
+        // Operation IDs are compared only if both requests have one, and neither has an idempotency key.
+        match pair.operation_id_comparison {
+            // A new operation ID looks like a new task. But if the run may contain a retry, such as a request after a
+            // timeout, the client may have given that retry a new ID.
+            Some(Different) if judgement.has_possible_retry => Self::NewOperationId,
+            Some(Different) => Self::UnexplainedEffects,
+            // A real service may deduplicate by the operation ID, but fail to do so for copies that arrive together.
+            Some(Same) if are_simultaneous_copies(pair, simulator) && !is_mock(simulator) => Self::KeyNotLocked,
+            Some(Same) => Self::SameOperationId,
+            None if have_same_key_or_id(pair) => Self::of_repeated_key(pair, simulator, options),
+            None => Self::of_missing_or_new_key(pair, simulator),
         }
+    }
 
+    /// Both requests had the same key, so the service could have recognised the second one.
+    fn of_repeated_key(pair: &RepeatedEffect, simulator: &Live, options: &Options) -> Self {
         if is_keyless_mock(simulator) {
-            // The repeated key would have prevented the duplicate. The mock ignored it only because the user passed
-            // `--at-most-once`, which tests an API without keys, and did not choose a `--contract`.
-            if have_same_key && options.at_most_once && options.has_default_contract {
+            // The mock ignored the key only because the user passed `--at-most-once`, which tests an API without keys,
+            // and did not choose a `--contract`.
+            if options.at_most_once && options.has_default_contract {
                 return Self::KeysTurnedOff;
             }
-            // The client resent its request, which is never safe with an API that has no keys.
-            if !are_copies {
-                return Self::KeylessApi;
-            }
-            // The client did all that it could: it sent one request, with a key.
-            if have_same_key {
-                return Self::CopiedToKeylessApi;
-            }
-            // That leaves copies without a key, which the next rule handles for every service.
+            return if are_copies(pair) { Self::CopiedToKeylessApi } else { Self::KeylessApi };
         }
 
-        // Without a repeated key, no service could have recognised the second request.
-        if !have_same_key {
-            return match (first.key, second.key) {
-                (None, None) if are_copies => Self::CopiedWithoutKey,
-                (None, _) | (_, None) => Self::NoKey,
-                (Some(_), Some(_)) => Self::NewKey,
-            };
-        }
-
-        // Both requests had the same key, so the service is to blame.
         let has_service_failed =
-            fault_of(simulator, first.call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
-        if were_simultaneous {
+            fault_of(simulator, pair.first.call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
+        if are_simultaneous_copies(pair, simulator) {
             Self::KeyNotLocked
         } else if is_mock(simulator) && has_service_failed {
             // A fault made the first request fail after its effect, and the mock did not keep the key.
             Self::KeyReleased
         } else {
             Self::KeyIgnored
+        }
+    }
+
+    /// Without a repeated key, no service could have recognised the second request.
+    fn of_missing_or_new_key(pair: &RepeatedEffect, simulator: &Live) -> Self {
+        // The client resent its request, which no key would have made safe with this API.
+        if is_keyless_mock(simulator) && !are_copies(pair) {
+            return Self::KeylessApi;
+        }
+        match (pair.first.key, pair.second.key) {
+            (None, None) if are_copies(pair) => Self::CopiedWithoutKey,
+            (None, _) | (_, None) => Self::NoKey,
+            (Some(_), Some(_)) => Self::NewKey,
         }
     }
 
@@ -146,25 +129,39 @@ impl Problem {
             return Self::KeylessApi;
         }
 
-        let key_by_call: BTreeMap<_, _> = simulator.charges().iter().map(|entry| (entry.call, entry.key)).collect();
-        let are_all_keyed = key_by_call.values().all(Option::is_some);
-        let distinct_key_count = simulator.keys();
-        let keyed_call_count = simulator.calls_keyed();
-        let each_call_has_own_key = distinct_key_count == keyed_call_count;
-        let calls_with_effect = key_by_call.len();
-        if calls_with_effect < 2 {
+        let keys_of_calls_with_effect: BTreeMap<_, _> =
+            simulator.charges().iter().map(|entry| (entry.call, entry.key)).collect();
+        let are_all_effects_keyed = keys_of_calls_with_effect.values().all(Option::is_some);
+        let distinct_keys_in_run = simulator.keys();
+        let keyed_calls_in_run = simulator.calls_keyed();
+        if keys_of_calls_with_effect.len() < 2 {
             // There is no second call whose key could be compared.
             Self::UnexplainedEffects
-        } else if key_by_call.values().all(Option::is_none) {
+        } else if keys_of_calls_with_effect.values().all(Option::is_none) {
             Self::NoKey
-        } else if are_all_keyed && each_call_has_own_key {
+        } else if are_all_effects_keyed && distinct_keys_in_run == keyed_calls_in_run {
             Self::NewKey
-        } else if are_all_keyed && distinct_key_count == 1 {
+        } else if are_all_effects_keyed && distinct_keys_in_run == 1 {
             Self::KeyIgnored
         } else {
             Self::UnexplainedEffects
         }
     }
+}
+
+/// The `key` of a request without an idempotency key holds its operation ID, if it has one.
+fn have_same_key_or_id(pair: &RepeatedEffect) -> bool {
+    pair.first.key.is_some() && pair.first.key == pair.second.key
+}
+
+/// Whether the client sent one request, and the network delivered it twice.
+const fn are_copies(pair: &RepeatedEffect) -> bool {
+    pair.first.call == pair.second.call
+}
+
+/// If no request took longer than the normal latency, both copies arrived together.
+fn are_simultaneous_copies(pair: &RepeatedEffect, simulator: &Live) -> bool {
+    are_copies(pair) && simulator.longest_request_delay() <= simulator.trace().scenario().network.latency
 }
 
 /// Whether the service is a mock that does not support idempotency keys.

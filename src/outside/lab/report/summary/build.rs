@@ -2,19 +2,12 @@
 //!
 //! For example, the run's result says "2 charges", and the engine's [`Judgement`] has the evidence: the retry had a new
 //! key. This file combines the two in a [`RunSummary`], and adds the advice to pin the key.
-//!
-//! The summary is built without knowing in which of two ways the run will be judged:
-//!
-//! - As a *single run*, it must have the outcome that its scenario file expects, if the file names one.
-//! - As a *table row*, it is judged without that expectation. `--faults` prints such a table, with one run per fault.
-//!
-//! So if the file expects a duplicate, the run with 2 charges passes as a single run, but fails as a table row.
 
-use retryscope_core::model::Text;
 use retryscope_core::trace::Report;
 
-use super::{COMPLETION_UNCHECKED, ExpectationSource, ExpectedEffects, RunSummary, Sources, UncheckedCompletion};
+use super::{ExpectationSource, ExpectedEffects, RunSummary, Sources};
 use crate::evidence::Expectation;
+use crate::lab::config::options::Options;
 use crate::lab::engine::{Baseline, Engine, Judgement, TestShortfall};
 use crate::lab::report::advice::AdviceContext;
 use crate::lab::report::problem::Problem;
@@ -28,25 +21,19 @@ impl RunSummary {
         let client_report = typed_client_report(engine, &result);
         let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, client_report) };
         if let Some(judgement) = engine.judgement() {
-            summary.copy_evidence(&judgement);
-            // `--at-most-once` also allows a task to have no effect. Its check reads the evidence that was just copied.
-            if engine.options().at_most_once {
-                summary.judge_at_most_once();
-            }
+            summary.add_evidence(&judgement, engine.options());
 
-            // The advice and the note depend on whether the run fails, so they must follow the steps above.
+            // The evidence has decided whether the run passes. These steps do not change that.
             let context = AdviceContext::of(engine, &judgement);
-            summary.add_advice(engine, &judgement, &context);
+            summary.advice = summary.problem_to_explain(engine, &judgement).map(|problem| problem.advice(&context));
             if judgement.is_completion_unchecked {
-                summary.note_unchecked_completion(engine, &context);
+                summary.mark_pass_as_provisional(engine, &context);
             }
             summary.baseline = judgement.baseline_for_later_runs;
         }
 
-        // If the client is a test suite, add its result last. From then on, `failure()` describes the whole suite
-        // instead of this run.
-        summary.suite = SuiteResult::of(engine, &summary);
-        summary
+        // If the client is a test suite, the result of the whole suite overrides that of this run, so it comes last.
+        Self { suite: SuiteResult::of(engine, &summary), ..summary }
     }
 
     fn without_evidence(result: LabResult, report: Option<Report>) -> Self {
@@ -72,7 +59,7 @@ impl RunSummary {
         }
     }
 
-    fn copy_evidence(&mut self, judgement: &Judgement) {
+    fn add_evidence(&mut self, judgement: &Judgement, options: &Options) {
         let Judgement { assessment, shortfall, .. } = judgement;
         // These say how the lab told the tasks apart, and how it learned of the effects: `Observed` or `Inferred`.
         self.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
@@ -86,42 +73,20 @@ impl RunSummary {
         self.request_facts = RequestFacts::of(judgement);
         self.at_most_once_violation = judgement.at_most_once_violation;
         self.has_possible_retry = judgement.has_possible_retry;
+
+        if options.at_most_once {
+            self.passes_at_most_once = Some(self.evidence_satisfies_at_most_once());
+        }
     }
 
-    fn add_advice(&mut self, engine: &Engine, judgement: &Judgement, context: &AdviceContext<'_>) {
+    fn problem_to_explain(&self, engine: &Engine, judgement: &Judgement) -> Option<Problem> {
         // An error in the lab or the real service has its own message, and needs no advice.
-        if self.result.trouble.is_some() {
-            return;
+        let has_lab_error = self.result.trouble.is_some();
+        // Even a duplicate that the scenario file expects needs advice, because it fails in the table of `--faults`.
+        if has_lab_error || self.failure_in_fault_table().is_none() {
+            return None;
         }
-        // Prepare advice if the run would fail as a table row, even if it passes as a single run.
-        if self.failure_in_fault_table().is_some() {
-            let problem = engine.inspect(|simulator, _| Problem::of(self, judgement, simulator, engine.options()));
-            self.advice = problem.map(|problem| problem.advice(context));
-        }
-    }
-
-    /// Marks a pass as provisional, because the client has never been seen to complete its task.
-    ///
-    /// For example, a request is lost, and the client gives up. `--at-most-once` allows that, so even a client that
-    /// never works would pass. The `lab` command can then run the client again without a fault. If the client does not
-    /// complete then either, this run fails after all.
-    fn note_unchecked_completion(&mut self, engine: &Engine, context: &AdviceContext<'_>) {
-        // A run that fails in both ways has no pass to mark.
-        let setup = engine.setup();
-        let fails_as_table_row = self.failure_in_fault_table().is_some();
-        let fails_as_single_run = || self.failure(setup.scenario.expect.as_ref()).is_some();
-        if fails_as_table_row && fails_as_single_run() {
-            return;
-        }
-        // Under a test suite, only the suite's result counts.
-        if engine.lock_suite().is_active() {
-            return;
-        }
-
-        self.result.notes.push(Text::new(COMPLETION_UNCHECKED));
-        // Prepare advice now, in case this run fails after all.
-        let fallback_advice = Problem::Shortfall(TestShortfall::FailsWithoutFault).advice(context);
-        self.unchecked_completion = Some(UncheckedCompletion { fallback_advice });
+        engine.inspect(|simulator, _| Problem::of(self, judgement, simulator, engine.options()))
     }
 }
 

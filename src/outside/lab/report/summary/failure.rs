@@ -1,21 +1,12 @@
 //! Decides whether a run of the lab passes, from the result and the evidence in its [`RunSummary`].
 //!
 //! By default, a run passes if each task took effect exactly once, the fault hit a write, and no retry had a *defect*,
-//! such as a lost field. Two options change that:
+//! such as a lost field. The user can change that in three ways:
 //!
-//! | The run has | Default | `--at-most-once` | `--strict` |
-//! |---|---|---|---|
-//! | A task without an effect | Fails | Passes, unless reported as "completed" | Fails |
-//! | A task that took effect, but was reported as "failed" | Passes | Fails | Fails |
-//! | An injected delay that was too short to provoke a retry | Passes | Fails | Fails |
-//!
-//! For example, a request is lost, and the client reports "unknown" without resending. That fails by default, and
-//! passes with `--at-most-once`.
-//!
-//! `--strict` also requires that a fault touched every task.
-//!
-//! A scenario file can expect a particular outcome, even a duplicate. The parameter `scenario_expect` holds that
-//! expectation, which then replaces the rule of exactly one effect.
+//! - `--at-most-once` lets a task stay undone. For example, a request is lost, and the client reports "unknown" without
+//!   resending. That fails by default, and passes with this option.
+//! - `--strict` adds the three rules of `strict_failure`.
+//! - A scenario file can expect another outcome, even a duplicate. The parameter `scenario_expect` holds that outcome.
 
 use retryscope_core::model::number::counted;
 use retryscope_core::model::scenario::Expect;
@@ -36,29 +27,24 @@ impl RunSummary {
 
     /// Why this one run fails. If there are several reasons, the first one below is returned.
     pub(in crate::lab::report) fn failure_ignoring_suite(&self, scenario_expect: Option<&Expect>) -> Option<String> {
-        // A defective retry fails the run. An unexpected duplicate is worse, so it is left for `outcome_failure`.
+        self.retry_failure(scenario_expect)
+            .or_else(|| self.at_most_once_failure())
+            .or_else(|| self.outcome_failure(scenario_expect))
+            .or_else(|| self.untested_write_failure())
+            .or_else(|| self.strict_failure(scenario_expect))
+    }
+
+    fn retry_failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
+        let defect = self.request_facts.retry_defect()?;
+        // An unexpected duplicate is worse than the defect, so it is left for `outcome_failure`.
         let is_unexpected_duplicate = self.is_duplicate() && scenario_expect.is_none();
-        if !is_unexpected_duplicate && let Some(defect) = self.request_facts.retry_defect() {
-            return Some(defect.reason());
-        }
+        if is_unexpected_duplicate { None } else { Some(defect.reason()) }
+    }
 
-        // The engine has already checked the rules of `--at-most-once`, such as that the client's report is true.
-        if let Some(violation) = self.at_most_once_violation {
-            return Some(format!("--at-most-once: {}", violation.reason()));
-        }
-
-        if let Some(reason) = self.outcome_failure(scenario_expect) {
-            return Some(reason);
-        }
-
-        // A *shortfall* is a reason why the run tested too little. It fails the run here if the write may not have been
-        // tested at all, as when the fault only hit a login.
-        if let Some(shortfall) = self.shortfall
-            && shortfall.may_leave_write_untested()
-        {
-            return Some(shortfall.reason());
-        }
-        self.strict_failure(scenario_expect)
+    /// `--at-most-once` has rules of its own. A violation is a false report, such as "failed" despite an effect, or
+    /// weak evidence, such as uncounted effects or an injected delay that was too short to provoke a retry.
+    fn at_most_once_failure(&self) -> Option<String> {
+        self.at_most_once_violation.map(|violation| format!("--at-most-once: {}", violation.reason()))
     }
 
     /// Checks that the run has the outcome that its scenario expects, or by default exactly one effect per task.
@@ -68,9 +54,16 @@ impl RunSummary {
         if is_missing_effect_excused { None } else { self.result.failure(scenario_expect) }
     }
 
-    /// Records whether the run satisfies `--at-most-once`: no task took effect twice, and nothing else is wrong. This
-    /// is called while the summary is built, if the user passed that option.
-    pub(super) fn judge_at_most_once(&mut self) {
+    /// A *shortfall* is a reason why the run tested too little, as when the fault only hit a login. One shortfall
+    /// passes here: a delay that was too short, because that delay did reach the write.
+    fn untested_write_failure(&self) -> Option<String> {
+        let shortfall = self.shortfall?;
+        shortfall.may_leave_write_untested().then(|| shortfall.reason())
+    }
+
+    /// The value for `passes_at_most_once`: no task took effect twice, and nothing else is wrong. Even a short delay
+    /// counts against the run, because it does not show whether the client resends after a timeout.
+    pub(super) const fn evidence_satisfies_at_most_once(&self) -> bool {
         let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
         let has_allowed_verdict = match verdict {
             Some(Verdict::ExactlyOnce) => true,
@@ -82,7 +75,7 @@ impl RunSummary {
             || self.request_facts.retry_defect().is_some()
             || self.shortfall.is_some()
             || self.at_most_once_violation.is_some();
-        self.passes_at_most_once = Some(has_allowed_verdict && !has_other_problem);
+        has_allowed_verdict && !has_other_problem
     }
 
     pub(super) fn is_duplicate(&self) -> bool {

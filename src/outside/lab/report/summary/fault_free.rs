@@ -6,7 +6,7 @@
 //! After a run with a fault, it shows that the client works at all. For example, a client that reports "unknown" after
 //! a lost request passes `--at-most-once`, but so would a client that always reports that. The steps are:
 //!
-//! 1. [`RunSummary::new`] lets the run pass for now, with a note, and `needs_fault_free_run` returns true.
+//! 1. `mark_pass_as_provisional` lets the run pass for now, with a note, and `needs_fault_free_run` returns true.
 //! 2. The `lab` command makes the fault-free run, and passes it to `apply_fault_free_run`.
 //! 3. The note is removed. If the client did not complete its task even then, the run with the fault fails.
 
@@ -14,10 +14,16 @@ use retryscope_core::model::Text;
 use retryscope_core::model::text::capital;
 use retryscope_core::trace::{Report, Verdict};
 
-use super::{COMPLETION_UNCHECKED, RunSummary, UncheckedCompletion};
+use super::{RunSummary, UncheckedCompletion};
 use crate::evidence::Expectation;
 use crate::lab::engine::{Engine, TestShortfall};
+use crate::lab::report::advice::AdviceContext;
+use crate::lab::report::problem::Problem;
 use crate::lab::report::result::LabResult;
+
+/// The note on a run with an [`UncheckedCompletion`].
+const COMPLETION_UNCHECKED: &str = "The client did not report completed, and it was not checked that it completes \
+    without a fault. To check that, run it with --faults and include none.";
 
 impl Engine {
     /// Prepares the current run from a fault-free run. Call this before the first request.
@@ -48,6 +54,26 @@ impl Engine {
 }
 
 impl RunSummary {
+    /// Call this if the client has never been seen to complete its task.
+    pub(super) fn mark_pass_as_provisional(&mut self, engine: &Engine, context: &AdviceContext<'_>) {
+        // The run may be judged with or without the outcome that its scenario file expects.
+        let setup = engine.setup();
+        let fails_either_way =
+            self.failure_in_fault_table().is_some() && self.failure(setup.scenario.expect.as_ref()).is_some();
+        if fails_either_way {
+            return;
+        }
+        // Under a test suite, only the suite's result counts.
+        if engine.lock_suite().is_active() {
+            return;
+        }
+
+        self.result.notes.push(Text::new(COMPLETION_UNCHECKED));
+        // Prepare advice now, in case this run fails after all.
+        let fallback_advice = Problem::Shortfall(TestShortfall::FailsWithoutFault).advice(context);
+        self.unchecked_completion = Some(UncheckedCompletion { fallback_advice });
+    }
+
     pub(crate) const fn needs_fault_free_run(&self) -> bool {
         self.unchecked_completion.is_some()
     }

@@ -21,63 +21,79 @@ const SHRINK_RESPONSE_TIMES: u32 = 20;
 /// How often a duplicated operation is run alone. A busy machine can reorder its requests, and so hide the duplicate.
 const ISOLATION_TRIES: usize = 3;
 
+/// The starting point of a search for a shorter history.
+struct Search {
+    failing_steps: Vec<Step>,
+    /// The number of an operation whose responses were wrong.
+    suspect: Option<usize>,
+    /// How long the next trial is expected to take.
+    trial_time: Duration,
+    deadline: Instant,
+}
+
 impl Runner<'_> {
     /// If [`Check::History`] has failed, tries shorter histories while time and requests last.
     pub(in crate::probe::checks) async fn shrink_history(&mut self) {
         let Some(defect) = judge::finding_of(Check::History, &self.observations).defect else { return };
-        // Shrinking explains nothing if the defect does not depend on the history, as when a plain retry duplicates.
+        // Shrinking explains nothing if any history would show the defect, as when even a plain retry duplicates.
         if judge::has_general_cause(defect, &self.observations) {
             return;
         }
 
-        // A defect that no other check has found may come from having several keys in use. If one key overwrites
-        // another, a retry may run again, or get another operation's response.
-        let is_only_in_history = !self.other_check_found(defect);
+        let time_limit = SHRINK_TIME + SHRINK_RESPONSE_TIMES * self.observations.response_time_estimate;
+        if self.other_check_found(defect) {
+            // For example, plain retries work, but the check with concurrent requests has found a duplicate too. A
+            // short history then adds less, so it gets half the time.
+            let search = self.start_search(time_limit / 2);
+            self.try_shorter_plans(search, defect).await;
+        } else {
+            self.shrink_new_defect(defect, time_limit).await;
+        }
+    }
+
+    /// Only the history has shown this defect, so two likely causes are tested before the general search.
+    async fn shrink_new_defect(&mut self, defect: Defect, time_limit: Duration) {
+        // If one key overwrites another, a retry may run again, or get another operation's response.
         let may_be_key_clash = matches!(defect, Defect::Duplicate | Defect::OtherResult | Defect::WrongReplay);
-        if is_only_in_history && may_be_key_clash && self.reproduce_without_overlap(defect).await {
+        if may_be_key_clash && self.reproduce_without_overlap(defect).await {
             return;
         }
 
-        // If another check has shown this defect already, a short history adds less, so it gets half the time.
-        let budget = SHRINK_TIME + SHRINK_RESPONSE_TIMES * self.observations.response_time_estimate;
-        let deadline = Instant::now() + if is_only_in_history { budget } else { budget / 2 };
-        let failed_trial = &self.observations.trials_of(Check::History)[0];
-        let trial_time = failed_trial.last().ended_at.saturating_sub(failed_trial.first().sent_at);
-
-        // For a duplicate that no other check has found, first try the steps of the suspect operation alone.
-        let mut steps = self.planned_history();
-        let suspect = self.suspect_operation(failed_trial, &steps);
-        if is_only_in_history
-            && defect == Defect::Duplicate
-            && let Some(suspect) = suspect
-            && let Some(suspect_steps) = self.reproduce_duplicate_alone(&steps, suspect).await
+        // A duplicate may need only the steps of a single operation.
+        let mut search = self.start_search(time_limit);
+        if defect == Defect::Duplicate
+            && let Some(suspect) = search.suspect
+            && let Some(suspect_steps) = self.reproduce_duplicate_alone(&search.failing_steps, suspect).await
         {
-            steps = suspect_steps;
+            search.failing_steps = suspect_steps;
         }
 
-        self.try_shorter_plans(&steps, suspect, defect, deadline, trial_time).await;
+        self.try_shorter_plans(search, defect).await;
     }
 
-    /// Tries shorter versions of `steps` in turn. Whenever a plan fails too, goes on with the shorter versions of that
-    /// plan. Stops if another trial as long as the latest would miss the deadline.
-    async fn try_shorter_plans(
-        &mut self,
-        steps: &[Step],
-        suspect: Option<usize>,
-        defect: Defect,
-        deadline: Instant,
-        mut latest_trial_time: Duration,
-    ) {
-        let mut candidates = history::shorter_plans(steps, suspect).into_iter();
+    fn start_search(&self, time_limit: Duration) -> Search {
+        let deadline = Instant::now() + time_limit;
+        let failed_trial = &self.observations.trials_of(Check::History)[0];
+        let trial_time = failed_trial.last().ended_at.saturating_sub(failed_trial.first().sent_at);
+        let failing_steps = self.planned_history();
+        let suspect = self.suspect_operation(failed_trial, &failing_steps);
+        Search { failing_steps, suspect, trial_time, deadline }
+    }
+
+    /// Tries shorter versions of the failing steps in turn. Whenever a plan fails too, goes on with the shorter
+    /// versions of that plan. Stops if another trial as long as the latest would miss the deadline.
+    async fn try_shorter_plans(&mut self, search: Search, defect: Defect) {
+        let Search { failing_steps, suspect, mut trial_time, deadline } = search;
+        let mut candidates = history::shorter_plans(&failing_steps, suspect).into_iter();
         while let Some(candidate) = candidates.next() {
             let start = Instant::now();
-            if start + latest_trial_time > deadline || !self.has_budget_for_history(&candidate) {
+            if start + trial_time > deadline || !self.has_budget_for_history(&candidate) {
                 return;
             }
             if self.reproduce_with(&candidate, defect).await {
                 candidates = history::shorter_plans(&candidate, suspect).into_iter();
             }
-            latest_trial_time = start.elapsed();
+            trial_time = start.elapsed();
         }
     }
 
@@ -98,7 +114,6 @@ impl Runner<'_> {
         other_checks.any(|check| judge::finding_of(*check, &self.observations).defect == Some(defect))
     }
 
-    /// The number of an operation in `steps` whose responses in `trial` were wrong.
     fn suspect_operation(&self, trial: &Trial, steps: &[Step]) -> Option<usize> {
         // Keys appear in a trial in the order in which the plan first uses its operations.
         let position = judge::suspect_key_position(trial, &self.observations)?;
@@ -132,7 +147,7 @@ impl Runner<'_> {
             self.send(Role::First, request).await;
         }
         self.count_until_effects_reach(OPERATION_COUNT as u64).await;
-        self.retry_until_usual_answer(&requests[0]).await;
+        self.retry_until_final_answer(&requests[0]).await;
         self.finish_trial(Check::History, OPERATION_COUNT as u64).await;
         self.keep_if_reproduced(previous, defect)
     }

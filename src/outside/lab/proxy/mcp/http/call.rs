@@ -49,6 +49,7 @@ impl HeldCall {
         // A fault may deliver the call again after the client has its response. That delivery must not keep the
         // client's stream open, so deliveries only get a weak sender.
         let early = EarlyEvents { headers: headers_sender, events: events.downgrade() };
+        // Keep the original `early` here, because `changed()` would also return if every sender were dropped.
         let mut running = Box::pin(Arc::clone(&self).run(early.clone()));
 
         // Wait until the call ends, or the first early event arrives.
@@ -57,26 +58,34 @@ impl HeldCall {
             _ = stream_headers.changed() => None,
         };
         let headers_if_streaming = stream_headers.borrow().clone();
-        let Some(headers) = headers_if_streaming else {
-            // No early event arrived, so the call has ended.
-            return self.whole_reply(result_if_ended.ok_or_else(reset)?);
-        };
+        match (headers_if_streaming, result_if_ended) {
+            (None, Some(result)) => self.whole_reply(result),
+            (Some(headers), result_if_ended) => {
+                tokio::spawn(self.end_stream_with_call(result_if_ended, running, events));
+                let mut reply = body.into_reply();
+                *reply.headers_mut() = headers;
+                Ok(reply)
+            }
+            // This cannot happen, because the wait above ends only with headers or a result.
+            (None, None) => Err(reset()),
+        }
+    }
 
-        // An early event arrived. Start the client's stream now, and end it in the background.
-        tokio::spawn(async move {
-            if let Some(result) = result_if_ended {
-                // The result came right behind the early event.
-                return self.end_stream(result, &events).await;
-            }
-            // The call is still running. Wait for its result, unless the client leaves first.
-            tokio::select! {
-                result = running => self.end_stream(result, &events).await,
-                () = events.closed() => {}
-            }
-        });
-        let mut reply = body.into_reply();
-        *reply.headers_mut() = headers;
-        Ok(reply)
+    /// Ends the client's stream as soon as the call has a result, unless the client leaves first.
+    async fn end_stream_with_call(
+        self: Arc<Self>,
+        result_if_ended: Option<Interception<FinalResponse>>,
+        running: impl Future<Output = Interception<FinalResponse>>,
+        events: EventSender,
+    ) {
+        // The result may have come right behind the early event.
+        if let Some(result) = result_if_ended {
+            return self.end_stream(result, &events).await;
+        }
+        tokio::select! {
+            result = running => self.end_stream(result, &events).await,
+            () = events.closed() => {}
+        }
     }
 
     /// Runs the call through the fault plan.

@@ -1,0 +1,100 @@
+//! Hints for a failed run of the lab, on how to aim and time the fault.
+//!
+//! For example, the fault hit `POST /login` instead of `POST /orders`. The option `--match` selects the requests that
+//! count as writes, so the hint is to pass that option, or to narrow it if the user has passed it already.
+//!
+//! A hint that does not apply is empty, and is left out of the advice.
+
+use retryscope_core::model::SimDuration;
+
+use super::context::{AdviceContext, ServiceKind};
+use crate::lab::config::options::MatchOption;
+use crate::lab::engine::{LossMode, TestShortfall};
+
+impl AdviceContext<'_> {
+    /// For a run in which no request counted as a write.
+    pub(super) const fn no_write_matched_hint(&self) -> &'static str {
+        if matches!(self.service, ServiceKind::PaymentMock) {
+            return "";
+        }
+        match self.options.match_option {
+            MatchOption::Omitted => "If the write is not a POST, select it with --match.",
+            // `NoCommandLine` means that the lab is used as a library, whose caller may also have selected requests.
+            MatchOption::Passed | MatchOption::NoCommandLine => "Check --match.",
+        }
+    }
+
+    /// For a run in which another request, such as a login, may have been taken for the write.
+    pub(super) const fn narrow_match_hint(&self) -> &'static str {
+        if self.options.match_option.is_passed() {
+            "Narrow --match to the write, by its path or by text in its body."
+        } else {
+            "Select the write with --match."
+        }
+    }
+
+    /// How to show the lab which request writes. The lab can learn that from a run without a fault, which the user gets
+    /// by including `none` in `--faults`.
+    pub(super) const fn identify_write_hint(&self) -> &'static str {
+        if self.has_fault_free_run {
+            // That run has not helped, so only `--match` is left.
+            self.narrow_match_hint()
+        } else if self.options.match_option.is_passed() {
+            "Use --faults and include none, so that the lab learns which request writes."
+        } else {
+            "Use --faults and include none, so that the lab learns which request writes. Or select the write with \
+             --match."
+        }
+    }
+
+    /// For a run in which no fault touched one of the tasks. `--every` and `--probability` repeat the fault, for
+    /// example on every third write.
+    pub(super) const fn reach_other_tasks_hint(&self) -> &'static str {
+        if self.has_custom_fault_schedule {
+            "Inject the fault more often: lower --every, or raise --probability."
+        } else if self.options.match_option.is_passed() {
+            "Narrow --match to one task, or repeat the fault with --every."
+        } else {
+            "Exclude other requests with --match, or repeat the fault with --every."
+        }
+    }
+
+    /// For a run that ended before the request that was to get the fault.
+    pub(super) const fn inject_sooner_hint(&self) -> &'static str {
+        if self.options.match_option.is_passed() {
+            "Lower --every or the scenario's call number, raise --probability, or check that --match fits the write."
+        } else {
+            "Lower --every or the scenario's call number, raise --probability, or select the write with --match."
+        }
+    }
+
+    /// For a client that waited until an injected delay was over, and so never retried.
+    pub(super) fn lengthen_delay_hint(&self) -> String {
+        let Some(TestShortfall::ClientOutlastedDelay(delay)) = self.shortfall else { return String::new() };
+
+        // Suggest about half the delay as a timeout: 4 s for a delay of 9 s, or 450 ms for one of 900 ms.
+        let half_ms = delay.as_ms() / 2;
+        let limit_ms = if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) };
+        let limit = SimDuration::ms(limit_ms).human();
+        let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
+
+        // `--time-scale` lengthens every fault under test, and not only this delay. At 1, an outage lasts so long that
+        // most clients give up, which only `--at-most-once` allows. Otherwise, suggest no more than the delay needs.
+        let are_faults_shortened = self.time_scale < 1.0;
+        let is_undone_task_allowed = self.options.at_most_once;
+        if are_faults_shortened && is_undone_task_allowed {
+            format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
+        } else {
+            format!("Raise --time-scale until the delay is longer than the client waits. Or {shorten}.")
+        }
+    }
+
+    /// For a client that was still running at the time limit, which `--for` sets.
+    pub(super) const fn timeout_hint(&self) -> &'static str {
+        match self.loss_mode {
+            // After a lost message, the lab holds the connection open. A reset would end the client's wait.
+            LossMode::Hold => "Give its requests a timeout, raise --for, or pass --lost reset.",
+            LossMode::Reset | LossMode::Session | LossMode::Resume => "Give its requests a timeout, or raise --for.",
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! Hints for a failed run of the lab, on where to find the client's operation IDs and idempotency keys.
+//!
+//! The option `--key` serves for both. `--key order_id` names the task field, and so tells tasks apart. If the name
+//! suggests an idempotency key, as in `--key idempotency_key`, the lab may also read the key from there.
+//!
+//! A hint that does not apply is empty or `None`, and is left out of the advice.
+
+use super::context::{AdviceContext, ServiceKind};
+use crate::lab::engine::key::Protocol;
+use crate::lab::report::problem::Problem;
+
+impl AdviceContext<'_> {
+    /// For a run in which the lab could not tell a retry from a second task.
+    pub(super) const fn name_tasks_hint(&self) -> &'static str {
+        if self.options.key.is_some() {
+            "Change --key to a field that every request has, and that differs between tasks."
+        } else {
+            "Pass --key with a field that names the task."
+        }
+    }
+
+    /// For a request that looks like a retry with a field missing, but that may be a second task.
+    pub(super) const fn separate_tasks_hint(&self) -> &'static str {
+        if self.options.key.is_some() {
+            ""
+        } else {
+            "If the two requests are different tasks, pass --key with a header or query parameter that names the task."
+        }
+    }
+
+    /// For a duplicate that the real API might have prevented, by recognising the operation ID. With
+    /// `--contract keyed`, the mock of `--any-path` does so too.
+    pub(super) const fn deduplicate_by_operation_id_hint(&self) -> &'static str {
+        if matches!(self.service, ServiceKind::AnyPath) && self.options.has_default_contract {
+            "If the real API does deduplicate by that field, pass --contract keyed."
+        } else {
+            ""
+        }
+    }
+
+    /// Says where a misplaced key was and where it belongs, as in "The key in X does not count. Send the key in Y."
+    pub(super) fn move_key_hint(&self) -> &str {
+        self.misplaced_key_advice.as_deref().unwrap_or_default()
+    }
+
+    /// For a duplicate whose idempotency key was in the wrong header or field.
+    pub(super) fn misplaced_key_hints(&self) -> [&str; 3] {
+        // If the user chose the expected place with `--key`, that option may be wrong instead of the client. But the
+        // mock payment API and a vendor's contract, such as `square`, have their own rules for where the key belongs.
+        let has_own_rule = self.has_vendor_contract || matches!(self.service, ServiceKind::PaymentMock);
+        let may_option_be_wrong = self.options.key.is_some() && !has_own_rule;
+        [
+            self.move_key_hint(),
+            "If an SDK puts it there, check its version and how you pass the key.",
+            if may_option_be_wrong {
+                "If the API does read it there, change --key to the name of that place."
+            } else {
+                ""
+            },
+        ]
+    }
+
+    /// For a retry that has no key, but repeats an ID, such as in the field `$insert_id`. That field may be an
+    /// idempotency key that the lab does not know, so the hint suggests passing its name to `--key`.
+    pub(super) fn repeated_id_hint(&self, problem: Problem) -> Option<String> {
+        let place = self.repeated_id_places.first()?;
+        if !self.could_unknown_key_help(problem) {
+            return None;
+        }
+        // There is nothing to suggest if the user has already passed this name, or the contract names the key.
+        let is_name_passed = self.options.key.as_ref().is_some_and(|name| name.eq_ignore_ascii_case(place.name()));
+        if is_name_passed || self.has_vendor_contract {
+            return None;
+        }
+
+        // A shell would expand a name such as `$insert_id`.
+        let quote = if place.name().contains('$') { "'" } else { "" };
+        let key = format!("--key {quote}{}{quote}", place.name());
+        let contract = if self.options.has_default_contract { " --contract keyed" } else { "" };
+        let remedy = match self.service {
+            ServiceKind::AnyPath => format!("If the real API deduplicates by it, use {key}{contract}"),
+            ServiceKind::PaymentMock => format!("If the real API deduplicates by it, use --any-path {key}{contract}"),
+            ServiceKind::Upstream => {
+                format!("If the service should deduplicate by it, test that with `retryscope probe` and {key}")
+            }
+        };
+        Some(format!("The retry repeated an ID in {}. {remedy}.", place.describe(Protocol::Http)))
+    }
+
+    /// Whether the problem might go away if the repeated ID were treated as an idempotency key.
+    const fn could_unknown_key_help(&self, problem: Problem) -> bool {
+        match problem {
+            // The lab saw no idempotency key. At most it saw an operation ID such as `order_id`, which is not a key.
+            Problem::NoKey | Problem::SameOperationId | Problem::NewOperationId => true,
+            // If the user passed no `--contract`, the lab has only assumed that the real API has no keys.
+            Problem::KeylessApi => self.options.has_default_contract,
+            _ => false,
+        }
+    }
+}

@@ -1,0 +1,233 @@
+//! Chooses the one problem to report, if a failed run shows several.
+//!
+//! For example, the lab stops a client at the time limit while its write has no response, and the task has no effect.
+//! The problem is `StoppedDuringWrite`, because that may explain the missing effect too.
+//!
+//! The facts come from the `summary`, which is the report for the user, and from the engine's `judgement`. Its
+//! *shortfall* is a reason why the run tested too little, such as a fault that hit only a login.
+
+use retryscope_core::sim::live::Live;
+use retryscope_core::trace::{OutcomeKind, Verdict};
+
+use super::Problem;
+use super::missing_effect::has_stored_error;
+use crate::evidence::Doubt;
+use crate::lab::config::options::Options;
+use crate::lab::engine::{AtMostOnceViolation, Judgement, TestShortfall};
+use crate::lab::report::result::LabResult;
+use crate::lab::report::summary::RunSummary;
+
+impl Problem {
+    /// The first problem that is found wins. Returns `None` if the run has none.
+    pub(in crate::lab::report) fn of(
+        summary: &RunSummary,
+        judgement: &Judgement,
+        simulator: &Live,
+        options: &Options,
+    ) -> Option<Self> {
+        Self::of_interference_by_proxy(summary, judgement)
+            .or_else(|| Self::of_bad_retry_or_duplicate(summary, judgement, simulator, options))
+            .or_else(|| Self::of_time_limit(&summary.result, judgement))
+            .or_else(|| Self::of_refusal(summary, judgement, options))
+            .or_else(|| Self::of_stuck_count(summary, judgement))
+            .or_else(|| Self::of_unsent_or_missed_write(&summary.result, judgement, options))
+            .or_else(|| Self::of_outcome(summary, judgement, simulator, options))
+    }
+
+    fn of_interference_by_proxy(summary: &RunSummary, judgement: &Judgement) -> Option<Self> {
+        // The proxy holds up each write while it counts the effects, which can cause a timeout.
+        if judgement.harmful_count_delay.is_some() {
+            return Some(Self::Inconclusive(Doubt::SlowCount));
+        }
+        // The proxy replaces the Host header, which can break a signature.
+        if summary.doubts.contains(&Doubt::HostRewritten) {
+            return Some(Self::Inconclusive(Doubt::HostRewritten));
+        }
+        None
+    }
+
+    fn of_bad_retry_or_duplicate(
+        summary: &RunSummary,
+        judgement: &Judgement,
+        simulator: &Live,
+        options: &Options,
+    ) -> Option<Self> {
+        if let Some(defect) = summary.request_facts.retry_defect() {
+            return Some(Self::DefectiveRetry(defect.kind()));
+        }
+        if is_caused_by_path_change(summary, judgement) {
+            return Some(Self::PathChanged);
+        }
+        if summary.result.verdict == Some(Verdict::Duplicate) {
+            return Some(Self::of_duplicate(judgement, simulator, options));
+        }
+        None
+    }
+
+    fn of_time_limit(result: &LabResult, judgement: &Judgement) -> Option<Self> {
+        let was_client_stopped = result.cut_off;
+        if was_client_stopped {
+            // The client had its response if all its tasks had succeeded, or its latest call had got an error.
+            let has_response = judgement.has_success_for_every_task || judgement.last_response_was_error;
+            return Some(if has_response { Self::StillRunning } else { Self::StoppedDuringWrite });
+        }
+        if judgement.gave_up_before_response_was_due {
+            return Some(Self::TimeoutBelowLatency);
+        }
+        None
+    }
+
+    /// Blames a refusal if it prevented the test. If a refusal by the lab only left an effect missing, `of_outcome`
+    /// weighs it against the other causes of that.
+    fn of_refusal(summary: &RunSummary, judgement: &Judgement, options: &Options) -> Option<Self> {
+        let result = &summary.result;
+
+        // The lab accepted some writes and refused another, so it cannot tell whether a task is missing.
+        if result.verdict.is_none() && summary.doubts.contains(&Doubt::Refused) {
+            return Some(Self::RefusedByLab);
+        }
+        // The refusal left the run without a write, or without a working client.
+        let has_no_accepted_write = result.attempts == 0;
+        if has_lab_refused_a_request(result) && (has_no_accepted_write || has_failed_regardless_of_fault(judgement)) {
+            return Some(Self::RefusedByLab);
+        }
+
+        // The mock's contract can also refuse a request, for example because its key is missing. A client can recover
+        // from that, so blame this refusal only if something went wrong.
+        let has_gone_wrong = lacks_required_effect(summary, options)
+            || has_failed_regardless_of_fault(judgement)
+            || is_client_report_wrong(summary);
+        if let Some(refusal) = judgement.key_refusal
+            && has_gone_wrong
+        {
+            return Some(Self::KeyRefused(refusal));
+        }
+        None
+    }
+
+    /// A count may read only one page of a list, and so stay at 100, say, despite the write. That can explain a missing
+    /// effect or a doubt about the count, but no other doubt.
+    fn of_stuck_count(summary: &RunSummary, judgement: &Judgement) -> Option<Self> {
+        let are_all_doubts_about_count =
+            summary.doubts.iter().all(|doubt| matches!(doubt, Doubt::CountIncomplete | Doubt::UncountedWrite));
+        let may_lack_effect = matches!(summary.result.verdict, None | Some(Verdict::Missing));
+        if judgement.count_stuck_at_page_size.is_some() && are_all_doubts_about_count && may_lack_effect {
+            return Some(Self::CountStuckAtPageSize);
+        }
+        None
+    }
+
+    /// Finds out why the client did not send its write, or the fault did not hit it.
+    fn of_unsent_or_missed_write(result: &LabResult, judgement: &Judgement, options: &Options) -> Option<Self> {
+        // A write that the lab refused also looks skipped, although the client did send it.
+        if judgement.has_skipped_write && !has_lab_refused_a_request(result) {
+            return Some(Self::WriteSkipped);
+        }
+        // The mock of `--any-path` does not know the real API, so its response may lack a field that the client needs.
+        if options.any_path.is_some() && has_failed_regardless_of_fault(judgement) {
+            return Some(Self::UnusableMockResponse);
+        }
+        if result.attempts == 0 {
+            return Some(match options.any_path {
+                None => Self::NoWrite,
+                Some(_) if judgement.has_unmatched_request => Self::NoMatchingRequest,
+                Some(_) => Self::NoRequest,
+            });
+        }
+        // Both of these conditions are shortfalls that make the verdict meaningless, so the shortfall is the problem.
+        let is_write_untested = has_failed_regardless_of_fault(judgement) || has_fault_missed_write(judgement);
+        if is_write_untested { judgement.shortfall.map(Self::Shortfall) } else { None }
+    }
+
+    /// Finds a problem in the verdict or the client's report. Duplicates have already been ruled out.
+    fn of_outcome(summary: &RunSummary, judgement: &Judgement, simulator: &Live, options: &Options) -> Option<Self> {
+        if summary.result.verdict.is_none() {
+            return Some(summary.doubts.first().copied().map_or(Self::PartlyObserved, Self::Inconclusive));
+        }
+
+        // Blame the client for ignoring a success only if no error came after that success.
+        let has_ended_with_success = judgement.has_success_for_every_task && !judgement.last_response_was_error;
+        match summary.at_most_once_violation {
+            Some(AtMostOnceViolation::FailedWithEffect) if has_ended_with_success => return Some(Self::SuccessIgnored),
+            Some(violation) => return Some(Self::AtMostOnceViolation(violation)),
+            None => {}
+        }
+        if lacks_required_effect(summary, options) {
+            return Some(Self::of_missing_effect(&summary.result, judgement, simulator));
+        }
+        // Only the milder shortfalls are left by now, such as a delay that was too short to cause a timeout.
+        if let Some(shortfall) = judgement.shortfall {
+            return Some(Self::Shortfall(shortfall));
+        }
+        if !summary.untested_tasks.is_empty() {
+            return Some(Self::UntestedTask);
+        }
+
+        match summary.result.outcome? {
+            OutcomeKind::FalseFailure if has_ended_with_success => Some(Self::SuccessIgnored),
+            OutcomeKind::FalseFailure if has_stored_error(simulator) => Some(Self::StoredError),
+            OutcomeKind::FalseFailure => Some(Self::SuccessUnseen),
+            _ => None,
+        }
+    }
+}
+
+/// Whether the fault cannot be the reason for the client's failure. Either the client also fails without a fault, or it
+/// failed although the mock had accepted all of its requests.
+///
+/// This is only a symptom. A refusal is blamed for it first, then the mock of `--any-path`, and the client last.
+const fn has_failed_regardless_of_fault(judgement: &Judgement) -> bool {
+    matches!(judgement.shortfall, Some(TestShortfall::FailsWithoutFault | TestShortfall::FailsAfterSuccess))
+}
+
+const fn has_fault_missed_write(judgement: &Judgement) -> bool {
+    matches!(judgement.shortfall, Some(TestShortfall::FaultMissedWrite { .. } | TestShortfall::WriteNotIdentified))
+}
+
+/// Whether the lab itself refused a request, such as one with an unreadable body.
+const fn has_lab_refused_a_request(result: &LabResult) -> bool {
+    result.refused.requests > 0
+}
+
+/// Whether the run went wrong because of a *path change*, which is a retry that goes to another path. For example,
+/// `POST /v1/charges` fails, and its retry goes to `/charges`.
+fn is_caused_by_path_change(summary: &RunSummary, judgement: &Judgement) -> bool {
+    if !judgement.has_path_change {
+        return false;
+    }
+
+    // A client that was stopped, or that fails regardless of the fault, has a more basic problem.
+    let was_client_stopped = summary.result.cut_off;
+    if was_client_stopped || has_failed_regardless_of_fault(judgement) {
+        return false;
+    }
+    // A path change can explain only one doubt: that the lab refused a write, as its mock does on an unknown path.
+    let has_unrelated_doubt = summary.doubts.iter().any(|doubt| *doubt != Doubt::Refused);
+    if has_unrelated_doubt {
+        return false;
+    }
+
+    // A path change can cause each of these three symptoms. For example, if the fault hit `/v1/charges` and only
+    // `/charges` took effect, the fault seems to have missed the write.
+    has_fault_missed_write(judgement)
+        || summary.result.verdict != Some(Verdict::ExactlyOnce)
+        || is_client_report_wrong(summary)
+}
+
+/// Whether the client's report is wrong in a run whose number of effects is acceptable.
+fn is_client_report_wrong(summary: &RunSummary) -> bool {
+    // The task took effect, but the client reported a failure.
+    if summary.result.outcome == Some(OutcomeKind::FalseFailure) {
+        return true;
+    }
+    // `--at-most-once` accepts a task without an effect, but the client must not then report "completed".
+    summary.at_most_once_violation == Some(AtMostOnceViolation::CompletedWithoutEffect)
+}
+
+/// Whether a task stayed undone, and `--at-most-once` does not excuse that.
+fn lacks_required_effect(summary: &RunSummary, options: &Options) -> bool {
+    // `--at-most-once` lets a client give up after a fault. But if the lab refused a request as invalid, the effect may
+    // be missing only because of that refusal.
+    let is_excused = options.at_most_once && !has_lab_refused_a_request(&summary.result);
+    summary.result.verdict == Some(Verdict::Missing) && !is_excused
+}
