@@ -17,10 +17,12 @@
 mod attribution;
 mod bulk;
 mod delivery;
+mod effect_from_replay;
+mod effect_from_success;
 mod effects;
 mod faults;
 mod interference;
-mod responses;
+mod resumed_call;
 mod returned_object;
 
 // Judging it. `judge` computes the shared facts, the others are rules, and `judgement` applies those.
@@ -29,13 +31,13 @@ mod at_most_once;
 mod coverage;
 mod expectation;
 mod further_effects;
-mod hidden_loss;
 mod judge;
 mod judgement;
 mod links;
 mod lost_tasks;
 mod merged_operations;
 mod misattribution;
+mod retry_links;
 mod split_operations;
 mod tested;
 mod unfaulted_writers;

@@ -49,7 +49,7 @@ pub(super) struct Task {
     /// A later success does not clear this.
     latest_failure: Option<Failure>,
     /// The index that the run's next call gets after `latest_failure`. No earlier call can be a reaction to it.
-    pub first_call_after_failure: Option<usize>,
+    first_call_after_failure: Option<usize>,
 
     // Further evidence for the verdict.
     /// Whether a fault touched any of its calls.
@@ -91,6 +91,11 @@ impl Task {
 
     pub(super) const fn awaits_retry(&self) -> bool {
         self.latest_failure.is_some() && !self.client_saw_success()
+    }
+
+    /// Whether the client had seen this task's latest failure when it sent `call`, which may belong to any task.
+    pub(super) fn latest_failure_precedes(&self, call: usize) -> bool {
+        self.first_call_after_failure.is_some_and(|first| first <= call)
     }
 }
 

@@ -57,7 +57,7 @@ impl Ledger {
             self.attribution.service_writes_late |= self.attribution.uncredited_effects > 0;
             self.close_batch();
         }
-        std::mem::take(&mut self.new_effects)
+        self.take_newly_credited_effects()
     }
 
     pub const fn has_baseline(&self) -> bool {

@@ -2,9 +2,6 @@
 //!
 //! The client and the service can see different things. If a response is lost, the delivery succeeds, but the call
 //! fails. If the network copies a request, one call has two deliveries.
-//!
-//! A response is normally recorded as it arrives, with two exceptions. A 409 becomes ambiguous if no other request can
-//! have held its key. And a response that broke off is replaced if an MCP client later fetches the result.
 
 use super::{CallId, Counting, DeliveryId, Effect, Ledger, TaskId};
 use crate::evidence::{Outcome, Response};
@@ -76,42 +73,27 @@ impl Ledger {
     pub fn finish_delivery(&mut self, id: DeliveryId, response: Response, total: Option<u64>) -> Vec<Effect> {
         self.in_flight -= 1;
         let response = self.reclassify_conflict(id, response);
-        self.deliveries[id].response = response;
-        self.deliveries[id].returned_object = self.compare_and_remember_response(id);
+        self.store_response(id, response);
         self.note_whether_handler_was_reached(self.deliveries[id].call, response.outcome);
 
         match self.counting {
             // The lab counts the service's effects.
             Counting::Total => self.credit_after_delivery(id, total),
             // The lab has only the responses to go by.
-            Counting::Responses => self.infer_effect_from_success(id),
+            Counting::Responses => self.credit_effect_shown_by_success(id),
             // The lab's mock service reports each effect itself.
             Counting::PerCall => {}
         }
         // A replay can reveal an effect that the ledger has missed, such as one from the previous run.
-        self.infer_effect_from_replay(id);
+        self.credit_effect_shown_by_replay(id);
 
-        self.confirm_effect_if_done(id);
-        std::mem::take(&mut self.new_effects)
+        self.note_whether_response_confirms_credit(id);
+        self.take_newly_credited_effects()
     }
 
-    /// Notes whether a call may have reached the code that writes. If it did not, a fault on that call tested nothing.
-    fn note_whether_handler_was_reached(&mut self, call: CallId, outcome: Outcome) {
-        // `Interim` means that the service needs more input first, as when an MCP tool asks the user a question.
-        let has_reached_handler = !matches!(outcome, Outcome::Interim | Outcome::Rejected);
-        *self.reached_handler.entry(call).or_default() |= has_reached_handler;
-    }
-
-    /// Notes that a success confirms the effect that was credited to its task.
-    ///
-    /// If the count rises by one while two tasks are in flight, the lab must guess which task took effect. That guess
-    /// can make the verdict unknown. But if the chosen task then gets a success or a replay, the guess was probably
-    /// right. A replayed 202 confirms nothing, because it only shows that the work was queued.
-    fn confirm_effect_if_done(&mut self, id: DeliveryId) {
-        let Delivery { task, response, .. } = self.deliveries[id];
-        let task_result = &mut self.task_results[task];
-        let is_done = matches!(response.outcome, Outcome::Success | Outcome::Replay) && response.status != Some(202);
-        task_result.success_confirms_effect |= is_done && task_result.effects > 0;
+    pub(super) fn store_response(&mut self, id: DeliveryId, response: Response) {
+        self.deliveries[id].response = response;
+        self.deliveries[id].returned_object = self.compare_and_remember_response(id);
     }
 
     /// Makes a conflict ambiguous if the request may have conflicted with itself.
@@ -136,29 +118,6 @@ impl Ledger {
             response.outcome = Outcome::Ambiguous;
         }
         response
-    }
-
-    /// Records a response that the client fetched later. An MCP server can send its response as a stream of events. If
-    /// that stream breaks, the client may reconnect and *resume* it.
-    pub(crate) fn resume_call(&mut self, call: CallId, response: Response) -> Vec<Effect> {
-        if response.outcome.looks_successful() {
-            self.tasks.record_late_success(call);
-        }
-
-        // If the call's first delivery timed out or broke off, its handler may have kept running. The fetched response
-        // is that handler's result, so it replaces the recorded one.
-        let deliveries = &self.task_results[self.task_of(call)].deliveries;
-        if let Some(id) = deliveries.iter().copied().find(|id| self.deliveries[*id].call == call)
-            && self.deliveries[id].response.handler_may_be_running()
-        {
-            self.deliveries[id].response = response;
-            self.deliveries[id].returned_object = self.compare_and_remember_response(id);
-            if self.infers_effects_from_responses() {
-                self.infer_effect_from_success(id);
-            }
-            self.infer_effect_from_replay(id);
-        }
-        std::mem::take(&mut self.new_effects)
     }
 
     /// Whether the service is handling no delivery.

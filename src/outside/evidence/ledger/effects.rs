@@ -65,6 +65,10 @@ impl Ledger {
         });
     }
 
+    pub(super) fn take_newly_credited_effects(&mut self) -> Vec<Effect> {
+        std::mem::take(&mut self.new_effects)
+    }
+
     fn mark_duplicate_if_task_has_effect(&mut self, call: usize) {
         let task = self.task_of(call);
         if self.has_effect(task) {

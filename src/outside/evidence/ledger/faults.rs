@@ -53,4 +53,11 @@ impl Ledger {
             was_sent_later && arrived_earlier
         })
     }
+
+    /// Notes whether a call may have reached the code that writes. If it did not, a fault on that call tested nothing.
+    pub(super) fn note_whether_handler_was_reached(&mut self, call: usize, outcome: Outcome) {
+        // `Interim` means that the service needs more input first, as when an MCP tool asks the user a question.
+        let has_reached_handler = !matches!(outcome, Outcome::Interim | Outcome::Rejected);
+        *self.reached_handler.entry(call).or_default() |= has_reached_handler;
+    }
 }

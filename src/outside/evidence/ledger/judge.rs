@@ -6,7 +6,7 @@
 use std::collections::HashSet;
 
 use super::coverage::CountCoverage;
-use super::links::RetryLinks;
+use super::retry_links::RetryLinks;
 use super::{Delivery, Ledger, ReturnedObject, TaskId};
 use crate::evidence::{Expectation, Fingerprint, Identity, Outcome};
 
@@ -94,6 +94,18 @@ impl<'a> Judge<'a> {
     pub(super) fn equal_requests_took_effect(&self) -> bool {
         // Equal requests share a fingerprint, so there are then fewer fingerprints than tasks.
         self.rerun_fingerprints_with_effect.len() < self.tasks_with_effect().count()
+    }
+
+    /// Whether every task with an effect has an idempotency key, and all of those keys differ.
+    pub(super) fn each_effect_has_own_key(&self) -> bool {
+        let keys: Vec<_> = self.tasks_with_effect().map(|task| self.ledger.task_identity(task).key).collect();
+        // One task alone cannot show whether the key changes.
+        if keys.len() < 2 {
+            return false;
+        }
+        // The set is smaller than the list if a key is repeated, or if a task has none.
+        let distinct_keys: HashSet<_> = keys.iter().flatten().collect();
+        distinct_keys.len() == keys.len()
     }
 
     pub(super) fn has_key_and_payload_of_task_with_effect(&self, task: TaskId) -> bool {

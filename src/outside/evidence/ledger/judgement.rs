@@ -6,14 +6,12 @@
 //! So the rules look for other plausible readings of the run, and add a [`Doubt`] for each. For example, the responses
 //! to a request and its retry name orders 1 and 2, but only one effect was counted. The count may be incomplete, so the
 //! verdict is unknown (`None`).
-//!
-//! The assessment also lists the *untested* tasks: no injected fault touched them, so the run proves nothing for them.
 
 use retryscope_core::trace::Verdict;
 
+use super::Ledger;
 use super::absence::AbsenceReason;
 use super::judge::Judge;
-use super::{Ledger, TaskResult};
 use crate::evidence::{Assessment, Doubt, Remark, Source};
 
 impl Ledger {
@@ -37,8 +35,8 @@ impl Ledger {
             judge.revise_for_expectation(expectation, &mut assessment);
         }
 
-        // The lab can interfere by accident, as when it refuses a body that exceeds its own size limit. The client is
-        // then not to blame for a missing effect.
+        // Withdraw a verdict of "missing" if the lab itself may be to blame. For example, it held a response back while
+        // it counted, until the client gave up.
         if let Some(doubt) = self.interference.doubt()
             && matches!(assessment.verdict, None | Some(Verdict::Missing))
         {
@@ -51,7 +49,7 @@ impl Ledger {
 }
 
 impl Judge<'_> {
-    /// The facts that are known before the individual tasks are assessed.
+    /// An assessment without a verdict. It has only the doubts and remarks that arose during the run.
     fn initial_assessment(&self) -> Assessment {
         let ledger = self.ledger;
         // The report says whether the verdict relies on guessing which requests are one task. If the intended number of
@@ -66,8 +64,9 @@ impl Judge<'_> {
             // The number of tasks that took effect.
             effective: self.tasks_with_effect().count(),
             missing: 0,
-            untested: Vec::new(),
-            has_fault_hit_task_with_effect: false,
+            // The run proves nothing about the tasks that no injected fault touched.
+            untested: self.first_calls_of_untested_tasks(),
+            has_fault_hit_task_with_effect: self.has_fault_hit_task_with_effect(),
             uncounted_first_calls: Vec::new(),
             // The user can name tasks by an operation ID, such as an order number.
             has_operation_ids_but_no_keys: self.run_has_explicit_operation_ids
@@ -93,39 +92,22 @@ impl Judge<'_> {
         }
     }
 
-    fn assess_task_with_effect(&self, task_index: usize, assessment: &mut Assessment) {
-        let task = &self.ledger.tasks.all[task_index];
-        let TaskResult { is_duplicated, was_credited_by_guess, .. } = self.ledger.task_results[task_index];
-        assessment.doubts.extend(self.doubt_about_further_effects(task_index));
-        if is_duplicated && task.is_repeated_after_success {
+    fn assess_task_with_effect(&self, task: usize, assessment: &mut Assessment) {
+        assessment.doubts.extend(self.doubt_about_further_effects(task));
+        // An order that was sent again after its success counts as a duplicate, but the user may have intended it.
+        if self.ledger.task_results[task].is_duplicated && self.ledger.tasks.all[task].is_repeated_after_success {
             assessment.remarks.insert(Remark::RepeatAfterSuccess);
-        }
-
-        // A task is tested if a fault touched it, or if it retries a task that a fault touched.
-        if self.is_untested(task_index) {
-            assessment.untested.push(task.first_call);
-            return;
-        }
-
-        // Record that a fault has tested a real write, unless the effect may be another task's. For example, a fault
-        // hits a login while an order runs beside it, and the lab wrongly credits the order's effect to the login.
-        let unfaulted_task_may_have_written = !self.unfaulted_possible_writers.is_empty();
-        let effect_may_belong_to_unfaulted_task = was_credited_by_guess && unfaulted_task_may_have_written;
-        if !effect_may_belong_to_unfaulted_task {
-            assessment.has_fault_hit_task_with_effect = true;
         }
     }
 
     /// A task without an effect is not always missing. It may need no effect, like a login. Or the effect may have come
     /// from a retry that looked different, and was therefore grouped as another task.
     fn assess_task_without_effect(&self, task: usize, assessment: &mut Assessment) {
-        let first_call = self.ledger.tasks.all[task].first_call;
-        let reason = self.absence_reason(task);
-        match reason {
+        match self.absence_reason(task) {
             AbsenceReason::SameOperationAsTaskWithEffect => {}
             // The task's route, such as `POST /login`, never changed the count. The report lists such requests.
             AbsenceReason::UncountedEndpoint => {
-                assessment.uncounted_first_calls.push(first_call);
+                assessment.uncounted_first_calls.push(self.ledger.tasks.all[task].first_call);
                 assessment.remarks.insert(Remark::ReadOnlyRoute);
                 assessment.doubts.extend(self.doubt_about_uncounted_endpoint(task));
             }
@@ -138,19 +120,6 @@ impl Judge<'_> {
             AbsenceReason::Unknown(doubt) => {
                 assessment.doubts.insert(doubt);
             }
-        }
-
-        let is_listed_as_untested = match reason {
-            AbsenceReason::SameOperationAsTaskWithEffect => false,
-            // Such a task is listed as untested only if no fault hit it, and it may be a write whose effect went
-            // to another task.
-            AbsenceReason::UncountedEndpoint => self.unfaulted_possible_writers.contains(&task),
-            AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => {
-                self.is_untested(task)
-            }
-        };
-        if is_listed_as_untested {
-            assessment.untested.push(first_call);
         }
     }
 
@@ -166,8 +135,8 @@ impl Judge<'_> {
             assessment.doubts.insert(Doubt::Uncounted);
         }
 
-        // A write that the lab blocked, such as an oversized one, never became a task. The run must not pass merely
-        // because the other writes are fine.
+        // Prevent a pass if the lab blocked a malformed or oversized write. That write never became a task, so the
+        // tasks alone would look fine.
         let has_other_writes = !self.ledger.tasks.all.is_empty();
         if self.ledger.lab_blocked_write() && has_other_writes {
             assessment.doubts.insert(Doubt::Refused);

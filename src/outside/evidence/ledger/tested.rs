@@ -8,10 +8,31 @@
 //! - The client rewords the faulted request, as "one book" after "a book", in the very next task. This sign is weaker,
 //!   and counts only if the lab knows how many effects the client intends, as from `--expect 1`.
 
+use super::absence::AbsenceReason;
 use super::judge::Judge;
 use super::links::LinkRule;
 
 impl Judge<'_> {
+    pub(super) fn first_calls_of_untested_tasks(&self) -> Vec<usize> {
+        let listed = self.ledger.task_indices().filter(|task| self.is_listed_as_untested(*task));
+        listed.map(|task| self.ledger.tasks.all[task].first_call).collect()
+    }
+
+    fn is_listed_as_untested(&self, task: usize) -> bool {
+        if self.ledger.has_effect(task) {
+            return self.is_untested(task);
+        }
+        match self.absence_reason(task) {
+            // The task that took effect represents this operation.
+            AbsenceReason::SameOperationAsTaskWithEffect => false,
+            // A request like `POST /login` needs no test, unless it may be a write whose effect went to another task.
+            AbsenceReason::UncountedEndpoint => self.unfaulted_possible_writers.contains(&task),
+            AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => {
+                self.is_untested(task)
+            }
+        }
+    }
+
     pub(super) fn is_untested(&self, task: usize) -> bool {
         if self.ledger.tasks.all[task].was_faulted || self.resends_faulted_request(task) {
             return false;

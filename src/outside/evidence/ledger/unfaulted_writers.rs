@@ -8,7 +8,20 @@
 use std::collections::HashSet;
 
 use super::Ledger;
+use super::judge::Judge;
 use crate::evidence::{Fingerprint, Outcome};
+
+impl Judge<'_> {
+    pub(super) fn has_fault_hit_task_with_effect(&self) -> bool {
+        let unfaulted_task_may_have_written = !self.unfaulted_possible_writers.is_empty();
+        let mut tested_tasks = self.tasks_with_effect().filter(|task| !self.is_untested(*task));
+        tested_tasks.any(|task| {
+            let effect_may_belong_to_unfaulted_task =
+                unfaulted_task_may_have_written && self.ledger.task_results[task].was_credited_by_guess;
+            !effect_may_belong_to_unfaulted_task
+        })
+    }
+}
 
 impl Ledger {
     /// The tasks that have neither a fault nor a credited effect, but may have written.

@@ -51,6 +51,15 @@ impl Ledger {
         }
     }
 
+    /// If a task has been credited by a guess, and then gets a success or a replay, the guess was probably right.
+    pub(in crate::evidence::ledger) fn note_whether_response_confirms_credit(&mut self, id: DeliveryId) {
+        let Delivery { task, response, .. } = self.deliveries[id];
+        let task_result = &mut self.task_results[task];
+        // A replayed 202 only shows that the work was queued.
+        let is_done = matches!(response.outcome, Outcome::Success | Outcome::Replay) && response.status != Some(202);
+        task_result.success_confirms_effect |= is_done && task_result.effects > 0;
+    }
+
     /// Saves two facts about the batch. The verdict uses them to check whether a wrong guess has hidden a lost write.
     pub(super) fn record_batch_for_verdict(&mut self) {
         for delivery in &mut self.deliveries[self.attribution.batch_start..] {

@@ -23,7 +23,7 @@ use crate::evidence::ledger::judge::Judge;
 impl Judge<'_> {
     pub(super) fn has_unintended_duplicate(&self, intended: usize) -> bool {
         let has_duplicated_task = self.ledger.has_duplicated_task();
-        // Without `--expect`, nobody has said that equal orders may be intended.
+        // Without `--expect`, nobody has said that equal orders may be intended, so no more evidence is required.
         if has_duplicated_task && !self.ledger.has_expect_option() {
             return true;
         }
@@ -31,7 +31,9 @@ impl Judge<'_> {
             return true;
         }
         match self.ledger.total_effects.cmp(&intended) {
+            // There are too many effects, even if the lab has credited one of them to the wrong task.
             Ordering::Greater => has_duplicated_task || self.is_excess_proven(intended),
+            // The total is right, so the evidence must be an operation without an effect, like the lamp.
             Ordering::Equal => self.duplicate_replaced_other_operation(),
             Ordering::Less => false,
         }
@@ -43,44 +45,10 @@ impl Judge<'_> {
         tasks.all.iter().zip(task_results).any(|(task, task_result)| {
             let is_one_operation =
                 task_result.has_duplicate_under_one_call_or_key || task.identity.has_explicit_operation_id();
-            // If the count rose while two tasks were running, the lab guessed its cause. A guess proves no duplicate.
+            // If the count rose while two tasks were running, the lab guessed its cause. This rule overrules the
+            // user's number with no support from the total, so it accepts no guess.
             task_result.is_duplicated && is_one_operation && !task_result.was_credited_by_guess
         })
-    }
-
-    /// Whether one task has two effects while another operation has none: two books, and no lamp.
-    fn duplicate_replaced_other_operation(&self) -> bool {
-        let run_has_bulk_request = self.ledger.any_request_had_several_effects();
-        let has_credible_duplicate = self.ledger.task_results.iter().any(|task_result| {
-            // A bulk request, such as one for a pen and a cup, has an effect for each item. If the lab had to guess, it
-            // may have mistaken the cup for a second book.
-            let may_be_bulk_item = run_has_bulk_request && task_result.was_credited_by_guess;
-            task_result.is_duplicated && !may_be_bulk_item
-        });
-        has_credible_duplicate && self.has_operation_without_effect()
-    }
-
-    fn has_operation_without_effect(&self) -> bool {
-        // A write that the lab itself blocked, such as an oversized one, has no effect and never became a task.
-        if self.ledger.lab_blocked_write() {
-            return true;
-        }
-        // If "a book" is retried as "one book", the lab lists the retry as a new task. That task may have no effect of
-        // its own, but it is not a lost operation.
-        self.possibly_lost_writes().any(|task| !self.is_reworded_retry(task))
-    }
-
-    /// Whether what the lab lists as a new task is only a retry in other words, under an earlier task's key.
-    fn is_reworded_retry(&self, task_index: usize) -> bool {
-        let task = &self.ledger.tasks.all[task_index];
-        // Requests with the same `order_id` are grouped whatever their words, so a new task is a new operation.
-        if task.identity.has_explicit_operation_id() {
-            return false;
-        }
-        // A client retries after a failure, or while its first attempt is still running.
-        let could_be_retry = task.began_while_other_task_awaited_retry
-            || self.deliveries(task_index).any(|delivery| delivery.overlaps_other_task);
-        could_be_retry && self.ledger.tasks.earlier_task_has_same_key(task_index)
     }
 
     fn is_excess_proven(&self, intended: usize) -> bool {

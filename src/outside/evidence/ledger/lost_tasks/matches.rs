@@ -6,9 +6,6 @@
 //!
 //! A [`LinkRule`] says which parts must match. *Similar* requests have the same route and payload, apart from free text
 //! such as a `note`.
-//!
-//! A task is also not called lost if it may have written while another task ran, and the lab may have credited its
-//! effect to that task.
 
 use crate::evidence::Outcome;
 use crate::evidence::ledger::ReturnedObject;
@@ -16,17 +13,17 @@ use crate::evidence::ledger::judge::Judge;
 use crate::evidence::ledger::links::LinkRule;
 
 impl Judge<'_> {
-    /// The tasks that should have written, but have neither an effect nor a match.
-    ///
-    /// One kind of match is a *rerun*: a job ran twice, and its two requests differ only in their keys and times.
+    /// The tasks that should have written, but have no effect, and that no other task's effect accounts for.
     pub(super) fn unmatched_writes_without_effect(&self) -> Vec<usize> {
         // This is the same for all tasks, and reads every delivery, so it is computed once.
-        let no_tasks_share_an_id = self.no_tasks_share_an_id();
+        let are_ids_unique = self.is_each_id_returned_to_one_task();
         let is_accounted_for = |task| {
             self.effect_may_be_credited_elsewhere(task)
+                // A job ran twice, and its two requests differ only in their keys and times.
                 || self.is_rerun_of_task_with_effect(task)
                 || self.its_retry_took_effect(task)
-                || self.its_original_took_effect(task, no_tasks_share_an_id)
+                || self.is_retry_by_key_or_operation_id(task)
+                || self.is_retry_by_content(task, are_ids_unique)
         };
         self.possibly_lost_writes().filter(|task| !is_accounted_for(*task)).collect()
     }
@@ -41,35 +38,34 @@ impl Judge<'_> {
         })
     }
 
-    /// Whether this task failed, and a later task took effect that has a similar request, or the same key and payload.
+    /// Whether this task failed, and its request took effect when it was resent, perhaps with a new token or to a
+    /// backup URL. A later task that shares only the operation ID is left to the rules for rewordings.
     fn its_retry_took_effect(&self, task: usize) -> bool {
+        let rules = [LinkRule::SimilarRequest, LinkRule::SameKeyAndPayloadOnAnyRoute];
         self.ledger.failed_for_client(task)
-            && (self.retry_links.has_possible_retry_with_effect(task, LinkRule::SimilarRequest)
-                || self.retry_links.has_possible_retry_with_effect(task, LinkRule::SameKeyAndPayloadOnAnyRoute))
+            && rules.into_iter().any(|rule| self.retry_links.has_possible_retry_with_effect(task, rule))
     }
 
-    /// Whether this task is a deduplicated retry: it matches a task that failed for its client, but took effect.
-    fn its_original_took_effect(&self, task: usize, no_tasks_share_an_id: bool) -> bool {
-        // These rules compare the idempotency key or the operation ID. Either is strong evidence of a retry.
-        let strong_rules =
+    /// Whether a key or an operation ID ties this task to an *original*: a task that took effect, but failed for its
+    /// client. That is strong evidence of a retry, so this task's own response does not matter.
+    fn is_retry_by_key_or_operation_id(&self, task: usize) -> bool {
+        let rules =
             [LinkRule::SimilarRequestWithSameKey, LinkRule::SameKeyAndPayloadOnAnyRoute, LinkRule::SameOperationId];
-        if strong_rules.into_iter().any(|rule| self.retry_links.has_possible_original_with_effect(task, rule)) {
-            return true;
-        }
-
-        // A deduplicated retry and its original get the same id in their responses. So if no tasks share an id, a task
-        // that got one is a second order. The whole run is checked, because the ledger marks only the later of two
-        // equal responses, and that may be the original's.
-        let is_second_order = no_tasks_share_an_id && self.succeeded_with_id(task);
-        if is_second_order {
-            return false;
-        }
-        // Otherwise, a similar request from the same caller is taken for a retry.
-        self.retry_links.has_possible_original_with_effect(task, LinkRule::SimilarRequestFromSameCaller)
+        rules.into_iter().any(|rule| self.retry_links.has_possible_original_with_effect(task, rule))
     }
 
-    /// Whether each id in the responses, such as `{"id": 1}`, was returned to only one task.
-    fn no_tasks_share_an_id(&self) -> bool {
+    /// Whether this task is similar to an original. That is weaker evidence, which would also fit a second order. So
+    /// the caller must be the same, and the response must not name a new order.
+    fn is_retry_by_content(&self, task: usize, are_ids_unique: bool) -> bool {
+        // A deduplicated retry would have got the same id as its original, such as `{"id": 1}`.
+        let got_id_of_its_own = are_ids_unique && self.succeeded_with_id(task);
+        !got_id_of_its_own
+            && self.retry_links.has_possible_original_with_effect(task, LinkRule::SimilarRequestFromSameCaller)
+    }
+
+    /// This checks the whole run, because the ledger marks only the later of two equal responses as `OfOtherTask`, and
+    /// that may be the original's.
+    fn is_each_id_returned_to_one_task(&self) -> bool {
         self.ledger.deliveries.iter().all(|delivery| delivery.returned_object != ReturnedObject::OfOtherTask)
     }
 

@@ -8,12 +8,12 @@
 //! The lab lists the three wordings as three tasks. It would take "one book" for a retry if that task came right after
 //! the failure, but "lamp" is in between. This file looks for weaker signs of a retry, which make the verdict unknown:
 //!
-//! - The task has the idempotency key of a failed request.
-//! - The client runs several operations at the same time.
-//! - The service rejected the task, whose key had been used before.
-//! - The service answered the task with a replay.
-
-use std::collections::HashSet;
+//! | Sign | It counts only if | It counts in a run with operation IDs |
+//! |---|---|---|
+//! | The task has the key of a failed request | Each task with an effect has its own key | Yes |
+//! | An original ran beside another task | The task comes after that original | No |
+//! | The task was rejected under a used key | The task comes after an original | No |
+//! | The task got a replay | No other task has its key | No |
 
 use crate::evidence::Outcome;
 use crate::evidence::ledger::judge::Judge;
@@ -31,7 +31,7 @@ impl Judge<'_> {
             .find(|task| self.deliveries(*task).any(|delivery| delivery.overlaps_other_task));
 
         seemingly_lost.iter().all(|&task| {
-            // An equal key alone is a sign only if the client gives each operation its own key.
+            // An equal key would prove nothing if the client used one key for everything.
             if each_effect_has_own_key && self.has_key_of_failed_request(task) {
                 return true;
             }
@@ -56,28 +56,16 @@ impl Judge<'_> {
         })
     }
 
-    /// Whether the task reuses the key of a request for which the client saw a failure.
     fn has_key_of_failed_request(&self, task: usize) -> bool {
-        // "book" is an original, and "one book" has its key. Other calls may have used that key in between.
-        if self.retry_links.has_possible_original_with_effect(task, LinkRule::SameCallerAndKey) {
-            return true;
-        }
-        // The test above misses a failed request that succeeds in the end, because that is not an original:
-        //
-        // 1. "book" times out.
-        // 2. This task, "one book", is sent with the same key.
-        // 3. "book" is resent, and succeeds.
-        self.ledger.tasks.all[task].previous_call_with_key_failed
+        // This finds "book" however many calls have used its key since, but only if "book" never succeeds.
+        let has_key_of_original = self.retry_links.has_possible_original_with_effect(task, LinkRule::SameCallerAndKey);
+        // This finds "book" even if it is later resent and succeeds, but looks only at the latest call with the key.
+        let follows_failure_with_key = self.ledger.tasks.all[task].previous_call_with_key_failed;
+        has_key_of_original || follows_failure_with_key
     }
 
-    /// Whether the task was rejected, and an earlier task had used its key.
-    ///
-    /// A harmless retry can end that way. Suppose that a client uses one key for everything, and that the service
-    /// stores a key only when it reports a success:
-    ///
-    /// 1. "book" takes effect, but gets an error. The service does not store the key.
-    /// 2. "lamp" succeeds. The service stores the key with the lamp's payload.
-    /// 3. The retry "one book" is rejected, because the key now belongs to another payload.
+    /// A harmless retry can be rejected if the client uses one key for everything, and the service stores a key only
+    /// with a success. In the example, the key then belongs to "lamp", so "one book" is rejected for its other payload.
     fn was_rejected_under_used_key(&self, task: usize) -> bool {
         let tasks = &self.ledger.tasks;
         tasks.all[task].client_saw_rejection() && tasks.earlier_task_has_same_key(task)
@@ -87,17 +75,5 @@ impl Judge<'_> {
     /// retry by its content. Under a shared key, it might only have mistaken a new order for a repeat.
     fn got_replay_without_shared_key(&self, task: usize) -> bool {
         self.has_outcome(task, Outcome::Replay) && !self.ledger.tasks.any_other_task_has_same_key(task)
-    }
-
-    /// Whether every task with an effect has an idempotency key, and all of those keys differ.
-    pub(super) fn each_effect_has_own_key(&self) -> bool {
-        let keys: Vec<_> = self.tasks_with_effect().map(|task| self.ledger.task_identity(task).key).collect();
-        // One task alone cannot show whether the key changes.
-        if keys.len() < 2 {
-            return false;
-        }
-        // The set is smaller than the list if a key is repeated, or if a task has none.
-        let distinct_keys: HashSet<_> = keys.iter().flatten().collect();
-        distinct_keys.len() == keys.len()
     }
 }

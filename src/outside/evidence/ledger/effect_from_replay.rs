@@ -1,0 +1,65 @@
+//! A response that is marked as a replay shows that an earlier request took effect. This file credits that effect, if
+//! the ledger does not have it yet.
+//!
+//! For example, an order gets 504, which leaves its effect unknown. Its retry gets order 1 with the header
+//! `Idempotent-Replayed: true`. So the task has one effect, which the first request caused.
+
+use super::effects::EffectCause;
+use super::{Delivery, DeliveryId, Ledger, ReturnedObject};
+use crate::evidence::{Outcome, Remark};
+
+impl Ledger {
+    pub(super) fn credit_effect_shown_by_replay(&mut self, delivery: DeliveryId) {
+        let Delivery { task, response, returned_object, .. } = self.deliveries[delivery];
+        if response.outcome != Outcome::Replay {
+            return;
+        }
+        let may_replay_other_task =
+            returned_object == ReturnedObject::OfOtherTask || self.tasks.any_other_task_has_same_key(task);
+        if may_replay_other_task || !self.replay_reveals_unknown_effect(delivery) {
+            return;
+        }
+
+        self.credit_effect(delivery, EffectCause::EarlierRequest);
+        // If a task's very first delivery gets a replay, the original is from before this run.
+        if self.task_results[task].deliveries[0] == delivery {
+            self.remarks.insert(Remark::EarlierEffect);
+        }
+    }
+
+    fn replay_reveals_unknown_effect(&self, replay: DeliveryId) -> bool {
+        let task = self.deliveries[replay].task;
+        // A count shows all of this run's effects, so only an effect of an earlier run can be unknown.
+        if self.has_count() {
+            return !self.has_effect(task) && self.took_effect_in_earlier_run(task);
+        }
+        if self.has_effect(task) { self.reveals_second_effect(replay) } else { self.reveals_first_effect(replay) }
+    }
+
+    fn reveals_first_effect(&self, replay: DeliveryId) -> bool {
+        let Delivery { task, response, .. } = self.deliveries[replay];
+        // A replayed 202 shows that the work was queued, and not that it was done.
+        if response.status == Some(202) {
+            return false;
+        }
+        // A replay can overtake the original's response, which will credit the effect when it arrives. This test is
+        // coarse: if only another task is running, the effect stays unknown unless a later response shows it.
+        let task_has_other_delivery = self.task_results[task].deliveries.len() > 1;
+        let run_has_pending_response = !self.is_idle();
+        let original_may_be_pending = task_has_other_delivery && run_has_pending_response;
+        !original_may_be_pending
+    }
+
+    /// Whether the replay shows another object under another key. For example, key k1 returns order 1. Key k2 first
+    /// gets 504, and then a replay of order 2.
+    fn reveals_second_effect(&self, replay: DeliveryId) -> bool {
+        let Delivery { call, task, response, .. } = self.deliveries[replay];
+        // `first_success` includes replays. If it is this very replay, there is no earlier object to compare with.
+        let Some(earlier_success) = self.task_results[task].first_success.filter(|first| *first != replay) else {
+            return false;
+        };
+        let key_has_no_credited_effect =
+            self.tasks.calls[call].key_or_operation_id.is_some() && !self.has_effect_under_same_key(call);
+        key_has_no_credited_effect && response.names_other_object(&self.deliveries[earlier_success].response)
+    }
+}

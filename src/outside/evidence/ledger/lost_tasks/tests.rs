@@ -1,0 +1,105 @@
+//! Runs that have the intended total of two effects, and also a rejected task that may be lost.
+
+use retryscope_core::trace::Verdict;
+use serde_json::json;
+
+use crate::evidence::{Assessment, Counting, Doubt, Expectation, Identity, Ledger, Outcome, Response};
+
+const SUCCEEDED: bool = true;
+const FAILED: bool = false;
+
+/// The service's count, as sampled after a response.
+const TWO_ORDERS_COUNTED: Option<u64> = Some(2);
+
+fn ledger_expecting_two_orders() -> Ledger {
+    let mut ledger = Ledger::new(Counting::Total);
+    ledger.set_expectation(Some(Expectation::Stated(2)));
+    ledger.record_count(0);
+    ledger
+}
+
+/// Every order has the same idempotency key.
+fn order(item: &str) -> Identity {
+    Identity::new("POST /orders", &json!({ "item": item })).with_key(Some("k"))
+}
+
+/// The lamp is at first excused as an earlier wording of "one book". `excused_task_may_be_lost` raises the doubt.
+#[test]
+fn a_rejected_order_is_in_doubt_if_effects_were_guessed() {
+    let [book, lamp, reworded_book] = [0, 1, 2];
+    let mut ledger = ledger_expecting_two_orders();
+
+    // The book's request arrives twice, and both copies take effect. The lamp is rejected. `book_copy` is still
+    // running at the end of this step, so the ledger has counted two effects, but has not yet credited them.
+    ledger.add_call(&order("book"));
+    ledger.add_call(&order("lamp"));
+    let [book_delivery, book_copy, lamp_delivery] = [book, book, lamp].map(|call| ledger.start_delivery(call));
+    ledger.finish_delivery(book_delivery, Response::new(Outcome::Ambiguous), TWO_ORDERS_COUNTED);
+    ledger.finish_delivery(lamp_delivery, Response::new(Outcome::Rejected), TWO_ORDERS_COUNTED);
+    ledger.end_call(book, FAILED);
+    ledger.reject_call(lamp);
+
+    // The service replays its response to the retry, without saying that it is a replay. The retry overlaps with
+    // `book_copy`, so the ledger has to guess. It wrongly credits one of those two effects to the retry.
+    ledger.add_call(&order("one book"));
+    let retry = ledger.start_delivery(reworded_book);
+    for delivery in [book_copy, retry] {
+        ledger.finish_delivery(delivery, Response::new(Outcome::Success), TWO_ORDERS_COUNTED);
+    }
+    ledger.end_call(reworded_book, SUCCEEDED);
+
+    let assessment = ledger.assess();
+    assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
+}
+
+/// The book and the lamp run side by side, and each takes effect once. The book gets a 500, and the lamp succeeds.
+/// The book's reworded retry is rejected, so it looks like a third order that was lost.
+///
+/// The arguments are the operation IDs, which `with_name` puts on the requests.
+fn assess_rejected_retry([book_id, lamp_id]: [Option<&str>; 2]) -> Assessment {
+    let [book, lamp, reworded_book] = [0, 1, 2];
+    let mut ledger = ledger_expecting_two_orders();
+
+    ledger.add_call(&order("book").with_name(book_id));
+    ledger.add_call(&order("lamp").with_name(lamp_id));
+    let [book_delivery, lamp_delivery] = [book, lamp].map(|call| ledger.start_delivery(call));
+    ledger.finish_delivery(book_delivery, Response::new(Outcome::Ambiguous), TWO_ORDERS_COUNTED);
+    ledger.end_call(book, FAILED);
+    ledger.finish_delivery(lamp_delivery, Response::new(Outcome::Success), TWO_ORDERS_COUNTED);
+    ledger.end_call(lamp, SUCCEEDED);
+
+    ledger.add_call(&order("one book").with_name(book_id));
+    let retry = ledger.start_delivery(reworded_book);
+    ledger.finish_delivery(retry, Response::new(Outcome::Rejected), TWO_ORDERS_COUNTED);
+    ledger.reject_call(reworded_book);
+    ledger.assess()
+}
+
+/// The client is concurrent, which is a weak sign that the rejected task is a retry.
+#[test]
+fn the_retry_of_a_concurrent_task_is_in_doubt_without_operation_ids() {
+    let assessment = assess_rejected_retry([None, None]);
+    assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
+
+    // Giving each task an operation ID removes the doubt.
+    assert_eq!(assess_rejected_retry([Some("1"), Some("2")]).verdict, Some(Verdict::ExactlyOnce));
+}
+
+/// The rejected call is the book's retry, but its reused key is only a weak sign of that. So the verdict is unknown.
+#[test]
+fn a_rejected_retry_is_in_doubt_if_all_orders_share_a_key() {
+    let mut ledger = ledger_expecting_two_orders();
+    let requests = [("book", Outcome::Ambiguous, 1), ("lamp", Outcome::Success, 2), ("one book", Outcome::Rejected, 2)];
+    for (call, (item, outcome, count)) in requests.into_iter().enumerate() {
+        ledger.add_call(&order(item));
+        let delivery = ledger.start_delivery(call);
+        ledger.finish_delivery(delivery, Response::new(outcome), Some(count));
+        if outcome == Outcome::Rejected {
+            ledger.reject_call(call);
+        } else {
+            ledger.end_call(call, outcome == Outcome::Success);
+        }
+    }
+    let assessment = ledger.assess();
+    assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
+}

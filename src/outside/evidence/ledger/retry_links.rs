@@ -1,0 +1,120 @@
+//! Finds the other attempts at a task's operation, if the lab has listed them as separate tasks.
+//!
+//! For example, an order *fails*: its client receives no success, whether or not it took effect. The client resends it
+//! to a backup URL, so the lab lists a second task. The failed task is the *original*, and the second is its *retry*.
+//!
+//! Each query takes a [`LinkRule`], which says what the two requests must share, such as their key and payload. The
+//! rule hashes those parts into a *fingerprint*, and tasks with equal fingerprints are *linked*. So a query takes
+//! constant time.
+
+use std::collections::{HashMap, HashSet};
+
+use super::Ledger;
+use super::links::LinkRule;
+use crate::evidence::{Fingerprint, Identity};
+
+/// An index of the failed tasks, by their fingerprints under every rule.
+pub(super) struct RetryLinks<'a> {
+    ledger: &'a Ledger,
+    /// The fingerprints of all failed tasks.
+    failed: HashSet<Fingerprint>,
+    /// For each fingerprint, the latest task that took effect and comes after a linked task that failed.
+    last_retry_with_effect: HashMap<Fingerprint, usize>,
+    /// The fingerprints of the failed tasks that took effect.
+    failed_with_effect: HashSet<Fingerprint>,
+    /// The fingerprints of the failed tasks that a fault touched.
+    failed_under_fault: HashSet<Fingerprint>,
+}
+
+impl<'a> RetryLinks<'a> {
+    pub(super) fn new(ledger: &'a Ledger) -> Self {
+        let mut links = Self {
+            ledger,
+            failed: HashSet::new(),
+            last_retry_with_effect: HashMap::new(),
+            failed_with_effect: HashSet::new(),
+            failed_under_fault: HashSet::new(),
+        };
+        for (task_index, (task, task_result)) in ledger.tasks.all.iter().zip(&ledger.task_results).enumerate() {
+            let has_effect = task_result.effects > 0;
+            if has_effect {
+                links.record_effect_after_failures(task_index, &task.identity);
+            }
+            if !ledger.failed_for_client(task_index) {
+                continue;
+            }
+
+            for fingerprint in LinkRule::all_fingerprints(&task.identity) {
+                links.failed.insert(fingerprint);
+                if task.was_faulted {
+                    links.failed_under_fault.insert(fingerprint);
+                }
+                if has_effect {
+                    links.failed_with_effect.insert(fingerprint);
+                }
+            }
+        }
+        links
+    }
+
+    /// Records a task with an effect under each fingerprint that it shares with an earlier failed task.
+    fn record_effect_after_failures(&mut self, task: usize, identity: &Identity) {
+        // Until a task has failed, there is no need to compute any fingerprint.
+        if self.failed.is_empty() {
+            return;
+        }
+
+        for rule in LinkRule::ALL {
+            if let Some(fingerprint) = rule.fingerprint_as_retry(identity)
+                && self.failed.contains(&fingerprint)
+            {
+                self.last_retry_with_effect.insert(fingerprint, task);
+            }
+        }
+    }
+
+    fn fingerprint(&self, task: usize, rule: LinkRule) -> Option<Fingerprint> {
+        rule.fingerprint(self.ledger.task_identity(task))
+    }
+
+    /// Whether a later task that is linked to this failed task took effect.
+    pub(super) fn has_possible_retry_with_effect(&self, failed_task: usize, rule: LinkRule) -> bool {
+        let Some(fingerprint) = self.fingerprint(failed_task, rule) else { return false };
+        // Tasks are numbered in order of arrival. If any linked task came after this one, then the last one did.
+        self.last_retry_with_effect.get(&fingerprint).is_some_and(|last| *last > failed_task)
+    }
+
+    /// Whether a task that is linked to this one took effect although it failed, so that this task may be its retry.
+    ///
+    /// The order of the two is not checked. If they are one operation, it has its effect whichever came first.
+    pub(super) fn has_possible_original_with_effect(&self, task_without_effect: usize, rule: LinkRule) -> bool {
+        self.fingerprint(task_without_effect, rule)
+            .is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
+    }
+
+    /// Whether a fault touched a linked task that failed, in which case this operation has been tested.
+    pub(super) fn original_was_faulted(&self, unfaulted_task: usize, rule: LinkRule) -> bool {
+        self.fingerprint(unfaulted_task, rule).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
+    }
+
+    /// Whether a later task took effect that could be this failed task's retry, however much that retry has changed.
+    pub(super) fn any_possible_retry_took_effect(&self, task: usize) -> bool {
+        // A retry can change its payload, its caller and even its route. So without an operation ID to compare, any
+        // later task may be the retry.
+        if self.ledger.task_identity(task).operation_id.is_none() {
+            return self.has_possible_retry_with_effect(task, LinkRule::AnyTask);
+        }
+
+        // The retry normally has the same operation ID, or none.
+        let rules = [
+            LinkRule::SameOperationId,
+            LinkRule::AnyTaskWithoutOperationId,
+            // But a faulty client draws a random `order_id` for each attempt. If that ID is in a header, the requests
+            // are still similar.
+            LinkRule::SimilarRequestFromSameCaller,
+            // If that ID is in the payload, the payloads differ only in a UUID.
+            LinkRule::SameExceptUuids,
+        ];
+        rules.into_iter().any(|rule| self.has_possible_retry_with_effect(task, rule))
+    }
+}
