@@ -7,12 +7,15 @@
 //!
 //! The *playhead* (`●`) is the clock's position. A click on the bar moves the clock.
 
+mod scale;
+
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::lesson::Pane;
+use retryscope_core::model::Time;
 use retryscope_core::model::text::width;
-use retryscope_core::model::{SimDuration, TICK, Time};
 use retryscope_core::trace::{EventKind, Trace};
+use scale::{LABEL_COLUMNS, Scale};
 
 use super::scene::Scene;
 use crate::frame::input::{Click, ViewInput};
@@ -23,9 +26,6 @@ use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{capped_u16, write_clipped};
 use crate::widgets::pane::fill;
 
-/// The columns before the bar, which hold `▮▮ paused` or the summary's clock.
-const LABEL_COLUMNS: u16 = 11;
-const COLUMNS_MIN: u16 = 8;
 /// How many events of one column are read, which keeps the cost of a frame independent of the run's length.
 const EVENTS_PER_COLUMN: usize = 16;
 
@@ -74,10 +74,12 @@ impl Mark {
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, scene: &Scene<'_>, bar_end: Time) {
     let Some(scale) = Scale::new(area, bar_end) else { return };
     let hidden_panes = &scene.staging.hide;
-    let mut marks = scale.marks(scene.trace, scene.last_complete_instant());
+
+    // The playhead glides slightly ahead of the clock, but a mark must wait until its event has happened.
+    let playhead = if scene.is_finished() { None } else { Some(scene.animated_at) };
+    let mut marks = marks_until(&scale, scene.trace, scene.last_complete_instant());
     marks.retain(|(_, mark)| !hidden_panes.contains(&mark.pane()));
 
-    let playhead = if scene.is_finished() { None } else { Some(scene.animated_at) };
     let label = if input.is_lesson_page() { String::new() } else { titles::playback_label(input) };
     draw_bar(frame, &scale, input.appearance, &label, &marks, playhead);
     if area.height > 1 {
@@ -87,16 +89,16 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sce
     // A click normally snaps to an event in the clicked column. If a lesson page hides a pane, snapping would give away
     // the times of the hidden events, so it is turned off.
     let snap_to = if hidden_panes.is_empty() { Some(scene.trace) } else { None };
-    // A click beyond the end of the run moves the clock to the end of the run.
-    let run_end = scene.picture_end;
-    input.add_click_targets(click_targets(&scale, snap_to).map(|(cell, at)| (cell, Click::Seek(at.min(run_end)))));
+    // A click cannot move the clock beyond the end of the run, or beyond the latest time of a live run.
+    let latest_time = scene.picture_end;
+    input.add_click_targets(scale.click_targets(snap_to).map(|(cell, at)| (cell, Click::Seek(at.min(latest_time)))));
 }
 
 /// Draws one bar for several runs that play on one clock.
 pub(crate) fn draw_shared(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, runs: &[&Trace], now: Time) {
     let Some(end) = runs.iter().map(|run| run.end()).max() else { return };
     let Some(scale) = Scale::new(Rect { height: area.height.min(1), ..area }, end) else { return };
-    let mut marks: Vec<(u16, Mark)> = runs.iter().flat_map(|run| scale.marks(run, now)).collect();
+    let mut marks: Vec<(u16, Mark)> = runs.iter().flat_map(|run| marks_until(&scale, run, now)).collect();
     // The marks of all runs would merge into clumps, so only timeouts and duplicates get one.
     marks.retain(|(_, mark)| *mark != Mark::Effect);
     marks.sort_unstable();
@@ -104,12 +106,24 @@ pub(crate) fn draw_shared(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'
     let fast_forward_mark = if input.clock.is_fast_forwarding { input.appearance.fast_forward_mark() } else { "" };
     let label = format!("{} {fast_forward_mark}", tick_at_or_before(now));
     draw_bar(frame, &scale, input.appearance, &label, &marks, Some(now));
-    input.add_click_targets(click_targets(&scale, None).map(|(cell, at)| (cell, Click::Seek(at))));
+    input.add_click_targets(scale.click_targets(None).map(|(cell, at)| (cell, Click::Seek(at))));
 }
 
-/// Each cell of the bar, with the time that a click on it seeks to.
-fn click_targets(scale: &Scale, snap_to: Option<&Trace>) -> impl Iterator<Item = (Rect, Time)> {
-    scale.area.columns().zip(0..).map(move |(cell, column)| (cell, scale.seek_time(column, snap_to)))
+/// The marks of a run up to `now`, from left to right, each with its column.
+fn marks_until(scale: &Scale, trace: &Trace, now: Time) -> Vec<(u16, Mark)> {
+    let mut marks = Vec::new();
+    let mut index = 0;
+    // Each iteration handles one column, whose events are `index..end_index`. Only the last few are read.
+    while let Some(first) = trace.event(index).filter(|event| event.at <= now.min(scale.end)) {
+        let column = scale.column(first.at);
+        let end_index = event_count_until(trace, scale.last_instant(column).min(now));
+        let events = (index..end_index).rev().take(EVENTS_PER_COLUMN).filter_map(|index| trace.event(index));
+        if let Some(most_important) = events.filter_map(|event| Mark::of_event(trace, event.what)).max() {
+            marks.push((column, most_important));
+        }
+        index = end_index;
+    }
+    marks
 }
 
 /// `marks` are sorted by column, and then by importance. Without a playhead, the run has ended and the bar is full.
@@ -172,76 +186,5 @@ fn draw_names(frame: &mut Frame<'_>, scale: &Scale, scene: &Scene<'_>, marks: &[
         write_clipped(frame, (scale.area.x + start, scale.area.y - 1), name, columns.into(), style);
         named.push(*mark);
         first_free_column = start + columns + 1;
-    }
-}
-
-/// The mapping between times and the cells of the bar.
-struct Scale {
-    area: Rect,
-    end: Time,
-}
-
-impl Scale {
-    /// The bar in the last row of an area. `None` if there is no room for it.
-    fn new(area: Rect, end: Time) -> Option<Self> {
-        // Times are divided by `end`, so it must not be zero.
-        let end = if end == Time::ZERO { end + TICK } else { end };
-        // The end time follows the bar, with a space on either side.
-        let end_columns = capped_u16(end.to_string().len()) + 2;
-        let width = area.width.checked_sub(LABEL_COLUMNS + end_columns)?;
-        let area = Rect { x: area.x + LABEL_COLUMNS, width, ..area.rows().next_back()? };
-        (width >= COLUMNS_MIN).then_some(Self { area, end })
-    }
-
-    fn last_column(&self) -> u64 {
-        u64::from(self.area.width) - 1
-    }
-
-    fn column(&self, at: Time) -> u16 {
-        u16::try_from(at.min(self.end).as_ms() * self.last_column() / self.end.as_ms()).unwrap_or(0)
-    }
-
-    /// The latest time that [`Self::column`] maps to this column: 1 ms before the next column starts.
-    fn last_instant(&self, column: u16) -> Time {
-        let next_column_start_ms = ((u64::from(column) + 1) * self.end.as_ms()).div_ceil(self.last_column());
-        Time::from_ms(next_column_start_ms - 1).min(self.end)
-    }
-
-    /// The time to which a click in `column` moves the clock. `snap_to` is the run to whose events the click snaps.
-    fn seek_time(&self, column: u16, snap_to: Option<&Trace>) -> Time {
-        if column == 0 {
-            return Time::ZERO;
-        }
-        let column_end = self.last_instant(column);
-        if column_end == self.end {
-            return self.end;
-        }
-
-        let latest_event_at =
-            snap_to.and_then(|trace| trace.event_before(column_end + SimDuration::ms(1))).unwrap_or(Time::ZERO);
-        if self.column(latest_event_at) == column {
-            return latest_event_at;
-        }
-
-        // The column has no event to snap to, so its time is rounded down to a whole second. The rounding must not take
-        // the clock back past an event in an earlier column.
-        tick_at_or_before(column_end).max(latest_event_at)
-    }
-
-    /// The marks of a run up to `now`, from left to right, each with its column.
-    fn marks(&self, trace: &Trace, now: Time) -> Vec<(u16, Mark)> {
-        let mut marks = Vec::new();
-        let mut index = 0;
-        // Each iteration handles one column, whose events are `index..end_index`. Only the last few are read.
-        while let Some(first) = trace.event(index).filter(|event| event.at <= now.min(self.end)) {
-            let column = self.column(first.at);
-            let end_index = event_count_until(trace, self.last_instant(column).clamp(first.at, now));
-            let events = (index..end_index).rev().take(EVENTS_PER_COLUMN).filter_map(|index| trace.event(index));
-            if let Some(most_important) = events.filter_map(|event| Mark::of_event(trace, event.what)).max() {
-                marks.push((column, most_important));
-            }
-            index = end_index;
-        }
-        marks
     }
 }

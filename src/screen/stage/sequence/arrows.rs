@@ -14,17 +14,13 @@
 //!
 //! A lane grows downwards as the run plays, and has a `▼` at its lower end until it turns. A [`Lane`] is the whole
 //! vertical path, and a [`VisibleLane`] is the part that has grown so far.
-//!
-//! Playback has two clocks. Rows appear in steps, up to `revealed_until`. Arrows move smoothly between those steps, up
-//! to `animated_until`.
-//!
-//! A *remark* says how long a delayed message has been in flight. In a game, it says whether the player holds the
-//! message back, as in `held for 30 s`.
 
 mod horizontal;
+mod remarks;
 
 use std::ops::Range;
 
+use horizontal::ArrowArea;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::model::Time;
@@ -32,10 +28,9 @@ use retryscope_core::trace::{Message, Trace};
 
 use super::Stage;
 use super::diagram::{Arrow, Lane, Row};
-use super::label::Label;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
-use crate::widgets::lines::{capped_u16, precise_duration, write_clipped, write_line};
+use crate::widgets::lines::{capped_u16, write_clipped, write_line};
 
 /// The columns that the lanes leave for labels. If there are too many lanes for that, they overlap on the right.
 const LABEL_COLUMNS: u16 = 12;
@@ -69,19 +64,6 @@ impl VisibleLane<'_> {
     }
 }
 
-/// The time at which a message starts its last horizontal stretch: one network latency before its arrival. With a
-/// latency of 2 s, a request that arrives at 01:30 leaves its lane at 01:28.
-pub(super) fn starts_crossing_at(trace: &Trace, message: &Message) -> Time {
-    let arrival = message.arrives_at().unwrap_or(message.sent_at);
-    arrival.back(trace.scenario().network.latency).max(message.sent_at)
-}
-
-/// The part of a row to the right of the lanes that pass it.
-fn beside_lanes(row_area: Rect, passing: &[&VisibleLane<'_>]) -> Rect {
-    let x = passing.iter().map(|visible| visible.x + LANE_PITCH).max().unwrap_or(row_area.x + 1).min(row_area.right());
-    Rect { x, width: row_area.right() - x, ..row_area }
-}
-
 impl Stage<'_> {
     pub(super) fn draw_arrows(&self, frame: &mut Frame<'_>) {
         let visible_lanes = self.visible_lanes(|lane| self.lane_x(lane));
@@ -92,7 +74,7 @@ impl Stage<'_> {
             let label_area = beside_lanes(row_area, &passing);
 
             let drawn_arrow = match self.diagram.rows.get(row_index) {
-                Some(row) => self.draw_arrow_if_revealed(frame, row_area, label_area, row_index, row),
+                Some(row) => self.draw_arrow_if_revealed(frame, ArrowArea { row_area, label_area }, row_index, row),
                 None => None,
             };
             if drawn_arrow.is_none()
@@ -103,15 +85,45 @@ impl Stage<'_> {
                 write_line(frame, label_area, &fitted.into_line());
             }
 
-            // A departure or a landing has already drawn its lane's corner, so that cell is skipped.
-            let lane_with_corner = drawn_arrow.and_then(|arrow| self.lane_of(arrow));
-            let corner_x = lane_with_corner.map(|lane| self.lane_x(lane));
-            for visible in passing.iter().filter(|visible| Some(visible.x) != corner_x) {
-                self.draw_lane_cell(frame, row_area, row_index, visible);
-            }
-            if let Some(lane) = lane_with_corner {
-                self.draw_junction_if_overlapped(frame, row_area.y, row_index, lane, &passing);
-            }
+            let turning_lane = drawn_arrow.and_then(|arrow| self.lane_of(arrow));
+            self.draw_lanes_in_row(frame, row_area.y, row_index, &passing, turning_lane);
+        }
+    }
+
+    /// Draws one cell of each passing lane, in front of the row's arrow. If that arrow is a departure or a landing, it
+    /// already includes the corner (`┓` or `┗`) of `turning_lane`.
+    fn draw_lanes_in_row(
+        &self,
+        frame: &mut Frame<'_>,
+        y: u16,
+        row_index: usize,
+        passing: &[&VisibleLane<'_>],
+        turning_lane: Option<&Lane>,
+    ) {
+        let appearance = self.scene.appearance;
+        let corner_x = turning_lane.map(|lane| self.lane_x(lane));
+        for visible in passing.iter().filter(|visible| Some(visible.x) != corner_x) {
+            let (role, stroke) = self.lane_style(visible.lane);
+            let symbol = if visible.lane.departure_row == Some(row_index) {
+                // A lane that starts without a corner is a copy of a request, which branches off the original: `──┬──`.
+                appearance.down_tee_symbol(stroke)
+            } else if row_index == visible.last_row && !visible.has_turned_to_receiver {
+                appearance.arrowhead(DOWN)
+            } else {
+                appearance.line_symbol(stroke, UP | DOWN)
+            };
+            write_clipped(frame, (visible.x, y), symbol, 1, appearance.line_style(role));
+        }
+
+        // If an overlapping lane continues below the corner, `┗` would cut it in two. The corner then becomes `┣`.
+        let Some(lane) = turning_lane else { return };
+        let x = self.lane_x(lane);
+        if passing.iter().any(|other| other.x == x && other.lane != lane && other.last_row > row_index) {
+            let goes_to_service = self.scene.trace.message(lane.message).is_outbound();
+            let (sender_side, receiver_side) = if goes_to_service { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
+            let side = if lane.departure_row == Some(row_index) { sender_side } else { receiver_side };
+            let (role, stroke) = self.lane_style(lane);
+            write_clipped(frame, (x, y), appearance.side_tee_symbol(stroke, side), 1, appearance.line_style(role));
         }
     }
 
@@ -128,30 +140,6 @@ impl Stage<'_> {
             return None;
         }
         Some(beside_lanes(self.row_area(self.columns.in_flight_rows(), row_index), &passing))
-    }
-
-    /// Replaces the corner of `lane` with a tee (`┣`) if an overlapping lane continues below it. A corner (`┗`) would
-    /// cut that other lane in two.
-    fn draw_junction_if_overlapped(
-        &self,
-        frame: &mut Frame<'_>,
-        y: u16,
-        row_index: usize,
-        lane: &Lane,
-        passing: &[&VisibleLane<'_>],
-    ) {
-        let x = self.lane_x(lane);
-        let overlaps_and_continues =
-            |visible: &&VisibleLane<'_>| visible.x == x && visible.lane != lane && visible.last_row > row_index;
-        if passing.iter().any(overlaps_and_continues) {
-            let appearance = self.scene.appearance;
-            let is_departure = lane.departure_row == Some(row_index);
-            let goes_to_service = self.scene.trace.message(lane.message).is_outbound();
-            let (sender_side, receiver_side) = if goes_to_service { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
-            let side = if is_departure { sender_side } else { receiver_side };
-            let (role, stroke) = self.lane_style(lane);
-            write_clipped(frame, (x, y), appearance.side_tee_symbol(stroke, side), 1, appearance.line_style(role));
-        }
     }
 
     fn lane_of(&self, arrow: Arrow) -> Option<&Lane> {
@@ -217,7 +205,8 @@ impl Stage<'_> {
             return false;
         }
 
-        // The landing is the next event. A request that lands at 01:30 turns as soon as the animation passes 01:28.
+        // The landing is the next event. Rows are revealed in steps, but the turn follows the smooth animation between
+        // those steps. So a request that lands at 01:30 turns as soon as the animation passes 01:28.
         starts_crossing_at(self.scene.trace, message) < self.scene.animated_until()
     }
 
@@ -228,76 +217,17 @@ impl Stage<'_> {
             (self.message_role(self.scene.trace.message(lane.message)), Stroke::Light)
         }
     }
+}
 
-    /// Draws one cell of a lane, in front of any line that crosses it. This is never called for a corner.
-    fn draw_lane_cell(&self, frame: &mut Frame<'_>, row_area: Rect, row_index: usize, visible: &VisibleLane<'_>) {
-        let appearance = self.scene.appearance;
-        let (role, stroke) = self.lane_style(visible.lane);
-        let style = appearance.line_style(role);
-        // The lane of a request that the network has copied can start on the original's arrow: `──┬──`.
-        // An ordinary departure is a corner, so a departure in this cell must be such a copy.
-        let starts_on_original = visible.lane.departure_row == Some(row_index);
-        if starts_on_original {
-            write_clipped(frame, (visible.x, row_area.y), appearance.down_tee_symbol(stroke), 1, style);
-            return;
-        }
-        let is_head = row_index == visible.last_row && !visible.has_turned_to_receiver;
-        let symbol = if is_head { appearance.arrowhead(DOWN) } else { appearance.line_symbol(stroke, UP | DOWN) };
-        write_clipped(frame, (visible.x, row_area.y), symbol, 1, style);
-    }
+/// The time at which a message starts its last horizontal stretch: one network latency before its arrival. With a
+/// latency of 2 s, a request that arrives at 01:30 leaves its lane at 01:28.
+pub(super) fn starts_crossing_at(trace: &Trace, message: &Message) -> Time {
+    let arrival = message.arrives_at().unwrap_or(message.sent_at);
+    arrival.back(trace.scenario().network.latency).max(message.sent_at)
+}
 
-    /// The remark beside a lane in this row, such as `90 s in flight`.
-    fn remark(&self, row_index: usize, passing: &[&VisibleLane<'_>]) -> Option<Label> {
-        let visible = self.lane_with_remark(row_index, passing)?;
-        let message = self.scene.trace.message(visible.lane.message);
-        // The duration counts up with each step of playback, and stops when the message arrives.
-        let now = self.scene.revealed_until();
-        let duration = message.arrives_at().map_or(now, |arrival| arrival.min(now)).since(message.sent_at);
-        let age = precise_duration(duration);
-
-        // In a game, the player can hold a message back. Any other slow message there has been released.
-        let texts_longest_first = if self.scene.held_messages.contains(&message.id) {
-            if duration.is_zero() {
-                vec!["held".to_owned()]
-            } else {
-                vec![format!("held for {age}"), "held".to_owned()]
-            }
-        } else if self.scene.is_game {
-            vec![if visible.has_turned_to_receiver { "was held" } else { "released" }.to_owned()]
-        } else if duration.is_zero() {
-            return None;
-        } else {
-            vec![format!("{age} in flight"), age]
-        };
-        Some(self.empty_label().with_required(StyleRole::Late, texts_longest_first))
-    }
-
-    /// The lane whose remark is in this row.
-    ///
-    /// The delayed lanes choose their rows in turn. Each takes the first row below its departure that has neither an
-    /// arrow nor an earlier remark. The choices are not stored, so this function repeats them until a lane takes
-    /// `row_index`.
-    fn lane_with_remark<'t>(&self, row_index: usize, passing: &[&'t VisibleLane<'t>]) -> Option<&'t VisibleLane<'t>> {
-        let mut taken_rows = Vec::new();
-        let mut departure_times = Vec::new();
-        for visible in passing.iter().filter(|visible| visible.lane.is_delayed) {
-            // Copies that left together share one remark, except in a game.
-            let sent_at = self.scene.trace.message(visible.lane.message).sent_at;
-            if departure_times.contains(&sent_at) && !self.scene.is_game {
-                continue;
-            }
-            departure_times.push(sent_at);
-
-            let below_departure = visible.lane.row_below_departure().max(self.first_row_in_view);
-            let free_row = (below_departure..=row_index).find(|candidate| {
-                let has_arrow = self.diagram.rows.get(*candidate).is_some_and(|row| row.arrow.is_some());
-                !has_arrow && !taken_rows.contains(candidate)
-            });
-            if free_row == Some(row_index) {
-                return Some(visible);
-            }
-            taken_rows.extend(free_row);
-        }
-        None
-    }
+/// The part of a row to the right of the lanes that pass it.
+fn beside_lanes(row_area: Rect, passing: &[&VisibleLane<'_>]) -> Rect {
+    let x = passing.iter().map(|visible| visible.x + LANE_PITCH).max().unwrap_or(row_area.x + 1).min(row_area.right());
+    Rect { x, width: row_area.right() - x, ..row_area }
 }

@@ -19,9 +19,9 @@ use retryscope_core::model::{AgentId, ArgsId, Effect, Text};
 use serde_json::Value;
 
 use super::Stage;
+use super::difference::forms_showing_difference;
 use super::label::{FieldRank, Label, abbreviations, argument_forms};
-use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::last_chars;
+use crate::theme::{Glyph, StyleRole};
 
 /// The most arguments that a row lists.
 pub(super) const FIELDS_MAX: usize = 4;
@@ -110,55 +110,14 @@ fn flattened_arguments(args: &Args) -> BTreeMap<String, String> {
     fields
 }
 
-/// A value as the stage shows it. An amount is in the currency of `call`.
+/// A value as the stage shows it: `"March invoice"`, `true`, or an amount in the currency of `call`, such as `$49.00`.
 pub(super) fn value_text(name: &str, value: &Value, call: &Args) -> String {
     if let Some(amount) = value.as_u64()
         && name == "amountCents"
     {
         return Currency::of_call(call).format(amount);
     }
+    // `Effect::whole` formats a value and escapes its hidden characters. It needs the name only to recognise an amount.
     let untruncated_text = Effect::whole(name, value);
     if value.is_string() { format!("\"{untruncated_text}\"") } else { untruncated_text }
-}
-
-/// The forms of a text, longest first. The shortened forms keep its first difference from `other` visible: beside "will
-/// arrive on Monday", "will arrive on Tuesday" becomes "…Tuesday".
-pub(super) fn forms_showing_difference(appearance: Appearance, text: &str, other: Option<&str>) -> Vec<String> {
-    /// A difference within this many bytes of a text's start counts as visible in every abbreviation.
-    const ALWAYS_VISIBLE_BYTES: usize = 6;
-
-    let pairs = text.chars().zip(other.unwrap_or_default().chars());
-    let common_bytes: usize =
-        pairs.take_while(|(left, right)| left == right).map(|(shared, _)| shared.len_utf8()).sum();
-    let mut forms = abbreviations(appearance, text);
-    let differs_early = common_bytes <= ALWAYS_VISIBLE_BYTES;
-    if differs_early || other == Some(text) {
-        return forms;
-    }
-
-    // Start at the word that differs, if the difference is near enough to the start of that word to stay visible.
-    // Otherwise start three characters before the difference.
-    let common = &text[..common_bytes];
-    let start = match common.rfind(' ') {
-        Some(space) if common_bytes - space <= ALWAYS_VISIBLE_BYTES => space + 1,
-        _ => common_bytes - last_chars(common, 3).len(),
-    };
-    let ending = format!("{}{}", appearance.glyph(Glyph::Ellipsis), &text[start..]);
-    // Keep only the uncut form, because the others may end before the difference.
-    forms.retain(|form| form == text);
-    forms.extend(abbreviations(appearance, &ending));
-    forms
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn texts_that_differ_late_still_differ_when_shortened() {
-        let first = "\"Your order has shipped and will arrive on Monday\"";
-        let second = "\"Your order has shipped and will arrive on Tuesday\"";
-        let shortest = |text, other| forms_showing_difference(Appearance::default(), text, Some(other)).pop().unwrap();
-        assert_eq!([shortest(first, second), shortest(second, first)], ["…Monday\"", "…Tuesday\""]);
-    }
 }

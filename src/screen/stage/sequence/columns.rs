@@ -1,4 +1,4 @@
-//! The positions of the stage's columns, and their borders and titles.
+//! The positions of the stage's columns.
 //!
 //! ```text
 //! Timeline ╭ Agent ─────╮  In flight  ╭ Ledger ─────╮ ╭ Person ──╮
@@ -11,22 +11,13 @@
 //! constant that ends in `_FROM` is the width from which a rule applies. Shares such as `9 / 32` are only a matter of
 //! looks.
 
-use ratatui::Frame;
+mod borders;
+
+pub(crate) use borders::draw_question_mark;
 use ratatui::layout::{Margin, Rect};
-use retryscope_core::lesson::Pane;
-use retryscope_core::model::number::counted;
-use retryscope_core::model::text::width;
 
-use crate::stage::scene::Scene;
-use crate::theme::symbols::{DOWN, UP};
-use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::geometry::split_at_column;
-use crate::widgets::letters::{self, FULL_LETTER_SIZE, QUARTER_LETTER_SIZE};
-use crate::widgets::lines::{capped_u16, first_fitting, skip_rows, write_centered, write_clipped};
-use crate::widgets::pane::PaneBorder;
-
-/// The cells that a title takes on a top border.
-const TITLE_WIDTH: u16 = 13;
+use crate::widgets::lines::capped_u16;
 
 /// The width from which the usual layout has room for the model's words and keys in large type.
 const WIDE_STAGE_FROM: u16 = 100;
@@ -46,7 +37,7 @@ pub(crate) struct ColumnAreas {
     pub(crate) ledger: Rect,
     /// Only a run in which a person decides has this column.
     pub(super) person: Option<Rect>,
-    /// Whether the columns come from [`Self::for_phone`].
+    /// Whether the columns come from [`Self::for_long_entries_on_phone`].
     pub(super) is_for_phone: bool,
 }
 
@@ -73,8 +64,8 @@ impl ColumnAreas {
         let agent_and_ledger = rest.width.saturating_sub(in_flight_width);
         let agent_width = if is_wide {
             // Agent gets half, or more if the model's words need it and Ledger can spare it.
-            let for_model_text =
-                AGENT_WIDTH_FOR_MODEL_TEXT.min(agent_and_ledger.saturating_sub(WIDE_STAGE_LEDGER_WIDTH_MIN));
+            let spared_by_ledger = agent_and_ledger.saturating_sub(WIDE_STAGE_LEDGER_WIDTH_MIN);
+            let for_model_text = AGENT_WIDTH_FOR_MODEL_TEXT.min(spared_by_ledger);
             for_model_text.max(agent_and_ledger / 2)
         } else {
             // Agent gets half, or less if Ledger needs the room to show a duplicate.
@@ -88,7 +79,13 @@ impl ColumnAreas {
     }
 
     /// The columns for long entries, such as the model's words. The Agent column takes room from the others, if they
-    /// can spare it.
+    /// can spare it. With a gutter of 9 cells, the widths are:
+    ///
+    /// | Stage | Agent | In flight | Ledger | Why |
+    /// |--:|--:|--:|--:|---|
+    /// | 80 | 33 | 16 | 22 | Agent gets all that it needs. |
+    /// | 75 | 28 | 16 | 22 | The others keep their 38 cells. |
+    /// | 60 | 19 | 14 | 18 | The others can spare nothing, so this is the usual layout. |
     pub(super) fn for_long_entries(area: Rect, gutter_width: u16, draws_record_box: bool) -> Self {
         /// The least width that In flight and Ledger keep together.
         const BESIDE_MODEL_TEXT_MIN: u16 = 38;
@@ -98,7 +95,8 @@ impl ColumnAreas {
         let usual = Self::new(area, gutter_width);
         let [_, rest] = split_at_column(area, gutter_width);
         let others_width_min = if draws_record_box { BESIDE_RECORD_MIN } else { BESIDE_MODEL_TEXT_MIN };
-        let agent_width = AGENT_WIDTH_FOR_MODEL_TEXT.min(rest.width.saturating_sub(others_width_min));
+        let spared_by_others = rest.width.saturating_sub(others_width_min);
+        let agent_width = AGENT_WIDTH_FOR_MODEL_TEXT.min(spared_by_others);
         // A wide stage already has room for long entries.
         if agent_width <= usual.agent.width || area.width >= WIDE_STAGE_FROM {
             return usual;
@@ -110,9 +108,9 @@ impl ColumnAreas {
         Self { agent, in_flight, ledger, ..usual }
     }
 
-    /// The layout for a phone if each entry names its actor, as in `harness resends`. In flight and Ledger shrink
-    /// to make room for those longer entries.
-    pub(super) fn for_phone(area: Rect, gutter_width: u16, quotes_model: bool) -> Self {
+    /// Shrinks In flight and Ledger as far as possible, so that an entry such as `harness resends` fits on a phone.
+    /// A run with short entries keeps the usual layout, even on a phone.
+    pub(super) fn for_long_entries_on_phone(area: Rect, gutter_width: u16, quotes_model: bool) -> Self {
         /// From the width of `harness 8C4B` to that of `harness resends 8C4B`.
         const PHONE_AGENT_WIDTH: std::ops::RangeInclusive<u16> = 15..=23;
         /// Holds `─ req 1 ▶`.
@@ -197,49 +195,6 @@ impl ColumnAreas {
     pub(crate) const fn in_flight_rows(&self) -> Rect {
         self.in_flight.inner(Margin::new(0, 1))
     }
-
-    /// Draws the borders and titles, and a question mark in each hidden column. `Pane::Wire` is In flight.
-    pub(crate) fn draw(&self, frame: &mut Frame<'_>, scene: &Scene<'_>) {
-        let appearance = scene.appearance;
-        for (pane, title, area) in [(Pane::Agent, "Agent", self.agent), (Pane::Ledger, "Ledger", self.ledger)] {
-            PaneBorder { is_highlighted: scene.is_pane_highlighted(pane), ..PaneBorder::new(appearance, title) }
-                .draw(frame, area);
-        }
-        if scene.is_pane_highlighted(Pane::Wire) && self.in_flight.width >= TITLE_WIDTH {
-            let title = format!(" {} In flight ", appearance.glyph(Glyph::Chosen));
-            write_centered(frame, self.in_flight, &title, appearance.filled(StyleRole::HIGHLIGHT));
-        } else {
-            write_centered(frame, self.in_flight, "In flight", appearance.style(StyleRole::Title));
-        }
-        for (pane, area) in [(Pane::Agent, self.agent), (Pane::Wire, self.in_flight), (Pane::Ledger, self.ledger)] {
-            if scene.staging.hide.contains(&pane) {
-                draw_question_mark(frame, area.inner(Margin::new(1, 1)), appearance);
-            }
-        }
-    }
-
-    /// Writes on the top borders how many attempts and effects are above the view.
-    pub(super) fn draw_earlier(&self, frame: &mut Frame<'_>, scene: &Scene<'_>, attempts: usize, effects: usize) {
-        let arrow = scene.appearance.arrowhead(UP);
-        let forms = |with_noun: String, count| {
-            [format!("{arrow} {with_noun} earlier"), format!("{arrow} {count} earlier"), format!("{arrow} {count}")]
-        };
-        if attempts > 0 {
-            write_on_top_border(frame, self.agent, scene.appearance, &forms(counted(attempts, "attempt"), attempts));
-        } else {
-            write_on_top_border(frame, self.agent, scene.appearance, &[format!("{arrow} earlier"), arrow.to_owned()]);
-        }
-        if effects > 0 {
-            let with_noun = scene.trace.scenario().task.effect().counted(effects);
-            write_on_top_border(frame, self.ledger, scene.appearance, &forms(with_noun, effects));
-        }
-    }
-
-    /// Says, between the bottom borders, that the run goes on below the view.
-    pub(super) fn draw_later(&self, frame: &mut Frame<'_>, appearance: Appearance) {
-        let row = skip_rows(self.in_flight, usize::from(self.in_flight.height) - 1);
-        write_centered(frame, row, &format!("{} more", appearance.arrowhead(DOWN)), appearance.style(StyleRole::Text));
-    }
 }
 
 /// The inside of a column's border, less one cell on the left and, in a wide column, one on the right.
@@ -249,28 +204,4 @@ pub(crate) fn text_area(column: Rect) -> Rect {
     let inside = column.inner(Margin::new(1, 1));
     let padding = if column.width >= PADDED_FROM { 2 } else { 1 };
     Rect { x: inside.x + 1, width: inside.width.saturating_sub(padding), ..inside }
-}
-
-/// Writes the first form that fits at the right end of a column's top border.
-fn write_on_top_border(frame: &mut Frame<'_>, column: Rect, appearance: Appearance, forms: &[String]) {
-    let room = usize::from(column.width.saturating_sub(TITLE_WIDTH));
-    if let Some(text) = first_fitting(forms, room) {
-        let corner_x = column.right() - 1;
-        let padded_width = capped_u16(width(text)) + 2;
-        let x = corner_x - padded_width;
-        write_clipped(frame, (x, column.y), &format!(" {text} "), room + 2, appearance.style(StyleRole::Text));
-    }
-}
-
-/// Draws a question mark in the middle of an area, in the largest font that takes at most half of the height.
-pub(crate) fn draw_question_mark(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
-    let centered_area = |rows: u16| skip_rows(area, usize::from(area.height.saturating_sub(rows) / 2));
-    let style = appearance.style(StyleRole::Unknown);
-    let sizes = [FULL_LETTER_SIZE, QUARTER_LETTER_SIZE];
-    match sizes.into_iter().find(|size| 2 * size.height <= area.height && size.width <= area.width) {
-        Some(size) if !appearance.ascii => {
-            letters::draw_centered(frame, centered_area(size.height), appearance, size, "?", style);
-        }
-        _ => write_centered(frame, centered_area(1), "?", style),
-    }
 }

@@ -32,8 +32,9 @@ use retryscope_core::model::{AgentId, Text};
 use retryscope_core::trace::Trace;
 
 use super::Stage;
-use super::calls::{FIELDS_MAX, forms_showing_difference};
+use super::calls::FIELDS_MAX;
 use super::diagram::ModelCall;
+use super::difference::forms_showing_difference;
 use super::label::{FieldRank, Label, padded_forms};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::first_fitting;

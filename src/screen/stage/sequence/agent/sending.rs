@@ -13,18 +13,7 @@ use crate::stage::sequence::label::{FieldRank, Label};
 use crate::theme::{Glyph, StyleRole};
 
 impl Stage<'_> {
-    /// The row of an attempt. Its `text` continues the rows above it, so that the `it` of `harness sends it` is the
-    /// call that those rows quote.
-    ///
-    /// | `text` | Chosen if | Words | Followed by |
-    /// |---|---|---|---|
-    /// | `SendsBoxedRecord`, new | A box just above shows the record and its key. | `harness then sends it` | Nothing |
-    /// | `SendsBoxedRecord`, old | An earlier attempt has that box. | `harness resends the saved call` | Any key |
-    /// | `MentionsRecord`, new | The record explains the run, but has no box. | `harness saves and sends` | Any key |
-    /// | `MentionsRecord`, old | The same, on a retry | `harness finds it, resends` | Any key |
-    /// | `ResendsCall` | The call is quoted, and the previous arguments are sent. | `harness resends` | The key, or `no key` |
-    /// | `SendsCall` | Any other call is quoted. | `harness sends it` | The key, or `no key` |
-    /// | `NumberOnly` | Otherwise | `attempt 2` | The key, or `no key` |
+    /// The row of an attempt: some words, then the key, and then the operation's ID if the run has several operations.
     pub(super) fn attempt_label(
         &self,
         label: Label,
@@ -34,51 +23,59 @@ impl Stage<'_> {
         key: Option<Key>,
         text: AttemptText,
     ) -> Label {
-        // A real client may have no model, and so no harness. Its attempts are numbered even below a quoted call.
-        let text = match text {
-            AttemptText::SendsCall | AttemptText::ResendsCall if self.scene.is_real_client() => AttemptText::NumberOnly,
-            other => other,
-        };
-        // A lesson page that compares keys says how each key is made. Elsewhere, this list is empty and adds nothing.
-        let how_key_is_made = || self.key_source_forms(number, key).unwrap_or_default();
-
-        let label = match text {
-            AttemptText::SendsBoxedRecord { is_new, .. } => {
-                let label = self.sends_boxed_record_label(label, is_new);
-                return if is_new { label } else { self.with_any_key(label, key, row) };
+        let label = self.with_attempt_words(label, number, key, text);
+        match text {
+            // A box shows the pinned key's record, with the key and the ID. For a new record, that box is just above.
+            AttemptText::SendsBoxedRecord { is_new: true, .. } => label,
+            AttemptText::SendsBoxedRecord { is_new: false, .. } => self.with_key_if_any(label, key, row),
+            AttemptText::MentionsRecord { .. } => self.with_operation_id(self.with_key_if_any(label, key, row), agent),
+            AttemptText::NumberOnly | AttemptText::SendsCall | AttemptText::ResendsCall => {
+                self.with_operation_id(self.with_key_or_no_key(label, key, row), agent)
             }
-            // For a new record without a key, `with_record_text` chooses other words, such as `sends without a key`.
-            AttemptText::MentionsRecord { is_new } => {
-                let label = self.with_record_text(label, key, is_new);
-                return self.with_operation_id(self.with_any_key(label, key, row), agent);
+        }
+    }
+
+    fn with_attempt_words(&self, label: Label, number: u32, key: Option<Key>, text: AttemptText) -> Label {
+        match text {
+            // `attempt 2`
+            AttemptText::NumberOnly => self.with_attempt_number(label, number, key),
+            // A real client may have no model, and so no harness. Its attempts are numbered even below a quoted call.
+            AttemptText::SendsCall | AttemptText::ResendsCall if self.scene.is_real_client() => {
+                self.with_attempt_number(label, number, key)
+            }
+            AttemptText::SendsCall => {
+                let harness = label.with_required(StyleRole::Title, ["harness"]);
+                match self.key_source_forms(number, key) {
+                    // `harness makes a new key`, on a lesson page that compares keys
+                    Some(forms) => harness.with_optional(FieldRank::High, StyleRole::Text, forms.iter().copied()),
+                    // `harness sends it`, which refers to the call that the rows above quote
+                    None => harness.with_optional(FieldRank::Medium, StyleRole::Text, ["sends it"]),
+                }
             }
             // `harness resends`. The next row completes the sentence with the call.
-            AttemptText::ResendsCall => label.with_required(StyleRole::Title, ["harness"]).with_optional(
-                FieldRank::Medium,
-                StyleRole::Text,
-                ["resends"],
-            ),
-            AttemptText::SendsCall if how_key_is_made().is_empty() => label
-                .with_required(StyleRole::Title, ["harness"])
-                .with_optional(FieldRank::Medium, StyleRole::Text, ["sends it"]),
-            // `harness makes a new key`
-            AttemptText::SendsCall => label.with_required(StyleRole::Title, ["harness"]).with_optional(
-                FieldRank::High,
-                StyleRole::Text,
-                how_key_is_made().iter().copied(),
-            ),
-            // `attempt 2`, or `attempt 2 makes a new key`
-            AttemptText::NumberOnly => {
-                let short = if number == 1 { "sends".to_owned() } else { format!("try {number}") };
-                let attempt = label.with_required(StyleRole::Title, [format!("attempt {number}"), short]);
-                attempt.with_optional(FieldRank::High, StyleRole::Text, how_key_is_made().iter().copied())
+            AttemptText::ResendsCall => {
+                let harness = label.with_required(StyleRole::Title, ["harness"]);
+                harness.with_optional(FieldRank::Medium, StyleRole::Text, ["resends"])
             }
-        };
-        self.with_operation_id(self.with_key_or_no_key(label, key, row), agent)
+            // `harness then sends it`, or on a retry `harness resends the saved call`
+            AttemptText::SendsBoxedRecord { is_new, .. } => self.sends_boxed_record_label(label, is_new),
+            // `harness saves and sends`, or on a retry `harness finds it, resends`
+            AttemptText::MentionsRecord { is_new } => self.with_record_text(label, key, is_new),
+        }
+    }
+
+    /// Appends `attempt 2`, or `attempt 2 makes a new key` on a lesson page that compares keys.
+    fn with_attempt_number(&self, label: Label, number: u32, key: Option<Key>) -> Label {
+        let short = if number == 1 { "sends".to_owned() } else { format!("try {number}") };
+        let attempt = label.with_required(StyleRole::Title, [format!("attempt {number}"), short]);
+        match self.key_source_forms(number, key) {
+            Some(forms) => attempt.with_optional(FieldRank::High, StyleRole::Text, forms.iter().copied()),
+            None => attempt,
+        }
     }
 
     /// Appends the request's key on a coloured background (a *chip*), unless it has no key or its arrow shows the key.
-    fn with_any_key(&self, label: Label, key: Option<Key>, row: &Row) -> Label {
+    fn with_key_if_any(&self, label: Label, key: Option<Key>, row: &Row) -> Label {
         match key {
             Some(key) if !self.arrow_shows_key(row) => self.with_key_chip(label, FieldRank::High, key),
             _ => label,

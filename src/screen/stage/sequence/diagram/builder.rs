@@ -12,16 +12,12 @@
 //! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. The stage puts
 //! more space above the start of an exchange than above other rows.
 //!
-//! An [`AgentActivity`] adds no row. It labels the time until the agent's next entry, as in `waits 30 s`:
-//!
-//! | After | Activity |
-//! |---|---|
-//! | A request or a lookup is sent | `Waiting` |
-//! | The agent or its SDK pauses before a retry | `BackingOff` |
-//! | A crash | `Down` |
-//! | A response, a timeout, a restart or the report | `Idle`, which has no label |
+//! This file adds the events and the changes. [`harness_steps`] adds the steps, and [`attempts`] adds each attempt
+//! together with the model's call.
 
+mod attempts;
 mod calls;
+mod harness_steps;
 mod rows;
 
 use std::collections::BTreeSet;
@@ -60,14 +56,7 @@ impl<'a> DiagramBuilder<'a> {
     /// two events that have the same time.
     pub(super) fn build(input: LayoutInput<'a>, range: Range<usize>) -> Diagram {
         let trace = input.trace;
-
-        // The diagram normally covers the time from 00:00 to `input.until`. A partial range shortens that period.
-        let time_of = |index| trace.event(index).map(|event| event.at);
-        let start = if range.start == 0 { Time::ZERO } else { time_of(range.start).unwrap_or(input.until) };
-        // If events between the range and `input.until` are left out, the diagram ends with the range's last event.
-        let ends_midway = time_of(range.end).is_some_and(|next| next <= input.until);
-        let end = if ends_midway { time_of(range.end - 1).unwrap_or(start) } else { input.until };
-
+        let Period { start, end, ends_midway } = Period::of_events(input, &range);
         let mut builder = Self {
             input,
             trace,
@@ -80,8 +69,10 @@ impl<'a> DiagramBuilder<'a> {
         };
         let totals_before_start = if range.start > 0 { Some(builder.resume(start)) } else { None };
 
-        // Before each event, add everything from the other sources that precedes it.
-        for (event, index) in trace.during(start, end).iter().zip(range.clone()) {
+        // The period and the range begin with the same event. The range can end sooner, between two events at `end`.
+        let indexed_events = range.clone().zip(trace.during(start, end));
+        for (index, event) in indexed_events {
+            // First add everything from the other sources that precedes the event.
             builder.add_steps_before_event(index, end);
             builder.add_attempts_started_before(event.at);
             builder.add_service_changes_until(event.at);
@@ -117,9 +108,9 @@ impl<'a> DiagramBuilder<'a> {
         }
         for agent in self.trace.agents() {
             let attempt = before.last_attempt_of(agent);
-            let call_state = &mut self.call_states[agent.index()];
-            call_state.attempt = attempt.map_or(0, |attempt| attempt.number);
-            call_state.last_args = attempt.and_then(|attempt| attempt.args);
+            if let Some(attempt) = attempt {
+                self.call_states[agent.index()] = CallState::after_attempt(attempt.number, attempt.args);
+            }
             let activity = match (before.doing_of(agent), attempt) {
                 (snapshot::Activity::Attempting(_), Some(attempt)) => {
                     AgentActivity::Waiting { since: attempt.started_at }
@@ -289,6 +280,24 @@ impl<'a> DiagramBuilder<'a> {
         if has_second_line {
             self.rows.add_second_ledger_line();
         }
+    }
+}
+
+/// The time that a diagram covers: from 00:00 to `input.until`, unless events are left out at either end.
+struct Period {
+    start: Time,
+    end: Time,
+    /// Whether any events between the range and `input.until` are left out.
+    ends_midway: bool,
+}
+
+impl Period {
+    fn of_events(input: LayoutInput<'_>, range: &Range<usize>) -> Self {
+        let time_of = |index| input.trace.event(index).map(|event| event.at);
+        let start = if range.start == 0 { Time::ZERO } else { time_of(range.start).unwrap_or(input.until) };
+        let ends_midway = time_of(range.end).is_some_and(|next| next <= input.until);
+        let end = if ends_midway { time_of(range.end - 1).unwrap_or(start) } else { input.until };
+        Self { start, end, ends_midway }
     }
 }
 

@@ -44,7 +44,7 @@ impl PendingParts {
 }
 
 impl Diagram {
-    pub(in crate::stage::sequence) fn cut_at_stop(&mut self, scene: &Scene<'_>) {
+    pub(in crate::stage::sequence) fn hide_pending_events(&mut self, scene: &Scene<'_>) {
         let Some(events_before_stop) = scene.event_limit else { return };
         let now = scene.snapshot.at;
 

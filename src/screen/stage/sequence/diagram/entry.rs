@@ -69,6 +69,14 @@ pub(in crate::stage::sequence) enum AgentEntry {
     },
 }
 
+impl AgentEntry {
+    /// Whether the entry shows a message to the service, or its words. For example, `harness resends` is followed by a
+    /// `CallWording` with the words that are resent.
+    pub(super) const fn shows_something_sent(self) -> bool {
+        matches!(self, Self::Attempt { .. } | Self::Sent(_) | Self::CallWording(_) | Self::SentArguments(_))
+    }
+}
+
 /// A tool call, with the number that its attempt has if it is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::stage::sequence) struct ModelCall {

@@ -5,7 +5,7 @@
 //!
 //! The *forms* of an argument are its alternative texts, longest first: `memo: "May"`, and then `"May"`.
 
-use crate::stage::sequence::calls::forms_showing_difference;
+use crate::stage::sequence::difference::forms_showing_difference;
 use crate::theme::Appearance;
 
 /// The tool's name, if a scripted text is a whole call such as `create_charge(acme)`.

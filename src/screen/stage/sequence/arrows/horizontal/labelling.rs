@@ -1,0 +1,140 @@
+//! Draws a message's horizontal line together with its label, which travels with the message.
+//!
+//! ```text
+//! ┝━━┓ req 1 no key   │   The line turns into a vertical lane, so the label is beside the line.
+//! ├──┃─ req 2 no key ▶│   The label is inside the line.
+//!  └─── row_area ────┘
+//!      └ label_area ─┘
+//! ```
+//!
+//! A line runs from its *tail* (`├`) in the cell `segment.from` to its *head* (`▶`) in the cell `segment.to`. An
+//! *outbound* message goes right, from the agent to the service.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use retryscope_core::internal::names;
+use retryscope_core::lesson::Pane;
+use retryscope_core::trace::Message;
+
+use super::ArrowArea;
+use super::segment::Segment;
+use crate::stage::sequence::Stage;
+use crate::stage::sequence::label::Label;
+use crate::stage::sequence::messages::is_connection_refusal;
+use crate::stage::sequence::numbers::CAUSE_NUMBER_COLUMNS;
+use crate::theme::StyleRole;
+use crate::widgets::lines::{LineBuilder, capped_u16, write_clipped, write_line};
+
+/// In a label area at least this wide, a label inside a line leaves some of that line visible.
+const VISIBLE_LINE_WIDTH_MIN: u16 = 20;
+
+/// A label inside a line has a space on either side.
+const LABEL_PADDING: u16 = 2;
+const HEAD_WIDTH: u16 = 1;
+const TAIL_WIDTH: u16 = 1;
+
+impl Stage<'_> {
+    pub(super) fn draw_with_label(
+        &self,
+        frame: &mut Frame<'_>,
+        area: ArrowArea,
+        row_index: usize,
+        message: &Message,
+        segment: &Segment,
+        label: Label,
+    ) {
+        let ArrowArea { row_area, label_area } = area;
+        // Any part of the label may be dropped to make it fit.
+        let mut label = label.with_all_fields_optional();
+        let mut free_cells = label_area.width;
+
+        // The Why screen numbers each cause of the outcome. `Pane::Wire` is the column of the messages.
+        if !is_lost(message) {
+            label = self.with_cause_numbers(label, row_index, Pane::Wire);
+        } else if let Some(number) = self.lowest_cause_number_in(row_index, Pane::Wire) {
+            // A lost message has its number in the gap before the receiver: `│ 1  × response lost┤`.
+            let x = if message.is_outbound() { row_area.right() - CAUSE_NUMBER_COLUMNS } else { row_area.x };
+            let style = self.scene.appearance.filled(StyleRole::WARNING);
+            write_clipped(frame, (x, row_area.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
+            free_cells = free_cells.saturating_sub(CAUSE_NUMBER_COLUMNS);
+        }
+
+        let is_label_beside_line = segment.from.max(segment.to) < label_area.x;
+        if is_label_beside_line {
+            self.draw_segment(frame, row_area.y, segment, segment.to);
+            write_line(frame, label_area, &label.fit_to_width(free_cells).into_line());
+        } else {
+            let label_cells = free_cells.saturating_sub(self.cells_around_label(message, segment, label_area));
+            self.draw_with_label_inside(frame, label_area, segment, label.fit_to_width(label_cells));
+        }
+    }
+
+    /// The cells of `label_area` that a label inside its line has to leave free: for the ends of the arrow, for a
+    /// little of the line, and for padding.
+    fn cells_around_label(&self, message: &Message, segment: &Segment, label_area: Rect) -> u16 {
+        const VISIBLE_LINE: u16 = 2;
+
+        // `^` marks `label_area`, which never includes the row's first cell.
+        let end_cells = if message.is_outbound() && segment.from >= label_area.x {
+            // │    └─ copy ─▶│   The area includes blank cells, the tail and the head.
+            //   ^^^^^^^^^^^^^
+            (segment.from - label_area.x) + TAIL_WIDTH + HEAD_WIDTH
+        } else if message.is_outbound() {
+            // ├──── req 2 ──▶│   The area includes the head.
+            //   ^^^^^^^^^^^^^
+            HEAD_WIDTH
+        } else if is_connection_refusal(message) {
+            // │◀── refused ──│   The area includes the tail, which is the last `─`.
+            //   ^^^^^^^^^^^^^
+            TAIL_WIDTH
+        } else {
+            // │◀── charged ──┤   The area includes neither end.
+            //   ^^^^^^^^^^^^^
+            0
+        };
+
+        // A lost message, a resend and a copy have long labels, which may cover the whole line.
+        let has_long_label = is_lost(message) || names::is_resend_or_copy(self.scene.trace, message.id);
+        let line_cells = if label_area.width >= VISIBLE_LINE_WIDTH_MIN && !has_long_label { VISIBLE_LINE } else { 0 };
+
+        end_cells + line_cells + LABEL_PADDING
+    }
+
+    fn draw_with_label_inside(&self, frame: &mut Frame<'_>, label_area: Rect, segment: &Segment, label: LineBuilder) {
+        let label_width = if label.width() == 0 { 0 } else { capped_u16(label.width()) + LABEL_PADDING };
+        let head_x = head_x(segment, label_area, label_width);
+        self.draw_segment(frame, label_area.y, segment, head_x);
+
+        // Centre the label in the part of `label_area` that lies between the two ends of the line.
+        let (left_end, right_end) =
+            if segment.points_right() { (segment.from, head_x) } else { (head_x, segment.from) };
+        let between_ends = label_area.x.max(left_end + 1)..label_area.right().min(right_end);
+        let spare_cells = between_ends.end.saturating_sub(between_ends.start + label_width);
+        let x = between_ends.start + spare_cells / 2;
+        let width = label_width.min(label_area.right().saturating_sub(x));
+        write_line(frame, Rect { x, width, ..label_area }, &label.padded().into_line());
+    }
+}
+
+/// The cell that the head has reached. The line is always long enough to hold its label, so the head starts just beyond
+/// the label, and moves from there to `segment.to`.
+fn head_x(segment: &Segment, label_area: Rect, label_width: u16) -> u16 {
+    if segment.points_right() {
+        // ├─ req 1 ▶        │   at the start
+        // ├───── req 1 ────▶│   at the end
+        let label_start = label_area.x.max(segment.from + TAIL_WIDTH);
+        // Even a long label must not push the head onto the Ledger's border.
+        let first_head_x = (label_start + label_width).min(label_area.right() - HEAD_WIDTH);
+        first_head_x + segment.travelled_part_of(segment.to.saturating_sub(first_head_x))
+    } else {
+        // │       ◀ charged ┤   at the start
+        // │◀─── charged ────┤   at the end
+        let label_end = label_area.right().min(segment.from);
+        let first_head_x = label_end.saturating_sub(label_width + HEAD_WIDTH);
+        first_head_x - segment.travelled_part_of(first_head_x.saturating_sub(segment.to))
+    }
+}
+
+fn is_lost(message: &Message) -> bool {
+    message.arrives_at().is_none()
+}
