@@ -1,5 +1,4 @@
-//! Every kind of fault that the simulator can inject, and whether it is *ordinary*: an everyday fault that
-//! `explore` and `advise` try on every policy.
+//! Every kind of fault that the simulator can inject.
 //!
 //! No `match` here has a wildcard. A new kind of fault therefore does not compile until it has a [`Hazard`]. If a check
 //! never injects a hazard, its report lists that hazard under "Not tested".
@@ -37,32 +36,6 @@ pub(super) enum Hazard {
 }
 
 impl Hazard {
-    /// The plan that has only this fault, on the call or lookup with the number `target`. `None` if it is not an
-    /// ordinary fault.
-    pub(super) fn ordinary_plan(self, target: Call, delay: SimDuration) -> Option<FaultPlan> {
-        let kind = match self {
-            Self::LostRequest => FaultKind::RequestLost,
-            Self::ResetRequest => FaultKind::RequestReset,
-            Self::LateRequest => FaultKind::RequestLate,
-            Self::Copy => FaultKind::Copied,
-            Self::LostResponse => FaultKind::ResponseLost,
-            Self::ResetResponse => FaultKind::ResponseReset,
-            Self::LateResponse => FaultKind::ResponseLate,
-            Self::ErrorBeforeEffect => FaultKind::ErrorBefore,
-            Self::ErrorAfterEffect => FaultKind::ErrorAfter,
-            Self::Unavailable => FaultKind::Unavailable,
-            Self::RateLimit => FaultKind::RateLimited,
-            Self::LostLookup => FaultKind::LookupLost,
-            Self::FailedLookup => FaultKind::ReadError,
-            Self::RefusedConnection => {
-                let refused = CallFault { request: RequestDelivery::Refused, ..CallFault::none(target) };
-                return Some(FaultPlan { calls: vec![refused], ..FaultPlan::default() });
-            }
-            Self::OtherLookupFault | Self::ServiceCrash | Self::Outage | Self::ExpiredLease => return None,
-        };
-        Some(single_fault_plan(kind, target, delay))
-    }
-
     /// Its name under "Not tested".
     pub(super) const fn name(self) -> &'static str {
         match self {

@@ -10,39 +10,24 @@
 //!    └─ 0.1  response 2 is lost     …
 //! ```
 //!
-//! A late message or a *pause* (a backoff with jitter) has a *random delay*, with too many lengths to try each. But
-//! only the order of events matters. So the search *splits* the lengths into ranges with the same order of events. If a
-//! late request takes 40 s to 2 h, and a lookup comes at 60 s:
-//!
-//! ```text
-//! request 1 is late
-//! ├─ by 40 s to 60 s     the lookup finds the charge
-//! └─ by 60 s to 2 h      the lookup misses it
-//! ```
-//!
-//! Each range is a branch with its own probability, and is simulated at its mean length. A fault further down the tree
-//! may add an event, such as a timeout at 90 s. The range that contains 90 s is then split again.
-//!
 //! Three approximations keep the tree small. [`Odds::error`] is the total weight of the leaves that they affect.
 //!
 //! - A branch that is less likely than the threshold `cut` is *pruned*: it counts as a leaf.
-//! - Only one random delay is split at a time. If a further message is late, the earlier delay is *frozen* at its mean.
-//! - A pause is split only if it is the run's first random delay. For any other pause, the simulator draws one length.
+//! - Only one random delay is varied at a time. If a further message is late, the earlier delay keeps a mean length.
+//! - A backoff with jitter is varied only if it is the run's first random delay. Any other gets one random length.
 
 mod delay;
+mod sums;
+mod tree;
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 
-use self::delay::{DelaySource, RandomDelay};
-use super::bounds::FaultKind;
-use super::chances::{Chances, Lateness};
-use super::instants::{Sweep as RangeSplitter, TimeRange, simulate_for_sweep};
-use super::walk::Target;
-use crate::model::fault::FaultPlan;
+use self::tree::{Enumeration, enumerate_runs};
+use super::chances::Chances;
+use crate::model::Scenario;
 use crate::model::spec::RunSpec;
-use crate::model::{Participants, Scenario, SimDuration};
-use crate::sim::{JitteredPause, Simulator, TooManyEvents};
-use crate::trace::{Event, OutcomeKind, Report, Tally};
+use crate::sim::TooManyEvents;
+use crate::trace::OutcomeKind;
 
 /// Outcome probabilities and mean costs. Callers always get `f64` values. `T` lets the search add them
 /// up in a more precise type.
@@ -116,9 +101,13 @@ pub(super) fn odds_within_work_limit(
     cut: f64,
     stop: &AtomicBool,
 ) -> Option<Result<Odds, TooManyEvents>> {
+    // With a `cut` of 1e-7, the thresholds are 1e-4, 1e-6 and 1e-7.
+    let mut step_cuts = ROUGH_CUTS.map(|rough| cut.max(rough)).to_vec();
+    step_cuts.push(cut);
+    step_cuts.dedup();
+
     let mut most_precise = None;
-    let rough_cuts = ROUGH_CUTS.map(|rough| cut.max(rough));
-    for step_cut in rough_cuts.into_iter().chain([cut]) {
+    for step_cut in step_cuts {
         match enumerate_runs(spec, chances, step_cut, stop) {
             Enumeration::Cancelled => break,
             Enumeration::Failed(error) => return Some(Err(error)),
@@ -139,339 +128,3 @@ const ROUGH_CUTS: [f64; 4] = [1e-4, 1e-6, 1e-8, 1e-10];
 /// Refinement stops above this many events, since the next step costs about ten times more. A typical run has 20
 /// events.
 const REFINABLE_EVENTS_MAX: u64 = 4_000_000;
-
-/// How one pass over the tree ended.
-enum Enumeration {
-    Complete(Odds),
-    Failed(TooManyEvents),
-    Cancelled,
-}
-
-fn enumerate_runs(spec: &RunSpec, chances: &Chances, cut: f64, stop: &AtomicBool) -> Enumeration {
-    // Let each run last until even the slowest message can arrive.
-    let spec = spec.with_horizon_for(chances.lateness.longest());
-    let participants = spec.participants();
-    let mut tree = Tree {
-        participants: &participants,
-        chances,
-        prune_below: cut,
-        simulator: Simulator::default(),
-        range_splitter: RangeSplitter::default(),
-        sums: Odds::default(),
-        last_run: Vec::new(),
-        problem: None,
-        stop,
-    };
-    let root =
-        Branch { decided_calls: 0, decided_lookups: 0, delay: None, probability_of_fixed_choices: 1.0, is_exact: true };
-    tree.visit(&mut FaultPlan::default(), root);
-
-    // A cancelled enumeration has incomplete sums.
-    if stop.load(Ordering::Relaxed) {
-        return Enumeration::Cancelled;
-    }
-    match tree.problem {
-        Some(problem) => Enumeration::Failed(problem),
-        None => Enumeration::Complete(tree.sums.totals()),
-    }
-}
-
-/// A position in the tree. The faults that lead to it are in a [`FaultPlan`], which all branches share and modify.
-#[derive(Clone, Copy)]
-struct Branch {
-    /// How many calls, from the first, have been given a fault or no fault. Later calls run without one for now.
-    decided_calls: u32,
-    decided_lookups: u32,
-    /// The latest random delay, whose range may still be split. `None` if the branch has had no random delay.
-    delay: Option<RandomDelay>,
-    /// The product of the probabilities of all choices so far, such as 0.1 for "request 1 is late". The range of
-    /// `delay` may still shrink, so it is left out here. [`Branch::probability`] includes it.
-    probability_of_fixed_choices: f64,
-    /// False once an approximation was made. All leaves below then add to [`Odds::error`].
-    is_exact: bool,
-}
-
-impl Branch {
-    /// This branch after a further choice that has the given probability.
-    fn scaled(self, probability: f64) -> Self {
-        Self { probability_of_fixed_choices: self.probability_of_fixed_choices * probability, ..self }
-    }
-
-    /// The probability of the whole branch. If 10 % of requests are late, and the range of `delay` covers half of
-    /// those, it is 0.05.
-    fn probability(self, chances: &Chances) -> f64 {
-        self.probability_of_fixed_choices * self.delay.map_or(1.0, |delay| delay.probability(&chances.lateness))
-    }
-
-    const fn has_decided(self, target: Target) -> bool {
-        match target {
-            Target::Call(number) => number <= self.decided_calls,
-            Target::Lookup(number) => number <= self.decided_lookups,
-        }
-    }
-}
-
-/// A random choice, at which a branch divides.
-#[derive(Clone, Copy)]
-enum Choice {
-    /// Which fault a call or a lookup gets, if any.
-    FaultOf(Target),
-    LengthOf(JitteredPause),
-}
-
-/// Visits the tree depth first. Each level of the tree is one round of this recursion:
-///
-/// ```text
-/// visit                        splits the branch's random delay into ranges, and for each range calls:
-/// └─ simulate_and_descend      sets that delay's length, runs the plan, and finds the next random choice
-///    ├─ visit_each_option      calls `visit` with a pause as the random delay, or with each fault of a message
-///    └─ add_leaf               if the branch is pruned, or no choice is left
-/// ```
-///
-/// To avoid copies, all levels edit one plan. The level that chooses a pause or a fault adds it, and later removes it.
-/// The length of an earlier delay is not restored, so each branch writes that length again before it runs.
-struct Tree<'a> {
-    participants: &'a Participants<'a>,
-    chances: &'a Chances,
-    prune_below: f64,
-    simulator: Simulator,
-    /// Splits the lengths of a delay into ranges with one order of events each.
-    range_splitter: RangeSplitter,
-    sums: Odds<CompensatedSum>,
-    last_run: Vec<Event>,
-    problem: Option<TooManyEvents>,
-    stop: &'a AtomicBool,
-}
-
-impl Tree<'_> {
-    /// Adds every leaf below `branch` to the sums.
-    fn visit(&mut self, plan: &mut FaultPlan, branch: Branch) {
-        if self.problem.is_some() || self.stop.load(Ordering::Relaxed) {
-            return;
-        }
-        let Some(delay) = branch.delay else { return self.simulate_and_descend(plan, branch) };
-        if branch.probability(self.chances) < self.prune_below {
-            // This branch will be pruned, so splitting it is wasted work.
-            return self.simulate_and_descend(plan, Branch { is_exact: false, ..branch });
-        }
-
-        for range in self.split_by_event_order(plan, delay) {
-            let narrowed = RandomDelay { range, ..delay };
-            self.simulate_and_descend(plan, Branch { delay: Some(narrowed), ..branch });
-        }
-    }
-
-    fn simulate_and_descend(&mut self, plan: &mut FaultPlan, branch: Branch) {
-        if let Some(delay) = branch.delay {
-            delay.write_mean_into(plan);
-        }
-        self.last_run.clear();
-        let seed = self.participants.scenario.seed;
-        if let Err(problem) = self.simulator.run_under(self.participants, plan, seed, &mut self.last_run) {
-            self.problem = Some(problem);
-            return;
-        }
-
-        let probability = branch.probability(self.chances);
-        match self.next_choice(branch) {
-            Some(choice) if probability >= self.prune_below => self.visit_each_option(plan, branch, choice),
-            // Choices remain, but the branch is too unlikely to follow, so prune it.
-            Some(_) => self.add_leaf(Branch { is_exact: false, ..branch }, probability),
-            None => {
-                // The simulator draws one length for each pause that was not split, which is an approximation.
-                let split_pauses = plan.pauses.len();
-                let has_drawn_pause = self.simulator.jittered_pauses().len() > split_pauses;
-                self.add_leaf(Branch { is_exact: branch.is_exact && !has_drawn_pause, ..branch }, probability);
-            }
-        }
-    }
-
-    fn visit_each_option(&mut self, plan: &mut FaultPlan, branch: Branch, choice: Choice) {
-        match choice {
-            Choice::LengthOf(pause) => {
-                let source = DelaySource::FirstPause { pause };
-                let delay = RandomDelay::new(source, pause.shortest, pause.longest);
-                // Add the pause with any length for now. `visit` tries the others.
-                source.set_length(plan, pause.shortest);
-                self.visit(plan, Branch { delay: Some(delay), ..branch });
-                plan.pauses.clear();
-            }
-            Choice::FaultOf(target) => self.visit_each_fault(plan, branch, target),
-        }
-    }
-
-    /// Adds the last run to the sums.
-    fn add_leaf(&mut self, leaf: Branch, probability: f64) {
-        if !leaf.is_exact {
-            self.sums.error.add(probability);
-        }
-        self.sums.add_run(&self.last_run, self.participants, probability);
-    }
-
-    /// The earliest choice in the last run that `branch` has not made yet.
-    fn next_choice(&self, branch: Branch) -> Option<Choice> {
-        // A pause is split only if it is the run's first random delay.
-        let has_random_delay = branch.delay.is_some();
-        let pause = if has_random_delay { None } else { self.simulator.jittered_pauses().first().copied() };
-
-        // Choices are made in time order, so an undecided message comes first only if it is sent before the pause.
-        let events_before_pause = pause.map_or(self.last_run.len(), |pause| pause.event_index as usize);
-        let mut sent = self.last_run.iter().take(events_before_pause).filter_map(Target::sent_in);
-        match sent.find(|&target| !branch.has_decided(target) && can_have_fault(target, self.chances)) {
-            Some(target) => Some(Choice::FaultOf(target)),
-            None => pause.map(Choice::LengthOf),
-        }
-    }
-
-    /// Visits the branch in which `target` has no fault, and one for each fault that it can have.
-    fn visit_each_fault(&mut self, plan: &mut FaultPlan, mut branch: Branch, target: Target) {
-        match target {
-            Target::Call(number) => branch.decided_calls = number,
-            Target::Lookup(number) => branch.decided_lookups = number,
-        }
-        let chances = self.chances;
-        let earlier_call_faults = plan.calls.len();
-        let earlier_lookup_faults = plan.lookups.len();
-
-        let chance_of_any_fault: f64 = possible_faults(target, chances).map(|(_, probability)| probability).sum();
-        let no_fault = (1.0 - chance_of_any_fault).max(0.0);
-        if no_fault > 0.0 {
-            self.visit(plan, branch.scaled(no_fault));
-        }
-
-        for (kind, probability) in possible_faults(target, chances) {
-            self.visit_with_fault(plan, branch.scaled(probability), target, kind);
-            // Remove that fault again.
-            plan.calls.truncate(earlier_call_faults);
-            plan.lookups.truncate(earlier_lookup_faults);
-        }
-    }
-
-    /// Gives `target` a fault of this kind, and visits each delay that the fault can have.
-    fn visit_with_fault(&mut self, plan: &mut FaultPlan, branch: Branch, target: Target, kind: FaultKind) {
-        let chances = self.chances;
-        if kind == FaultKind::Copied {
-            target.set_fault(plan, kind, chances.copies_apart);
-            return self.visit(plan, branch);
-        }
-        if !kind.is_late() {
-            target.set_fault(plan, kind, SimDuration::ZERO);
-            return self.visit(plan, branch);
-        }
-
-        match &chances.lateness {
-            Lateness::Listed(delays) => {
-                for &(delay, probability) in delays {
-                    target.set_fault(plan, kind, delay);
-                    self.visit(plan, branch.scaled(probability));
-                }
-            }
-            // The delay can have any length between these limits, such as 40 s and 2 h.
-            Lateness::Tail { from, to } => {
-                // Add the fault with any length for now. `visit` tries the others.
-                target.set_fault(plan, kind, *from);
-                let delay = RandomDelay::new(DelaySource::LateMessage(target, kind), *from, *to);
-                let branch = self.freeze_earlier_delay(plan, branch);
-                self.visit(plan, Branch { delay: Some(delay), ..branch });
-            }
-        }
-    }
-
-    /// Only one random delay is split at a time. If request 2 is late as well as request 1, the delay of request 1
-    /// stays at the mean of its range from then on. That is an approximation.
-    fn freeze_earlier_delay(&self, plan: &mut FaultPlan, branch: Branch) -> Branch {
-        let Some(earlier) = branch.delay else { return branch };
-        // The branches that were visited before this one have left their own lengths in the shared plan.
-        earlier.write_mean_into(plan);
-        // The range can no longer shrink, so it now counts as a fixed choice.
-        let probability_of_range = earlier.probability(&self.chances.lateness);
-        Branch { delay: None, is_exact: false, ..branch.scaled(probability_of_range) }
-    }
-
-    /// Splits a delay into ranges with the same order of events.
-    fn split_by_event_order(&mut self, plan: &FaultPlan, delay: RandomDelay) -> Vec<TimeRange> {
-        let participants = self.participants;
-        let mut trial_plan = plan.clone();
-        // The splitter calls this with each length that it wants to try, and compares the resulting events.
-        let simulate_length = |length: SimDuration, events: &mut Vec<Event>| {
-            // After a cancellation, leave `events` empty, so that the splitter finds nothing more to split.
-            if self.stop.load(Ordering::Relaxed) {
-                return;
-            }
-            delay.source.set_length(&mut trial_plan, length);
-            simulate_for_sweep(&mut self.simulator, participants, &trial_plan, events);
-        };
-
-        let (ranges, is_complete) = self.range_splitter.split_lengths(participants, plan, delay.range, simulate_length);
-        if !is_complete {
-            self.problem = Some(TooManyEvents);
-        }
-        ranges
-    }
-}
-
-/// The faults whose probability for `target` is above zero, each with its probability.
-fn possible_faults(target: Target, chances: &Chances) -> impl Iterator<Item = (FaultKind, f64)> {
-    chances.likely(target.is_lookup())
-}
-
-fn can_have_fault(target: Target, chances: &Chances) -> bool {
-    // The user limits how many messages can have a fault. A limit of 4 means calls 1 to 4, and lookups 1 to 4.
-    let limit = chances.calls;
-    let is_within_limit = target.number() <= limit;
-    is_within_limit && possible_faults(target, chances).next().is_some()
-}
-
-/// A sum that keeps its rounding error, so that tiny weights are not lost (Neumaier 1974).
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct CompensatedSum {
-    sum: f64,
-    rounding_error: f64,
-}
-
-impl CompensatedSum {
-    pub(super) fn add(&mut self, term: f64) {
-        let sum = self.sum + term;
-        self.rounding_error +=
-            if self.sum.abs() >= term.abs() { (self.sum - sum) + term } else { (term - sum) + self.sum };
-        self.sum = sum;
-    }
-
-    pub(super) fn value(self) -> f64 {
-        self.sum + self.rounding_error
-    }
-}
-
-impl Odds<CompensatedSum> {
-    #[expect(clippy::cast_precision_loss, reason = "times are below 2^53 ms")]
-    fn add_run(&mut self, events: &[Event], participants: &Participants<'_>, weight: f64) {
-        let tally = Tally::of(events);
-        self.runs += 1;
-        self.events += events.len() as u64;
-        self.kinds[tally.worst(participants) as usize].add(weight);
-        self.verdicts[tally.verdict() as usize].add(weight);
-        if let Some((at, report)) = tally.report() {
-            self.reported_after_ms.add(weight * at.as_ms() as f64);
-            if report == Report::UnknownEscalate {
-                self.escalations.add(weight);
-            }
-        }
-        let targets = || events.iter().filter_map(Target::sent_in);
-        self.calls.add(weight * targets().filter(|target| !target.is_lookup()).count() as f64);
-        self.lookups.add(weight * targets().filter(|target| target.is_lookup()).count() as f64);
-    }
-
-    fn totals(&self) -> Odds {
-        Odds {
-            kinds: self.kinds.map(CompensatedSum::value),
-            verdicts: self.verdicts.map(CompensatedSum::value),
-            error: self.error.value(),
-            reported_after_ms: self.reported_after_ms.value(),
-            calls: self.calls.value(),
-            lookups: self.lookups.value(),
-            escalations: self.escalations.value(),
-            runs: self.runs,
-            events: self.events,
-        }
-    }
-}

@@ -17,26 +17,25 @@
 //! and an arrival at 40 s after it. This order leaves only one path to each plan. It also ensures that no fault is
 //! planned for a call that is never made.
 //!
-//! There are four kinds of decision:
+//! Each kind of decision has a module:
 //!
-//! - The fault of a [`Target`], such as call 2 or lookup 1. A *call* is one request with its response.
-//! - The arrival of a late message. The message first stays in flight. The search then lets it arrive in each later
-//!   gap between events, at both ends of that gap. The tree above shows only two of those times.
-//! - The start or the end of an *outage*, in which the service is down. The search tries this whenever a message
-//!   reaches the service.
-//! - The length of a *pause*, which is a backoff with jitter. The search tries each length that changes the order of
-//!   events. A pause does not count as a fault.
+//! - [`faults`]: the fault of a [`Target`], such as call 2 or lookup 1.
+//! - [`delays`]: the arrival time of a late message.
+//! - [`outage`]: the start or the end of a period in which the service is down.
+//! - [`pauses`]: the length of a *pause*, which is a backoff with jitter. A pause does not count as a fault.
 
 mod delays;
+mod faults;
 mod frontier;
 mod outage;
+mod pauses;
 mod target;
 
 use std::ops::ControlFlow;
 
 use self::frontier::Frontier;
 pub(super) use self::target::Target;
-use super::bounds::{Bounds, Delays, FaultKind};
+use super::bounds::{Bounds, FaultKind};
 use super::instants::Sweep as RangeSplitter;
 use crate::model::fault::FaultPlan;
 use crate::model::{Participants, SimDuration};
@@ -145,25 +144,25 @@ impl<'a> PlanWalk<'a> {
             return NodeResult::OverLimit;
         }
 
-        // The length of a pause shifts every later event. While that length is undecided, faults and arrivals are
-        // decided only up to the start of the pause.
-        let pause = self.next_pause_to_decide(node);
-        let end_index = pause.map_or(self.node_events.len(), |pause| pause.event_index as usize);
-        let result = self.classify(node, pause);
+        // The length of a pause shifts every later event, so all other decisions stop at the next undecided pause.
+        let next_pause = self.next_pause_to_decide(node);
+        let result = self.classify(node, next_pause);
 
-        if node.plan.len() < self.bounds.faults as usize {
-            self.branch_on_faults(node, end_index, children);
-            self.branch_on_outage_start(node, pause, children);
+        let fault_count = node.plan.len();
+        if fault_count < self.bounds.faults as usize {
+            self.branch_on_faults(node, next_pause, children);
+            self.branch_on_outage_start(node, next_pause, children);
         }
-        let arrivals_result = self.branch_on_late_arrivals(node, pause, children);
-        self.branch_on_outage_end(node, pause, children);
-        let pause_result = match pause {
+        let arrivals_result = self.branch_on_late_arrivals(node, next_pause, children);
+        self.branch_on_outage_end(node, next_pause, children);
+        let pause_result = match next_pause {
             Some(pause) => self.branch_on_pause(node, pause, children),
             None => Ok(()),
         };
 
         match arrivals_result.and(pause_result) {
             Ok(()) => result,
+            // Only an `Undecided` node has delays to try, so this never replaces the result of a complete plan.
             Err(TooManyDelays) => NodeResult::OverLimit,
         }
     }
@@ -179,23 +178,14 @@ impl<'a> PlanWalk<'a> {
         }
     }
 
-    /// The first pause of the last run whose length is still random, if the bounds allow another pause to be decided.
-    fn next_pause_to_decide(&self, node: &PlanNode) -> Option<JitteredPause> {
-        let decided = node.plan.pauses.len();
-        if decided < self.bounds.pauses as usize {
-            self.simulator.jittered_pauses().get(decided).copied()
-        } else {
-            None
-        }
-    }
-
     /// Whether removing any one fault changes the run.
     fn every_fault_matters(&mut self, plan: &FaultPlan) -> bool {
         let seed = self.participants.scenario.seed;
         // The index runs through the faults of calls, then those of lookups, and then the outage.
         let call_faults = plan.calls.len();
         let lookup_faults = plan.lookups.len();
-        (0..plan.len()).all(|index| {
+        let fault_count = plan.len();
+        (0..fault_count).all(|index| {
             let mut reduced = plan.clone();
             if index < call_faults {
                 reduced.calls.remove(index);
@@ -211,51 +201,11 @@ impl<'a> PlanWalk<'a> {
             result.is_err() || self.events_without_fault != self.node_events
         })
     }
-
-    /// Adds a child for each fault on each message that is sent after the last decision and before event `end_index`.
-    fn branch_on_faults(&self, node: &PlanNode, end_index: usize, children: &mut Vec<PlanNode>) {
-        for target in node.frontier.later_targets(&self.node_events[..end_index]) {
-            if target.has_fault_in(&node.plan) || target.number() > self.bounds.calls {
-                continue;
-            }
-
-            for &kind in &self.bounds.kinds {
-                if kind.is_of_lookup() == target.is_lookup() {
-                    self.add_children_with_fault(node, target, kind, children);
-                }
-            }
-        }
-    }
-
-    fn add_children_with_fault(&self, node: &PlanNode, target: Target, kind: FaultKind, children: &mut Vec<PlanNode>) {
-        if !kind.is_late() {
-            children.push(node.child_with_fault(target, kind, SimDuration::ZERO));
-            return;
-        }
-        match &self.bounds.delays {
-            Delays::Listed(delays) => {
-                children.extend(delays.iter().map(|delay| node.child_with_fault(target, kind, *delay)));
-            }
-            // Every delay that changes the order of events is to be tried. Those delays depend on later faults, so
-            // `branch_on_late_arrivals` chooses them afterwards.
-            Delays::Critical => {
-                let mut child = node.child_with_fault(target, kind, UNDECIDED);
-                child.undecided_delays.push((target, kind));
-                children.push(child);
-            }
-        }
-    }
 }
 
 impl PlanNode {
     fn child(&self, frontier: Frontier) -> Self {
         Self { plan: self.plan.clone(), undecided_delays: self.undecided_delays.clone(), frontier }
-    }
-
-    fn child_with_fault(&self, target: Target, kind: FaultKind, delay: SimDuration) -> Self {
-        let mut child = self.child(self.frontier.after_fault(target));
-        target.set_fault(&mut child.plan, kind, delay);
-        child
     }
 
     /// Whether an outage has started and its end is undecided.

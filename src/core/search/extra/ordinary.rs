@@ -1,8 +1,7 @@
 //! A fixed list of everyday faults, such as a 503, that the safety check tries on every policy. Reports call them
 //! "ordinary events".
 //!
-//! The list has 12 faults for a call, and 2 for a lookup. Each is a variant of [`Hazard`], which names every fault that
-//! can be simulated. The smaller enum [`FaultKind`] names only the faults that the user can select for a search.
+//! [`plans_with_only`] lists them: 12 faults for a call, and 2 for a lookup. They are combined into these plans:
 //!
 //! | Plans | Number |
 //! |---|---|
@@ -18,7 +17,7 @@ use strum::VariantArray as _;
 
 use super::{priority, with_fault_plan};
 use crate::model::circumstance::{Circumstance, CircumstanceKind};
-use crate::model::fault::Call;
+use crate::model::fault::{Call, CallFault, RequestDelivery};
 use crate::model::spec::RunSpec;
 use crate::model::{FaultPlan, Scenario, SimDuration};
 use crate::search::bounds::{Bounds, Delays, FaultKind};
@@ -49,21 +48,21 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
 
     for variant in variants(spec) {
         let settings = variant.settings();
-        let participants = variant.participants();
+        let agents = variant.participants();
         let mut seen_outcomes = BTreeSet::new();
         for plan in &plans {
-            // Simulate the plan without recording a trace. The tally gives the outcome of each agent.
-            let Ok(tally) = simulator.count_under(&participants, plan, settings.seed) else {
+            let Ok(run_totals) = simulator.count_under(&agents, plan, settings.seed) else {
                 coverage.has_skipped_runs = true;
                 continue;
             };
+            let agent_outcomes = run_totals.kinds(&agents);
             coverage.runs += 1;
             coverage.hazards.extend(Hazard::all_in(plan));
 
             // Keep separate examples of harm that the client can prevent, and of harm that only the service can.
             let needs_service_change = priority::needs_service_change(settings, plan);
             let mut has_new_outcome = false;
-            for outcome in tally.kinds(&participants) {
+            for outcome in agent_outcomes {
                 has_new_outcome |= seen_outcomes.insert((outcome, needs_service_change));
             }
             if has_new_outcome && let Ok(trace) = with_fault_plan(&variant, plan.clone()).simulate_with(&mut simulator)
@@ -97,10 +96,12 @@ fn plans(spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
     let [first, second] = [1, 2].map(Call::new);
     let (lookup_hazards, call_hazards): (Vec<Hazard>, Vec<Hazard>) =
         Hazard::VARIANTS.iter().partition(|hazard| hazard.is_of_lookup());
-    let on_lookup = single_faults(&lookup_hazards, first, spec, bounds);
-    let on_first_call = single_faults(&call_hazards, first, spec, bounds);
-    let on_second_call =
-        if bounds.calls >= 2 { single_faults(&call_hazards, second, spec, bounds) } else { Vec::new() };
+    let single_faults = |hazards: &[Hazard], target| -> Vec<FaultPlan> {
+        hazards.iter().flat_map(|hazard| plans_with_only(*hazard, target, spec, bounds)).collect()
+    };
+    let on_lookup = single_faults(&lookup_hazards, first);
+    let on_first_call = single_faults(&call_hazards, first);
+    let on_second_call = if bounds.calls >= 2 { single_faults(&call_hazards, second) } else { Vec::new() };
 
     let mut plans = vec![FaultPlan::default()];
     plans.extend(on_first_call);
@@ -118,26 +119,44 @@ fn plans(spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
     plans
 }
 
-/// One plan for each of the `hazards` that is ordinary, with each of its delays. `target` is the number of the call or
-/// lookup that gets the fault.
-fn single_faults(hazards: &[Hazard], target: Call, spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
-    let mut plans = Vec::new();
-    for hazard in hazards {
-        let delays = match hazard {
-            // The user can exclude copies and late requests from the check, for example with `--no-copies`.
-            Hazard::Copy if !bounds.kinds.contains(&FaultKind::Copied) => continue,
-            Hazard::LateRequest if !bounds.kinds.contains(&FaultKind::RequestLate) => continue,
-            Hazard::Copy => delays_to_try(COPY_DELAY, spec, bounds),
-            Hazard::LateRequest | Hazard::LateResponse => {
-                delays_to_try(late_message_delay(spec.settings()), spec, bounds)
-            }
-            // The other faults ignore the delay.
-            _ => vec![SimDuration::ZERO],
-        };
-        // A hazard that is not ordinary, such as an outage, gives no plan.
-        plans.extend(delays.into_iter().filter_map(|delay| hazard.ordinary_plan(target, delay)));
+/// The plans whose only fault is `hazard`, on the call or lookup with the number `target`. A late message or a copy
+/// gets one plan for each delay.
+///
+/// [`Hazard`] names every fault that can be simulated, and [`FaultKind`] only those that the user can select.
+fn plans_with_only(hazard: Hazard, target: Call, spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
+    let one_plan = |kind| vec![single_fault_plan(kind, target, SimDuration::ZERO)];
+    let plan_per_delay = |kind, usual_delay| {
+        let delays = delays_to_try(usual_delay, spec, bounds);
+        delays.into_iter().map(|delay| single_fault_plan(kind, target, delay)).collect()
+    };
+
+    match hazard {
+        Hazard::LostRequest => one_plan(FaultKind::RequestLost),
+        Hazard::ResetRequest => one_plan(FaultKind::RequestReset),
+        Hazard::LostResponse => one_plan(FaultKind::ResponseLost),
+        Hazard::ResetResponse => one_plan(FaultKind::ResponseReset),
+        Hazard::ErrorBeforeEffect => one_plan(FaultKind::ErrorBefore),
+        Hazard::ErrorAfterEffect => one_plan(FaultKind::ErrorAfter),
+        Hazard::Unavailable => one_plan(FaultKind::Unavailable),
+        Hazard::RateLimit => one_plan(FaultKind::RateLimited),
+        Hazard::RefusedConnection => {
+            let refused = CallFault { request: RequestDelivery::Refused, ..CallFault::none(target) };
+            vec![FaultPlan { calls: vec![refused], ..FaultPlan::default() }]
+        }
+
+        // The user can exclude copies and late requests from the check, for example with `--no-copies`.
+        Hazard::Copy if !bounds.kinds.contains(&FaultKind::Copied) => Vec::new(),
+        Hazard::LateRequest if !bounds.kinds.contains(&FaultKind::RequestLate) => Vec::new(),
+        Hazard::Copy => plan_per_delay(FaultKind::Copied, COPY_DELAY),
+        Hazard::LateRequest => plan_per_delay(FaultKind::RequestLate, late_message_delay(spec.settings())),
+        Hazard::LateResponse => plan_per_delay(FaultKind::ResponseLate, late_message_delay(spec.settings())),
+
+        Hazard::LostLookup => one_plan(FaultKind::LookupLost),
+        Hazard::FailedLookup => one_plan(FaultKind::ReadError),
+
+        // These are not everyday faults.
+        Hazard::OtherLookupFault | Hazard::ServiceCrash | Hazard::Outage | Hazard::ExpiredLease => Vec::new(),
     }
-    plans
 }
 
 /// The delays that the user has listed, or else only `usual`, shortened if the run has a limit on delays.
@@ -154,8 +173,10 @@ pub(crate) fn late_message_delay(settings: &Scenario) -> SimDuration {
     settings.strategy.timeout.scaled_and_rounded(3, 1).min(settings.horizon).max(settings.network.latency)
 }
 
-/// The duration of the service's lock on a key, if the contract states a processing time below it. With a 60 s lock and
-/// 5 s of work, the check trusts that even slow work ends within 60 s.
+/// Suppose that a service locks a key for 60 s, and its contract states 5 s of work. The check then trusts that even
+/// slow work ends within the lock, and this returns 60 s.
+///
+/// `None` if the lock has no limit, or if the processing time is unstated or at least as long as the lock.
 pub(in crate::search) fn trusted_lock_duration(settings: &Scenario) -> Option<SimDuration> {
     let processing = settings.contract.processing;
     let lock = settings.contract.lock.limit()?;

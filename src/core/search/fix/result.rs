@@ -36,7 +36,8 @@ pub struct SweepResult {
 
 impl SweepResult {
     pub(crate) const fn passes(&self) -> bool {
-        self.rules_out_failure() && self.outcome_if_always_giving_up().is_none()
+        let always_gives_up = self.never_works.is_some();
+        self.rules_out_failure() && !always_gives_up
     }
 
     /// Whether the policy passes. An inconclusive sweep is not a pass.
@@ -45,66 +46,18 @@ impl SweepResult {
     }
 
     pub(crate) const fn rules_out_failure(&self) -> bool {
-        self.example_failure().is_none() && !self.is_inconclusive()
+        let has_failure = self.wrong.is_some();
+        let is_inconclusive = self.too_long > 0;
+        !has_failure && !is_inconclusive
     }
 
     /// A sentence for the user, if the policy gives up even without faults.
     pub fn baseline_problem(&self) -> Option<&'static str> {
-        self.outcome_if_always_giving_up().map(|kind| match kind {
+        self.never_works.map(|kind| match kind {
             OutcomeKind::HonestUnknown => "It escalates to a person even without faults.",
             OutcomeKind::FalseFailure => "It reports a false failure even without faults.",
             _ => "It never works: the task fails even without faults.",
         })
-    }
-
-    /// A sort key for policies that do not pass. The best baseline comes first, and then the fewest failures.
-    pub(super) fn severity(&self) -> (Baseline, u64) {
-        (self.baseline(), self.failure_count())
-    }
-
-    fn baseline(&self) -> Baseline {
-        let example_needs_no_fault = self.example_failure().is_some_and(|(plan, _)| plan.is_empty());
-        if example_needs_no_fault {
-            return Baseline::Broken;
-        }
-        match self.outcome_if_always_giving_up() {
-            None => Baseline::DoesNotGiveUp,
-            Some(OutcomeKind::HonestUnknown) if self.takes_effect_without_faults() => Baseline::TakesEffectButEscalates,
-            Some(_) => Baseline::Broken,
-        }
-    }
-}
-
-/// How a policy does without any fault, from best to worst.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Baseline {
-    /// The effect may still be missing, for example if the caller allows a false report of "completed".
-    DoesNotGiveUp,
-    TakesEffectButEscalates,
-    Broken,
-}
-
-// Access to the released fields.
-impl SweepResult {
-    const fn is_inconclusive(&self) -> bool {
-        self.too_long > 0
-    }
-
-    const fn outcome_if_always_giving_up(&self) -> Option<OutcomeKind> {
-        self.never_works
-    }
-
-    const fn takes_effect_without_faults(&self) -> bool {
-        !self.does_nothing
-    }
-
-    pub(super) const fn set_baseline(&mut self, runs: &FaultlessRuns) {
-        self.never_works = if runs.any_completed { None } else { runs.gave_up_with };
-        self.does_nothing = runs.any_lacks_effect;
-    }
-
-    const fn failure_count(&self) -> u64 {
-        self.wrongs
     }
 
     /// The plan that is shown to the user as an example of a forbidden outcome, with that outcome.
@@ -114,10 +67,6 @@ impl SweepResult {
 
     pub(crate) fn set_example_failure(&mut self, plan: &FaultPlan, outcome: OutcomeKind) {
         self.wrong = Some((plan.clone(), outcome));
-    }
-
-    pub(super) const fn set_skipped_runs(&mut self, count: u64) {
-        self.too_long = count;
     }
 
     /// Notes that a run was too long to simulate.
@@ -136,25 +85,5 @@ impl SweepResult {
         self.calls = self.calls.max(calls);
         self.escalations += u64::from(has_outcome(OutcomeKind::HonestUnknown));
         self.false_failures += u64::from(has_outcome(OutcomeKind::FalseFailure));
-    }
-}
-
-/// What a sweep has seen in its runs without faults. There can be several such runs, because a backoff with jitter is
-/// tried at several lengths.
-#[derive(Default)]
-pub(super) struct FaultlessRuns {
-    any_completed: bool,
-    any_lacks_effect: bool,
-    /// The outcome of the latest run in which an agent gave up.
-    gave_up_with: Option<OutcomeKind>,
-}
-
-impl FaultlessRuns {
-    pub(super) const fn add_run(&mut self, gave_up_with: Option<OutcomeKind>, lacks_effect: bool) {
-        match gave_up_with {
-            Some(outcome) => self.gave_up_with = Some(outcome),
-            None => self.any_completed = true,
-        }
-        self.any_lacks_effect |= lacks_effect;
     }
 }

@@ -36,8 +36,7 @@ pub(super) fn collect_times(
 
     times_ms.clear();
     for event in events {
-        let agent_settings = participants.spec(event.agent);
-        let strategy = agent_settings.strategy;
+        let strategy = participants.spec(event.agent).strategy;
         let at = event.at;
         let attempts = &mut attempts_by_agent[event.agent.index()];
         let resends = &mut resends_by_agent[event.agent.index()];
@@ -48,14 +47,12 @@ pub(super) fn collect_times(
         if let Some(scheduled_end) = event.what.until() {
             add_time(scheduled_end);
         }
-        if matches!(event.what, any_event!(AttemptStarted | HarnessResumed)) {
-            pinned_key_deadlines(participants, event.agent, at).for_each(&mut add_time);
-        }
 
         match event.what {
             EventKind::AttemptStarted { .. } => {
                 *attempts += 1;
                 *resends = 0;
+                pinned_key_deadlines(participants, event.agent, at).for_each(&mut add_time);
                 // A lookup is due `verify_after` after the attempt starts. A client may also wait out the read lag.
                 add_time(at + strategy.verify_after);
                 add_time(at + strategy.verify_after + contract.reads.lag);
@@ -107,12 +104,17 @@ pub(super) fn collect_times(
                 }
                 *resends += 1;
             }
-            EventKind::HarnessResumed { progress_kept: false, .. } => *attempts = 0,
+            EventKind::HarnessResumed { progress_kept, .. } => {
+                if !progress_kept {
+                    *attempts = 0;
+                }
+                pinned_key_deadlines(participants, event.agent, at).for_each(&mut add_time);
+            }
             // After the last report, the run awaits late messages only until the horizon.
             EventKind::Reported(_) => add_time(at + scenario.horizon),
             // All other events imply no further deadlines. They are listed so that a new kind has to be classified.
             any_event!(Stood | Arrived | ArrivedToNobody | Replayed | Refused | Held | Unheard | Read | ReadFailed)
-            | any_event!(NothingToRead | Remembered | HarnessCrashed | HarnessResumed)
+            | any_event!(NothingToRead | Remembered | HarnessCrashed)
             | any_event!(TimedOut | LookupTimedOut | Ended) => {}
         }
     }
@@ -120,8 +122,10 @@ pub(super) fn collect_times(
     add_scheduled_times(participants, plan, times_ms);
 }
 
-/// The length of a backoff, which is exact without jitter. With jitter, [`super::simulate_for_sweep`] adds an event at
-/// the real end.
+/// The exact length of a backoff without jitter.
+///
+/// A backoff with jitter may be longer, but its real end is listed too: [`super::simulate_for_sweep`] appends an event
+/// at that time, and `collect_times` lists the time of every event.
 fn shortest_pause(backoff: &Backoff, earlier_pauses: u32) -> SimDuration {
     backoff.pause(earlier_pauses, |shortest, _longest| shortest)
 }
@@ -149,18 +153,18 @@ fn stored_key_deadlines(contract: &Contract, stored_at: Time) -> impl Iterator<I
     [contract.retention.limit(), contract.lock.limit()].into_iter().flatten().map(move |period| stored_at + period)
 }
 
-/// The harness's three deadlines for a pinned key, counted from `start`. Other keys have none.
+/// The deadlines that a harness with a pinned key may count from `start`. Other keys have none.
 ///
 /// Suppose that two workers share a record, and their timeout is 30 s. Worker A first sends the key at 0 s. Worker B
-/// sees in the record that A's request is in flight, so B waits a third of the timeout for A's result.
+/// starts at 4 s, and waits for A's result for a third of the timeout.
 ///
-/// | Deadline | Example | Meaning |
-/// |---|---|---|
-/// | `end_of_wait` | 10 s | B stops waiting, and resends the key. |
-/// | `end_of_margin` | 11 s | B allows 1 s for that resend. If the key expires by then, B skips the wait. |
-/// | `key_expiry` | 23 h | The key is too old, so neither worker resends it. |
+/// | Deadline | From A's attempt | From B's start | Meaning |
+/// |---|---|---|---|
+/// | `end_of_wait` | 10 s | 14 s | B resends the key at the earlier of these times. |
+/// | `end_of_margin` | 11 s | 15 s | B allows 1 s for that resend. If the key expires by then, B skips the wait. |
+/// | `key_expiry` | 23 h | never applies | The key is too old, so neither worker resends it. |
 ///
-/// The callers pass every time from which the harness might count: an agent's start, its restarts and its attempts.
+/// A needless time does no harm, so all three are listed for every start, restart and attempt of an agent.
 fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, start: Time) -> impl Iterator<Item = Time> {
     let agent_settings = participants.spec(agent);
     let timeout = agent_settings.strategy.timeout;

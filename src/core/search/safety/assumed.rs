@@ -1,29 +1,26 @@
 //! `explore` has checked a retry policy. Which of the policy's assumptions should the report blame?
 //!
-//! The check runs each assumption's witnesses, except for far-fetched ones. Each assumption then falls into one of two
-//! groups:
+//! An assumption is blamed if it explains a [`Failure`], which is a run with an outcome that `forbid` lists:
 //!
-//! | Assumption | Its witness | Group | The report says |
+//! | Assumption | In the check | Group | The report says |
 //! |---|---|---|---|
 //! | A hashed key never changes. | A reworded retry charges twice. | *Blamed* | "It wrongly assumes that …" |
-//! | Every retry arrives within 24 h. | Far-fetched, so not run | *Relied on* | "Safe, if …" |
-//!
-//! One assumption can be blamed without any harm: that the service accepts the client's requests. For example, a client
-//! that omits a required key never charges twice, but never works either.
+//! | Every retry arrives within 24 h. | No run fails for this reason. | *Relied on* | "Safe, if …" |
 //!
 //! [`ExtraRuns`] holds the list of assumptions and their simulated witnesses. Each `index` here refers to that list.
-//! `forbid` lists the outcomes that fail the check, such as a duplicate. A [`Failure`] is a run that fails the check.
+
+mod rejected;
 
 use std::collections::BTreeSet;
 
+use self::rejected::marks_rejected_client;
+pub use super::failure::describe_harm;
 use super::{ExtraRuns, Failure, Trigger, failure_of};
-use crate::model::kind::words;
 use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::search::assumption::cause::{self, Cause};
 use crate::search::assumption::witness::JudgedRun;
-use crate::search::assumption::{Assumption, AssumptionKind, describe_wrong_assumptions};
+use crate::search::assumption::{Assumption, describe_wrong_assumptions};
 use crate::search::bounds::Forbid;
-use crate::search::counterexample::Counterexample;
 use crate::trace::OutcomeKind;
 
 /// The outcomes that the `advise` command forbids.
@@ -32,15 +29,6 @@ pub(crate) const DUPLICATE_OR_FALSE_REPORT: [Forbid; 3] =
 
 const PINNED_KEY_RECOMMENDATION: &str =
     "The strategy `pinned-key` needs no such assumption about arguments, because it saves and resends the first ones.";
-
-/// The harm of a failing run, as the end of the sentence "It can …".
-pub fn describe_harm(failure: &Failure) -> &'static str {
-    // For example, the customer is charged only once, but $99 instead of $49.
-    if failure.effect_has_wrong_arguments {
-        return "take effect with other arguments than intended, and report \"completed\"";
-    }
-    words::outcome_words(failure.counterexample.kind).verb_phrase
-}
 
 /// The assumptions of a policy, grouped by what its check has found.
 #[derive(Clone, Debug, Default)]
@@ -72,28 +60,18 @@ impl Assumptions {
     pub fn pinned_key_recommendation(&self) -> Option<String> {
         self.relied_on.iter().any(Assumption::is_fixed_by_pinned_key).then(|| PINNED_KEY_RECOMMENDATION.to_owned())
     }
-
-    /// Whether the service rejects every request even without a fault, as when a required key is missing.
-    pub fn service_always_rejects_client(&self) -> bool {
-        let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
-        all.any(marks_rejected_client)
-    }
-}
-
-/// The assumption `RequestsAccepted` is listed only if it is false, so it marks a client whose requests are all
-/// rejected. The report then says "It wrongly assumes that the service accepts this client's requests".
-fn marks_rejected_client(assumption: &Assumption) -> bool {
-    assumption.kind == AssumptionKind::RequestsAccepted
 }
 
 impl ExtraRuns {
     /// Divides the policy's assumptions into those that are blamed and those that are relied on.
     ///
-    /// An assumption is blamed if it explains a failure. Failures come from three sources, in the report's order:
+    /// The blamed assumptions are listed in this order:
     ///
-    /// 1. `shown_failure`, the report's counterexample. If it is `None`, the check has passed, and nothing is blamed.
-    /// 2. `file_spec`, the user's scenario file, when run with the fault that the file names.
-    /// 3. The assumption's own witnesses.
+    /// 1. The causes of `shown_failure`, the report's counterexample. Without one, nothing is blamed.
+    /// 2. The causes of a failure of `file_spec`, the user's scenario file, with the fault that the file names.
+    /// 3. Any other assumption that has a failing witness.
+    ///
+    /// Each comes with its own example, so even the first may show another run than `shown_failure`.
     pub(crate) fn judge_assumptions(
         &self,
         file_spec: &RunSpec,
@@ -108,7 +86,7 @@ impl ExtraRuns {
         let file_failure = failure_of_file(file_spec, forbid);
         let file_causes = file_failure.as_ref().map(|failure| self.causes_of(failure)).unwrap_or_default();
 
-        // Sources 1 and 2. An assumption that explains both failures is listed once.
+        // An assumption that explains both failures is listed once.
         let mut judged = Assumptions::default();
         let mut blamed_indices = BTreeSet::new();
         for Cause { index, assumption } in shown_causes.iter().chain(&file_causes) {
@@ -116,21 +94,13 @@ impl ExtraRuns {
                 continue;
             }
 
-            // The assumption now has its place in the report. Its example may come from any of the three sources.
             let explains_file_failure = file_causes.iter().any(|cause| cause.index == *index);
-            let example = if explains_file_failure && let Some(file_failure) = &file_failure {
-                // The user asked about this very run.
-                file_failure.clone()
-            } else if let Some(witness) = self.failing_witness(*index, forbid) {
-                // A witness was built for this one assumption, whereas the shown failure may break several.
-                witness
-            } else {
-                shown_failure.clone()
-            };
-            judged.failed.push(FailedAssumption { assumption: assumption.clone(), failure: example });
+            let explained_file_failure = if explains_file_failure { file_failure.as_ref() } else { None };
+            let failure = self.best_example(*index, forbid, explained_file_failure, shown_failure);
+            judged.failed.push(FailedAssumption { assumption: assumption.clone(), failure });
         }
 
-        // Source 3. Each remaining assumption is blamed only if one of its witnesses fails.
+        // Each remaining assumption is blamed only if one of its witnesses fails.
         for (index, assumption) in self.assumptions.iter().cloned().enumerate() {
             if blamed_indices.contains(&index) {
                 continue;
@@ -141,6 +111,22 @@ impl ExtraRuns {
             }
         }
         judged
+    }
+
+    /// The run that the report shows under the assumption with this index.
+    fn best_example(
+        &self,
+        index: usize,
+        forbid: &[Forbid],
+        explained_file_failure: Option<&Failure>,
+        shown_failure: &Failure,
+    ) -> Failure {
+        // The user asked about this very run.
+        if let Some(failure) = explained_file_failure {
+            return failure.clone();
+        }
+        // A witness was built for this one assumption, whereas the shown failure may break several.
+        self.failing_witness(index, forbid).unwrap_or_else(|| shown_failure.clone())
     }
 
     /// The assumptions that explain a failure.
@@ -159,24 +145,10 @@ impl ExtraRuns {
         causes.into_iter().find_map(|cause| self.failing_witness(cause.index, forbid))
     }
 
-    /// A failure if the service rejects every request of this client. Such a client does no harm, but it never works.
-    pub(crate) fn failure_if_always_rejected(&self, forbid: &[Forbid]) -> Option<Failure> {
-        // Report this only if the check forbids both duplicates and false successes, as it does by default. A user who
-        // forbids less is asking about specific outcomes, and not whether the client works.
-        let is_full_check = Forbid::USUAL.iter().all(|usual| forbid.contains(usual));
-        if !is_full_check {
-            return None;
-        }
-        let assumption = self.assumptions.iter().find(|assumption| marks_rejected_client(assumption))?;
-        let witness = assumption.breaking_run()?.simulate().ok()?;
-        let counterexample = Counterexample::of_run(&witness, Forbid::Missing, witness.worst());
-        Some(Failure::new(Trigger::Witness, counterexample, witness.spec()))
-    }
-
     /// The first witness of the assumption with this index that fails the check.
     fn failing_witness(&self, index: usize, forbid: &[Forbid]) -> Option<Failure> {
         let assumption = &self.assumptions[index];
-        // Rejected requests need their own test, because `failure_of` finds only duplicates and false reports.
+        // `failure_of` finds only duplicates and false reports. A client whose requests are all rejected fails too.
         if marks_rejected_client(assumption) {
             return self.failure_if_always_rejected(forbid);
         }

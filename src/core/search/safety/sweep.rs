@@ -1,18 +1,11 @@
 //! Runs the safety check for `retryscope advise`, the command that recommends a fix for a retry policy.
 //!
-//! The check searches every *plan* (list of faults) within the bounds, such as 3 faults. It then adds [`ExtraRuns`].
-//! A run's [`Trigger`] says what kind of run it is. For example:
+//! The check searches every *plan* (list of faults) within the bounds, such as 3 faults. It then adds [`ExtraRuns`],
+//! such as an agent crash, or an *exhaustion*, in which every attempt fails.
 //!
-//! | Trigger | The run |
-//! |---|---|
-//! | `Faults` | An ordinary plan |
-//! | `Exhaustion` | An extra run in which every attempt fails. It is a plan too, but may exceed the bounds. |
-//! | `Crash` | An extra run in which the agent crashes. A plan cannot express that. |
-//!
-//! Both parts go into one [`SweepResult`]. It holds one failure to show to the user, and totals, such as how many plans
-//! were tried and how many of them failed.
-//!
-//! The result keeps no runs. If a report needs the failing run as its example, [`rebuild_failure`] simulates it again.
+//! Both parts go into one [`SweepResult`]. It holds totals, such as how many plans failed, and one example to show to
+//! the user. That example is only a plan and its outcome, such as "response 1 is lost" and a duplicate. If a report
+//! needs the whole run, [`rebuild_failure`] simulates it again.
 
 use std::cell::LazyCell;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -64,14 +57,15 @@ pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepRes
     // Judge the run as the search did: count the charges, and do not check details such as their amounts.
     let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
 
-    // The trigger decides how the failure is described. `Faults` lists every fault, which suits up to 3 faulty calls.
+    // The result does not say which part of the check found the plan, so choose the `Trigger` whose wording fits.
+    // `Faults` lists every fault, which suits up to 3 faulty calls.
     // `Exhaustion` abridges the repeated faults of a longer extra run: "…; the same up to call 9".
     let should_abridge = exhaustion::is_too_long_to_list(plan) && extra_runs.has_plan(plan);
-    let trigger = if should_abridge { Trigger::Exhaustion } else { Trigger::Faults };
+    let trigger_for_wording = if should_abridge { Trigger::Exhaustion } else { Trigger::Faults };
 
     // Look for a run with exactly the stored outcome, by treating only that outcome as forbidden.
     let forbidden = [Forbid::Kind(*stored_outcome)];
-    let failure_from_plan_alone = failure_of(trigger, &run, &forbidden);
+    let failure_from_plan_alone = failure_of(trigger_for_wording, &run, &forbidden);
     failure_from_plan_alone.or_else(|| extra_runs.failure(&forbidden))
 }
 
@@ -80,10 +74,7 @@ impl ExtraRuns {
         self.runs.iter().any(|extra| extra.run.trace.scenario().fault.plan == *plan)
     }
 
-    /// Adds these runs to the result of the search, in two ways:
-    ///
-    /// - Any failing run may replace the failure that is shown.
-    /// - An `Exhaustion` run is added to the totals, unless the search has already counted its plan.
+    /// Adds these runs to the result of the search.
     pub(super) fn merge_outcomes_into(
         &self,
         result: &mut SweepResult,
@@ -95,33 +86,52 @@ impl ExtraRuns {
         if self.is_partial {
             result.mark_inconclusive();
         }
+        self.show_lowest_ranked_failure(result, settings, is_forbidden);
+        self.add_exhaustion_to_totals(result, bounds, is_forbidden);
+    }
 
+    /// Replaces the result's example if one of these runs has a failure with a lower rank.
+    fn show_lowest_ranked_failure(
+        &self,
+        result: &mut SweepResult,
+        settings: &Scenario,
+        is_forbidden: fn(OutcomeKind) -> bool,
+    ) {
         let mut shown_rank = result.example_failure().map(|(plan, kind)| FailureRank::of(settings, plan, *kind));
-        for ExtraRun { trigger, run, .. } in &self.runs {
+        for ExtraRun { run, .. } in &self.runs {
             let scenario = run.trace.scenario();
             let plan = &scenario.fault.plan;
 
-            // A run has one outcome for each agent. Take the forbidden outcome with the lowest rank, and show it if it
-            // ranks lower than the failure that is shown so far.
-            let forbidden = run.outcomes.iter().copied().filter(|kind| is_forbidden(*kind));
-            let run_failure =
-                forbidden.map(|kind| (FailureRank::of(scenario, plan, kind), kind)).min_by_key(|(rank, _)| *rank);
-            if let Some((rank, kind)) = run_failure
-                && shown_rank.is_none_or(|shown| rank < shown)
-            {
-                shown_rank = Some(rank);
-                result.set_example_failure(plan, kind);
+            // A run has one outcome for each agent.
+            for outcome in run.outcomes.iter().copied().filter(|outcome| is_forbidden(*outcome)) {
+                let rank = FailureRank::of(scenario, plan, outcome);
+                if shown_rank.is_none_or(|shown| rank < shown) {
+                    shown_rank = Some(rank);
+                    result.set_example_failure(plan, outcome);
+                }
+            }
+        }
+    }
+
+    /// The totals count plans. An exhaustion is a plan like those of the search, except that it may exceed the bounds.
+    fn add_exhaustion_to_totals(
+        &self,
+        result: &mut SweepResult,
+        bounds: &Bounds,
+        is_forbidden: fn(OutcomeKind) -> bool,
+    ) {
+        for ExtraRun { trigger, run, .. } in &self.runs {
+            let plan = &run.trace.scenario().fault.plan;
+            if *trigger != Trigger::Exhaustion || is_counted_by_search(plan, bounds) {
+                continue;
             }
 
-            let is_new_plan = *trigger == Trigger::Exhaustion && !is_counted_by_search(plan, bounds);
-            if is_new_plan {
-                // The totals include the most calls in any run, and how many runs end in outcomes such as "unknown".
-                let calls = exhaustion::MessageCount::of(&run.trace).calls;
-                let run_has_outcome = |outcome| run.outcomes.contains(&outcome);
-                result.count_plan(calls, run_has_outcome);
-                if run_failure.is_some() {
-                    result.count_failing_plan();
-                }
+            // The totals include the most calls in any run, and how many runs end in outcomes such as "unknown".
+            let calls = exhaustion::MessageCount::of(&run.trace).calls;
+            let run_has_outcome = |outcome| run.outcomes.contains(&outcome);
+            result.count_plan(calls, run_has_outcome);
+            if run.outcomes.iter().copied().any(is_forbidden) {
+                result.count_failing_plan();
             }
         }
     }

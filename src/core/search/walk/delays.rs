@@ -6,14 +6,10 @@
 //! arrival, but not every combination of milliseconds.
 //!
 //! The search visits a tree. A [`PlanNode`] is a partly decided plan, and each child adds one decision, such as
-//! "request 1 arrives at 40 s". In the node's own run, a message with an undecided delay never arrives.
-//!
-//! The search also decides the length of each *pause*, which is a backoff with jitter. It splits those lengths into
-//! stretches in the same way.
+//! "request 1 arrives at 40 s". `node_events` holds the node's own run, in which a message with an undecided delay
+//! never arrives.
 
-use super::frontier::{Frontier, PauseStart};
 use super::{PlanNode, PlanWalk, Target, TooManyDelays};
-use crate::model::fault::{Call as PauseNumber, FaultPlan, Pause};
 use crate::model::{SimDuration, Time};
 use crate::search::bounds::FaultKind;
 use crate::search::instants::{TimeRange, simulate_for_sweep};
@@ -23,7 +19,7 @@ use crate::trace::{Event, EventKind};
 impl PlanWalk<'_> {
     /// Adds a child for each arrival time to try, for each message whose delay is undecided.
     ///
-    /// `next_pause` is the first pause whose length is undecided.
+    /// `next_pause` is the first backoff with jitter whose length is undecided.
     ///
     /// Fails if a run has so many events that the search for its stretches gives up, which it does after 20,000 steps.
     pub(super) fn branch_on_late_arrivals(
@@ -42,10 +38,12 @@ impl PlanWalk<'_> {
             // A delay normally starts when the message is sent.
             let Some(delay_start) = start_of_delay(events, target, kind, latency) else { continue };
             let Some(latest) = self.latest_arrival(delay_start, next_pause) else { continue };
-            // Decisions are made in the order of simulated time. The node's `frontier` marks its latest decision, and
-            // the arrival must not come before that.
-            let earliest =
-                earliest_late_arrival(kind, delay_start, latency).max(node.frontier.earliest_arrival(target, events));
+            // Decisions are made in the order of simulated time, so that no plan is reached twice.
+            let after_last_decision = node.frontier.earliest_arrival(target, events);
+            let earliest = earliest_late_arrival(kind, delay_start, latency).max(after_last_decision);
+            if earliest > latest {
+                continue;
+            }
 
             // The splitter finds the stretches by simulating several arrival times, and comparing their `trial_events`.
             let mut trial_plan = node.plan.clone();
@@ -88,45 +86,6 @@ impl PlanWalk<'_> {
             return Some(latest.min(delay_start + longest_delay));
         }
         Some(latest)
-    }
-
-    /// Splits the possible lengths of `pause` into stretches, and adds a child for both ends of each stretch.
-    pub(super) fn branch_on_pause(
-        &mut self,
-        node: &PlanNode,
-        pause: JitteredPause,
-        children: &mut Vec<PlanNode>,
-    ) -> Result<(), TooManyDelays> {
-        let Self { participants, is_cancelled, .. } = *self;
-        let event_index = pause.event_index as usize;
-        let start = PauseStart { event_index, at: self.node_events[event_index].at };
-
-        let possible_ends = (start.at + pause.shortest, start.at + pause.longest);
-        let simulate_pause = |end: Time, trial_events: &mut Vec<Event>| {
-            if !is_cancelled() {
-                let plan = node.plan_with_pause(end - start.at);
-                simulate_for_sweep(&mut self.simulator, participants, &plan, trial_events);
-            }
-        };
-        let (stretches, is_complete) =
-            self.range_splitter.stretches(participants, &node.plan, possible_ends, simulate_pause);
-
-        children.extend(stretches.iter().flat_map(TimeRange::endpoints).map(|end| PlanNode {
-            plan: node.plan_with_pause(end - start.at),
-            undecided_delays: node.undecided_delays.clone(),
-            frontier: Frontier::at_pause(start),
-        }));
-        if is_complete { Ok(()) } else { Err(TooManyDelays) }
-    }
-}
-
-impl PlanNode {
-    /// This node's plan, with a length for its next pause.
-    fn plan_with_pause(&self, length: SimDuration) -> FaultPlan {
-        let mut plan = self.plan.clone();
-        let number = u32::try_from(plan.pauses.len() + 1).unwrap_or(u32::MAX);
-        plan.pauses.push(Pause { pause: PauseNumber::new(number), lasts: length });
-        plan
     }
 }
 

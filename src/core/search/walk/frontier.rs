@@ -11,8 +11,8 @@
 //! Making two decisions in either order would give the same combination. So they must be made in the order of simulated
 //! time: once the search has decided something at 40 s, a call that was sent at 31 s can no longer get a fault.
 //!
-//! Within one millisecond, the order is that of the list above. The exception is a call that a decision itself causes.
-//! If a late error arrives at 40 s and the client retries at once, that retry can still get a fault.
+//! Within one millisecond, the order is that of the list above. But a call that follows from a decision can always get
+//! a fault, even in the same millisecond. Examples are an immediate retry after a late error, or after a pause of 0 ms.
 
 use super::Target;
 use crate::model::{SimDuration, Time};
@@ -23,7 +23,8 @@ use crate::trace::Event;
 pub(super) struct Frontier {
     /// The last pause whose length is decided. Everything before its start is decided too.
     ///
-    /// It is kept apart from the other three kinds of decision, because it still applies after they are made.
+    /// A later decision does not replace it. Suppose that a pause of 0 ms starts at 30 s, and the retry at 30 s gets a
+    /// fault. That fault alone would allow an arrival at 30 s, which was already tried before the pause was decided.
     last_pause: Option<PauseStart>,
     /// The last decision since `last_pause`, or since the start of the run.
     last_decision: Option<Decision>,
@@ -38,34 +39,12 @@ pub(super) struct PauseStart {
 /// A decision about a fault, an arrival or an outage.
 #[derive(Clone, Debug)]
 enum Decision {
+    /// It is made at the event that sends the target.
     Fault(Target),
+    /// The target's late message arrives at this moment.
     Arrival(Target, Moment),
+    /// An outage starts or ends at this moment.
     OutageChange(Moment),
-}
-
-/// The point in a run at which a late message arrives, or an outage starts or ends.
-///
-/// A time alone is not precise enough. Suppose that a late error arrives at 40 s. A lookup that was due at 40 s anyway
-/// counts as before the arrival. A retry at 40 s, which the error causes, counts as after it.
-#[derive(Clone, Debug)]
-struct Moment {
-    at: Time,
-    /// The targets that are sent in this millisecond with or without the decision, like that lookup.
-    already_sent: Vec<Target>,
-}
-
-impl Moment {
-    /// `run_without_decision` is a whole run, simulated before this decision was added. In the example, the error never
-    /// arrives in that run, so the run has the lookup, but not the retry.
-    fn new(at: Time, run_without_decision: &[Event]) -> Self {
-        let same_millisecond = run_without_decision.iter().filter(|event| event.at == at);
-        Self { at, already_sent: same_millisecond.filter_map(Target::sent_in).collect() }
-    }
-
-    /// Whether this moment comes before the sending of `target`.
-    fn is_before(&self, target: Target, sent_at: Time) -> bool {
-        if sent_at == self.at { !self.already_sent.contains(&target) } else { self.at < sent_at }
-    }
 }
 
 impl Frontier {
@@ -135,9 +114,35 @@ impl Frontier {
         }
     }
 
-    /// A pause is decided last in its millisecond, so the next arrival or outage change comes at least 1 ms later.
+    /// Arrivals and outage changes in a pause's first millisecond are decided before that pause, so the next one comes
+    /// at least 1 ms later.
     fn just_after_pause_start(&self) -> Time {
         self.last_pause.map_or(Time::ZERO, |pause| pause.at + SimDuration::ms(1))
+    }
+}
+
+/// The point in a run at which a late message arrives, or an outage starts or ends.
+///
+/// A time alone is not precise enough. Suppose that a late error arrives at 40 s. A lookup that was due at 40 s anyway
+/// counts as before the arrival. A retry at 40 s, which the error causes, counts as after it.
+#[derive(Clone, Debug)]
+struct Moment {
+    at: Time,
+    /// The targets that are sent in this millisecond with or without the decision, like that lookup.
+    already_sent: Vec<Target>,
+}
+
+impl Moment {
+    /// `run_without_decision` is a whole run, simulated before this decision was added. In the example, the error never
+    /// arrives in that run, so the run has the lookup, but not the retry.
+    fn new(at: Time, run_without_decision: &[Event]) -> Self {
+        let same_millisecond = run_without_decision.iter().filter(|event| event.at == at);
+        Self { at, already_sent: same_millisecond.filter_map(Target::sent_in).collect() }
+    }
+
+    /// Whether this moment comes before the sending of `target`.
+    fn is_before(&self, target: Target, sent_at: Time) -> bool {
+        if sent_at == self.at { !self.already_sent.contains(&target) } else { self.at < sent_at }
     }
 }
 

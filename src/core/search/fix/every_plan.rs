@@ -1,0 +1,135 @@
+//! How does one retry policy do under every plan within the bounds, such as at most 3 faults in 4 calls?
+//!
+//! Such a *sweep* counts the *failures*, which are the plans with an outcome that `is_forbidden`, and keeps one as an
+//! example. If duplicates are forbidden, "response 1 is lost" is a failure of a naive retry.
+//!
+//! A policy that always gives up could avoid every failure. So the sweep also notes whether the policy completes its
+//! operation if there is no fault.
+
+use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use super::result::SweepResult;
+use crate::model::spec::RunSpec;
+use crate::model::{FaultPlan, Scenario};
+use crate::search::bounds::Bounds;
+use crate::search::walk::{Target, every_plan_while};
+use crate::trace::{Event, OutcomeKind, Verdict};
+
+/// How far a sweep goes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SweepUntil {
+    LastPlan,
+    /// Stops at the first plan with a forbidden outcome.
+    FirstFailure,
+}
+
+/// Runs the scenario's policy under every plan within `bounds`.
+pub fn sweep(
+    scenario: &Scenario,
+    bounds: &Bounds,
+    is_forbidden: fn(OutcomeKind) -> bool,
+    stop: &AtomicBool,
+) -> SweepResult {
+    run_plans(&RunSpec::from_scenario(scenario.clone()), bounds, is_forbidden, SweepUntil::LastPlan, stop)
+}
+
+/// Like [`sweep`], for a [`RunSpec`].
+pub(crate) fn run_plans(
+    spec: &RunSpec,
+    bounds: &Bounds,
+    is_forbidden: fn(OutcomeKind) -> bool,
+    until: SweepUntil,
+    stop: &AtomicBool,
+) -> SweepResult {
+    let equal_rank = |_: &FaultPlan, _| 0;
+    run_ranked_plans(spec, bounds, is_forbidden, until, || stop.load(Ordering::Relaxed), equal_rank)
+}
+
+/// Like [`run_plans`], but the caller has a say in which failure is shown.
+///
+/// The failure with the lowest `rank` is shown. For example, a caller can give a duplicate a lower rank than a false
+/// report of "failed". Among equal ranks, the fewest faults win, and then the shortest description.
+///
+/// `should_stop` is called once for each plan.
+pub(in crate::search) fn run_ranked_plans<R: Ord>(
+    spec: &RunSpec,
+    bounds: &Bounds,
+    is_forbidden: fn(OutcomeKind) -> bool,
+    until: SweepUntil,
+    should_stop: impl Fn() -> bool,
+    rank: impl Fn(&FaultPlan, OutcomeKind) -> R,
+) -> SweepResult {
+    let participants = spec.participants();
+    let mut swept = SweepResult::default();
+    let mut faultless = FaultlessRuns::default();
+
+    // The closure gets each plan with its simulated run. `totals` holds the run's effect counts and reports.
+    let skipped_plans = every_plan_while(&participants, bounds, |plan, totals, events| {
+        if should_stop() {
+            return ControlFlow::Break(());
+        }
+
+        let agent_outcomes = || totals.kinds(&participants);
+        let has_outcome = |outcome| agent_outcomes().any(|kind| kind == outcome);
+        swept.count_plan(count_calls(events), has_outcome);
+
+        if plan.is_empty() {
+            let gave_up_with = agent_outcomes().find(|kind| gives_up(*kind));
+            let lacks_effect = participants.agents().any(|agent| totals.verdict_of(agent.task) == Verdict::Missing);
+            faultless.add_run(gave_up_with, lacks_effect);
+        }
+
+        let forbidden = agent_outcomes().filter(|kind| is_forbidden(*kind)).min_by_key(|kind| rank(plan, *kind));
+        let Some(outcome) = forbidden else { return ControlFlow::Continue(()) };
+        swept.count_failing_plan();
+
+        let sort_key = |plan: &FaultPlan, kind| (rank(plan, kind), plan.len(), plan.describe().len());
+        if swept.example_failure().is_none_or(|(shown, kind)| sort_key(plan, outcome) < sort_key(shown, *kind)) {
+            swept.set_example_failure(plan, outcome);
+        }
+        if until == SweepUntil::FirstFailure { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    });
+
+    // A circumstance such as `second-worker` is skipped if the run would have too many agents. Like a skipped plan,
+    // that makes the result inconclusive.
+    let skipped_circumstances = spec.unsimulated_circumstances().len() as u64;
+    SweepResult {
+        too_long: skipped_plans + skipped_circumstances,
+        never_works: if faultless.any_completed { None } else { faultless.gave_up_with },
+        does_nothing: faultless.any_lacks_effect,
+        ..swept
+    }
+}
+
+/// The number of requests that the client sends in a run, not counting lookups.
+fn count_calls(events: &[Event]) -> u32 {
+    let calls_and_lookups = events.iter().filter_map(Target::sent_in);
+    let calls = calls_and_lookups.filter(|message| !message.is_lookup());
+    u32::try_from(calls.count()).unwrap_or(u32::MAX)
+}
+
+/// Whether the agent reports "failed" or unknown, without having caused a duplicate.
+const fn gives_up(kind: OutcomeKind) -> bool {
+    matches!(kind, OutcomeKind::HonestFailure | OutcomeKind::HonestUnknown | OutcomeKind::FalseFailure)
+}
+
+/// What a sweep has seen in its runs without faults. There can be several such runs, because a backoff with jitter is
+/// tried at several lengths.
+#[derive(Default)]
+struct FaultlessRuns {
+    any_completed: bool,
+    any_lacks_effect: bool,
+    /// The outcome of the latest run in which an agent gave up.
+    gave_up_with: Option<OutcomeKind>,
+}
+
+impl FaultlessRuns {
+    const fn add_run(&mut self, gave_up_with: Option<OutcomeKind>, lacks_effect: bool) {
+        match gave_up_with {
+            Some(outcome) => self.gave_up_with = Some(outcome),
+            None => self.any_completed = true,
+        }
+        self.any_lacks_effect |= lacks_effect;
+    }
+}
