@@ -37,7 +37,7 @@ pub use crate::screens::game::buttons::GameButton;
 use crate::screens::run::tried_fixes::TriedFixes;
 use crate::screens::summary::view as summary;
 pub use crate::terminal::ThemeChoice;
-pub use crate::terminal::output::contain_panic;
+pub use crate::terminal::panics::contain_panic;
 use crate::terminal::runtime::{FileReader, Runtime};
 use crate::terminal::{self, Program, ProgramExtensions};
 

@@ -12,8 +12,10 @@ pub(crate) mod findings;
 pub(crate) mod input;
 pub(crate) mod notes_files;
 pub(crate) mod notes_window;
-pub(crate) mod output;
+mod output;
+pub(crate) mod panics;
 pub(crate) mod runtime;
+mod screen;
 
 use std::time::{Duration, Instant};
 use std::{fmt, io, thread};
@@ -21,12 +23,12 @@ use std::{fmt, io, thread};
 use crossterm::event::KeyEvent;
 use event_loop::event_loop;
 use input::Inbox;
-use output::Screen;
 use ratatui::Frame;
 use ratatui::layout::{Position, Size};
 use retryscope_core::model::text;
 use retryscope_platform::SIGHUP;
 use retryscope_platform::terminal::is_closed;
+use screen::Screen;
 
 use crate::keys::ControlFlow;
 use crate::lesson::state::Page;
@@ -147,7 +149,7 @@ pub(crate) fn run_with<P: Program>(
     extensions: &ProgramExtensions<P>,
 ) -> Result<u8, Error> {
     let inbox = Inbox::open().map_err(context(CANNOT_START))?;
-    output::restore_on_panic();
+    panics::restore_on_panic();
 
     // `Screen::open` also sends the start-up queries.
     let opened = Screen::open().and_then(|screen| inbox.start_reading_input().map(|()| screen));

@@ -7,18 +7,40 @@ const UPPER_HALF: &str = "\u{1b}#3";
 const LOWER_HALF: &str = "\u{1b}#4";
 const NORMAL_SIZE: &str = "\u{1b}#5";
 
+/// The upper row of the line in double size, before and after a frame. `None` if there is no such line.
+#[derive(Clone, Copy)]
+pub(super) struct DoubledRow {
+    pub(super) old: Option<u16>,
+    pub(super) new: Option<u16>,
+}
+
+impl DoubledRow {
+    pub(super) fn has_changed(self) -> bool {
+        self.old != self.new
+    }
+
+    /// Adds the escape sequences that reset the old row before a frame's `text`, and double the new row after it.
+    pub(super) fn resize_around(self, mut text: String) -> String {
+        if !text.is_empty() {
+            text.insert_str(0, &self.old.map(reset).unwrap_or_default());
+            text += &self.new.map(set).unwrap_or_default();
+        }
+        text
+    }
+}
+
 /// Moves the cursor to a row, counted from 0. The terminal counts from 1.
 fn move_to(row: u16) -> String {
     format!("\u{1b}[{};1H", row + 1)
 }
 
 /// Makes a row and the next one a line in double size.
-pub(super) fn set(upper_row: u16) -> String {
+fn set(upper_row: u16) -> String {
     format!("{}{UPPER_HALF}{}{LOWER_HALF}", move_to(upper_row), move_to(upper_row + 1))
 }
 
 /// Returns both rows to normal size.
-pub(super) fn reset(upper_row: u16) -> String {
+fn reset(upper_row: u16) -> String {
     format!("{}{NORMAL_SIZE}{}{NORMAL_SIZE}", move_to(upper_row), move_to(upper_row + 1))
 }
 

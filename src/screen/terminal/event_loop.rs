@@ -15,10 +15,10 @@ use retryscope_platform::input::InputEvent;
 use retryscope_platform::{Signal, signals};
 
 use super::input::{Inbox, InboxMessage};
-use super::output::{self, Screen};
+use super::screen::{self, Screen};
 use super::{
     CANNOT_SET_UP, CANNOT_SUSPEND, CANNOT_WRITE, Error, Program, ProgramExtensions, ThemeChoice, context,
-    exit_status_for_signal,
+    exit_status_for_signal, output,
 };
 use crate::keys::ControlFlow;
 use crate::theme::Theme;
@@ -42,7 +42,7 @@ pub(super) fn event_loop<P: Program>(
     let mut last_size = None;
     let mut last_page = None;
     loop {
-        let size = output::size().map_err(context(CANNOT_WRITE))?;
+        let size = screen::size().map_err(context(CANNOT_WRITE))?;
         if last_size != Some(size) {
             last_size = Some(size);
             program.resized(size);
@@ -152,7 +152,7 @@ fn inject_test_fault() {
     }
     match std::env::var("RETRYSCOPE_FAULT").as_deref() {
         Ok("panic") => panic!("RETRYSCOPE_FAULT asks for a panic"),
-        Ok("contained") => _ = output::contain_panic(|| panic!("RETRYSCOPE_FAULT asks for a panic")),
+        Ok("contained") => _ = super::panics::contain_panic(|| panic!("RETRYSCOPE_FAULT asks for a panic")),
         Ok("hang") => loop {
             std::hint::spin_loop();
         },

@@ -39,7 +39,7 @@ const FIELDS_COLUMNS_MAX: u16 = 78;
 /// The width of a label, including its indent.
 const LABEL_COLUMNS: usize = 30;
 /// The headline gets blank rows around it only if this many rows remain for the fields and the stage.
-pub(crate) const ROWS_MIN_FOR_PADDED_HEADLINE: usize = 20;
+const ROWS_MIN_FOR_PADDED_HEADLINE: usize = 20;
 /// The height of the field's help text.
 const PANEL_ROWS: u16 = 3;
 /// The stage's share of the height if it is below the fields.

@@ -12,10 +12,10 @@
 //!
 //! The message normally explains the selected value. When the player submits the fix, a *grader* tries to break it. If
 //! the fix fails, the message becomes a *rejection*, which describes the failing run.
-//!
-//! A short window keeps room for the stage by giving up other parts: first the code, then the explanation, and then
-//! some rows of the settings list. The heading may go too.
 
+mod layout;
+
+use layout::{Areas, Content};
 use ratatui::Frame;
 use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::layout::{Layout, Rect};
@@ -37,16 +37,8 @@ use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::widgets::code;
 use crate::widgets::geometry::DESKTOP_COLUMNS_MIN;
-use crate::widgets::lines::{
-    capped_u16, skip_rows, styled, width_inside_margins, without_left_margin, wrap_to_rows, write_paragraph,
-};
+use crate::widgets::lines::{capped_u16, styled, wrap_to_rows, write_paragraph};
 
-/// The width from which the code is beside the settings.
-const CODE_BESIDE_SETTINGS_FROM: u16 = 116;
-/// The code keeps this height whatever its length, so that the stage stays in place.
-const CODE_ROWS: u16 = 11;
-/// The height of a comfortable stage with its heading. The code is shown only if this many rows remain below it.
-const COMFORTABLE_RUN_ROWS: u16 = 17;
 const MESSAGE_ROWS_MAX: usize = 4;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
@@ -66,59 +58,60 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 
     // The goal gets blank rows around it only if `HEIGHT_MIN_FOR_GAPS` rows remain below it.
     let below_goal = chrome::draw_headline(frame, body, view.appearance, goal, HEIGHT_MIN_FOR_GAPS.into());
-    let run_area = draw_settings_and_code(frame, below_goal, input, open, &scene);
+
+    let feedback = feedback(input, open);
+    let is_explanation = feedback.is_none();
+    let (role, message) = feedback.unwrap_or_else(|| (StyleRole::Text, explanation_of_selected_value(input)));
+    let wrapped = wrap_to_rows(view.appearance, &message, layout::message_columns(below_goal), MESSAGE_ROWS_MAX);
+    let message_lines: Vec<Line<'_>> = styled(view.appearance, role, wrapped).collect();
+
+    let content = Content {
+        setting_count: capped_u16(FixSetting::offered_by(input.challenges.selected_spec()).len()),
+        message_rows: capped_u16(message_lines.len()),
+        is_message_optional: is_explanation,
+        is_seat: view.is_seat(),
+    };
+    let areas = Areas::new(below_goal, content);
+
+    setting_rows::draw(frame, areas.settings, input);
+    write_paragraph(frame, areas.message, &message_lines);
+    messages::announce_status(view, open, &message);
+    if let Some(code_area) = areas.code {
+        draw_code(frame, code_area, &scene);
+    }
 
     // The heading adds little in two cases: a rejection already describes the run, or a phone would cut the heading.
     let is_heading_optional = open.failing_grade().is_some() || is_phone;
-    // Drop an optional heading if the stage needs every row to show the outcome.
-    if is_heading_optional && run_area.height <= rows_to_show_outcome(&scene) {
-        return preview::draw_at_clock_time(frame, run_area, &scene);
+    if is_heading_optional && stage_needs_every_row(areas.run, &scene) {
+        preview::draw_at_clock_time(frame, areas.run, &scene);
+    } else {
+        let [heading, stage] = Layout::vertical([Length(1), Fill(1)]).areas(areas.run);
+        draw_heading(frame, heading, input, open);
+        preview::draw_at_clock_time(frame, stage, &scene);
     }
-    let [heading, stage] = Layout::vertical([Length(1), Fill(1)]).areas(run_area);
-    draw_heading(frame, heading, input, open);
-    preview::draw_at_clock_time(frame, stage, &scene);
 }
 
-/// Draws the settings and, if the run keeps enough rows, the code beside or below them. Returns the area for the run.
-fn draw_settings_and_code(
-    frame: &mut Frame<'_>,
-    area: Rect,
-    input: &ChallengeInput<'_>,
-    open: &OpenChallenge,
-    scene: &Scene<'_>,
-) -> Rect {
-    if area.width >= CODE_BESIDE_SETTINGS_FROM && area.height >= CODE_ROWS + COMFORTABLE_RUN_ROWS {
-        let [settings, code] = Layout::horizontal([Fill(1), Length(code::GENERATED_COLUMNS)]).areas(area);
-        draw_settings(frame, settings, input, open);
-        draw_code(frame, code, scene);
-        return skip_rows(area, CODE_ROWS.into());
-    }
-
-    let below_settings = draw_settings(frame, area, input, open);
-    if below_settings.height < CODE_ROWS + COMFORTABLE_RUN_ROWS {
-        return below_settings;
-    }
-    draw_code(frame, without_left_margin(below_settings), scene);
-    skip_rows(below_settings, CODE_ROWS.into())
-}
-
-/// The height that the stage needs to show the outcome of the finished run, such as both charges of a duplicate.
-fn rows_to_show_outcome(scene: &Scene<'_>) -> u16 {
-    preview::heights(&Scene::at_end_of_run(scene.appearance, scene.trace)).up_to_outcome
-}
-
-/// The run as far as it has played. `page_end` spaces its rows for the whole run, so that they do not move meanwhile.
+/// The run as far as it has played.
 fn scene<'a>(view: &ViewInput<'a>) -> Scene<'a> {
     let trace = view.trace();
     if view.clock.at >= trace.end() {
+        // This scene scrolls to the last duplicate, if the run has one.
         return Scene::of_result(view.appearance, trace);
     }
     Scene {
         shows_future: false,
+        // Space the rows for the whole run, so that they do not move while it plays.
         page_end: Some(trace.end()),
         allows_large_type: false,
         ..Scene::at_clock_time(view, trace)
     }
+}
+
+/// Whether the stage needs all of `area` to show the run's outcome, such as both charges of a duplicate.
+fn stage_needs_every_row(area: Rect, scene: &Scene<'_>) -> bool {
+    // Measure the finished run, so that the answer does not change while the run plays.
+    let finished_run = Scene::at_end_of_run(scene.appearance, scene.trace);
+    area.height <= preview::heights(&finished_run).up_to_outcome
 }
 
 fn draw_code(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
@@ -126,46 +119,8 @@ fn draw_code(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
 
     let run_to_diff_against = None;
     let listing = CodeView::for_harness(scene.trace, &scene.snapshot, run_to_diff_against);
-    let height = capped_u16(listing.lines.len() + CAPTION_ROWS).min(CODE_ROWS);
+    let height = capped_u16(listing.lines.len() + CAPTION_ROWS).min(area.height);
     code::draw(frame, Rect { height, ..area }, scene.appearance, &listing);
-}
-
-/// Draws the settings and the message. Returns the remaining area.
-fn draw_settings(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, open: &OpenChallenge) -> Rect {
-    /// The explanation is dropped if it would leave fewer rows than this for the run.
-    const RUN_ROWS_BELOW_EXPLANATION: u16 = 10;
-    /// The list of settings shrinks to leave this many rows for the run.
-    const RUN_ROWS_MIN: u16 = 8;
-
-    let appearance = input.view.appearance;
-    let is_seat = input.view.is_seat();
-    let setting_count = capped_u16(FixSetting::offered_by(input.challenges.selected_spec()).len());
-
-    let feedback = feedback(input, open);
-    let is_explanation = feedback.is_none();
-    let (role, text) = feedback.unwrap_or_else(|| (StyleRole::Text, explanation_of_selected_value(input)));
-    let mut message: Vec<Line<'_>> =
-        styled(appearance, role, wrap_to_rows(appearance, &text, width_inside_margins(area), MESSAGE_ROWS_MAX))
-            .collect();
-
-    // A terminal makes room for the run by dropping the explanation.
-    let crowds_out_run = setting_count + capped_u16(message.len()) + RUN_ROWS_BELOW_EXPLANATION > area.height;
-    if is_explanation && crowds_out_run && !is_seat {
-        message.clear();
-    }
-
-    // A seat shrinks the list further instead, because its browser also shows the settings as buttons.
-    let run_rows = if is_seat { COMFORTABLE_RUN_ROWS } else { RUN_ROWS_MIN };
-    let message_rows = capped_u16(message.len());
-    let list_rows = area.height.saturating_sub(run_rows + message_rows).clamp(1, setting_count);
-
-    let rows = [Length(list_rows), Length(message_rows), Fill(1)];
-    let gap = u16::from(area.height >= HEIGHT_MIN_FOR_GAPS);
-    let [list, message_area, below_settings] = Layout::vertical(rows).spacing(gap).areas(area);
-    setting_rows::draw(frame, list, input);
-    write_paragraph(frame, message_area, &message);
-    messages::announce_status(input.view, open, &text);
-    below_settings
 }
 
 /// A message that replaces the explanation: an error, a rejection, the grader's progress, or a hint.

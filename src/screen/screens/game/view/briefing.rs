@@ -12,6 +12,8 @@
 //!     if success: return …  │                            ◷ 00:30 the agent …          deadlines
 //! ```
 
+mod row_budget;
+
 use ratatui::Frame;
 use ratatui::layout::Constraint::{Fill, Length, Max, Min};
 use ratatui::layout::{Layout, Rect};
@@ -19,6 +21,7 @@ use ratatui::text::Line;
 use retryscope_core::internal::challenge::Game;
 use retryscope_core::model::Text;
 use retryscope_core::model::text::width;
+use row_budget::RowBudget;
 
 use super::GameInput;
 use crate::explain::code::CodeView;
@@ -116,40 +119,16 @@ impl Briefing<'_> {
     }
 
     /// Returns the remaining area, which includes any rows that the briefing does not use.
-    ///
-    /// Rows are reserved for the stage, the prompt and the deadlines. The notes and the code share the rest. Of 20
-    /// rows, for example, the stage and the prompt get 14, and the deadlines get 2. One row of notes leaves 3 for code.
     fn draw_stacked(&self, frame: &mut Frame<'_>, area: Rect) -> Rect {
-        const STAGE_AND_PROMPT_ROWS: usize = 14;
-        /// The notes may take this many rows from the stage. If they still do not fit, none is shown.
-        const EXTRA_ROWS_FOR_NOTES: usize = 2;
-
         let columns = width_inside_margins(area);
-        let height = usize::from(area.height);
-
-        // This depends only on the height, so that the code does not change its size as deadlines come and go.
-        let deadline_rows = match height.saturating_sub(STAGE_AND_PROMPT_ROWS) {
-            0..=2 => 1,
-            3..=7 => 2,
-            _ => 3,
-        };
         let mut deadlines = flow_into_lines(self.appearance, self.deadlines(), columns);
-        deadlines.truncate(deadline_rows);
-        let reserved_rows = STAGE_AND_PROMPT_ROWS + deadline_rows;
-
-        let mut notes = self.notes(columns);
-        let all_notes_fit = reserved_rows + notes.len() <= height + EXTRA_ROWS_FOR_NOTES;
-        if !all_notes_fit {
-            notes.clear();
-        }
-
-        // Even the shortest screen keeps one row, which shows the current line of code unless the notes take it.
-        let rows_for_code_and_notes = height.saturating_sub(reserved_rows).max(1);
-        let code_rows = rows_for_code_and_notes.saturating_sub(notes.len()).min(self.code.lines.len());
+        let notes = self.notes(columns);
+        let budget = RowBudget::new(area.height.into(), notes.len());
+        deadlines.truncate(budget.deadlines);
 
         let [notes_area, code, deadlines_area, below_briefing] = Layout::vertical([
-            Length(capped_u16(notes.len())),
-            Length(capped_u16(code_rows)),
+            Length(capped_u16(budget.notes)),
+            Length(capped_u16(budget.code.min(self.code.lines.len()))),
             // One row stays blank while there is no deadline.
             Length(capped_u16(deadlines.len().max(1))),
             Fill(1),

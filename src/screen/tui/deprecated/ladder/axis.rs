@@ -7,11 +7,8 @@
 //! |-------|-------|/   fold    /|-------|  tail
 //! ```
 //!
-//! The width that a fold gives up is *saved*, and everything after the fold moves left by that much. The *tail* is the
-//! space after the last event.
-//!
-//! Positions come in terminal columns, and in *dots*, of which a Braille character has two side by side. Offsets and
-//! widths are in finer units, `UNITS_PER_COLUMN` to a column.
+//! The *tail* is the space after the last event. Positions are in terminal columns or in Braille *dots*, two to a
+//! column.
 
 use std::ops::Range;
 
@@ -26,7 +23,7 @@ use super::scale::{Scale, UNITS_PER_COLUMN, label_columns, mul_div};
 /// Maps times to horizontal positions. A dot is half a column.
 ///
 /// A longer period, such as an attempt or a wait, is never drawn narrower than a shorter one, apart from one column of
-/// rounding.
+/// rounding. Each fold is made wide enough for that when the axis is built.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Axis {
     scale: Scale,
@@ -39,6 +36,7 @@ pub struct Axis {
 }
 
 const DOTS_PER_COLUMN: u64 = 2;
+/// Scales and folds measure widths in much finer *units*, so that rounding errors stay invisible.
 const UNITS_PER_DOT: u64 = UNITS_PER_COLUMN / DOTS_PER_COLUMN;
 /// The columns of the tail: at least enough for a marker, and at most enough for the agent's reported status.
 const TAIL_MIN: u64 = 3;
@@ -63,24 +61,38 @@ impl Axis {
     }
 
     fn fitting(intervals: &Intervals, columns: u16) -> Self {
-        let end = intervals.end;
-        let total_columns = u64::from(columns);
-        let tail = if intervals.ends_with_report { (total_columns / 5).clamp(TAIL_MIN, TAIL_MAX) } else { TAIL_MIN };
-        if let Some((scale, folds)) = folds::fit(intervals, total_columns.saturating_sub(tail)) {
-            return Self { scale, folds, label_step: scale.label_step(end), end, columns };
-        }
+        let tail_columns =
+            if intervals.ends_with_report { (u64::from(columns) / 5).clamp(TAIL_MIN, TAIL_MAX) } else { TAIL_MIN };
+        Self::folded(intervals, columns, tail_columns)
+            .unwrap_or_else(|| Self::unfolded(intervals, columns, tail_columns))
+    }
 
-        // Nothing is folded. The tail may grow into the columns that the messages do not need for their labels.
+    /// [`folds::fit`] widens the folds until no period is narrower than a shorter one.
+    ///
+    /// `None` if the run has no long gap, if folding would gain too little, or if even the folded run does not fit.
+    fn folded(intervals: &Intervals, columns: u16, tail_columns: u64) -> Option<Self> {
+        let end = intervals.end;
+        let (scale, folds) = folds::fit(intervals, u64::from(columns).saturating_sub(tail_columns))?;
+        // This scale's step comes from the run's gaps, and may be 7 s. The labels need a round step of their own.
+        Some(Self { scale, folds, label_step: scale.label_step(end), end, columns })
+    }
+
+    fn unfolded(intervals: &Intervals, columns: u16, tail_columns_min: u64) -> Self {
+        let end = intervals.end;
         let duration = end.since(Time::ZERO);
-        // Each typical gap between events needs `MESSAGE_COLUMNS`.
+        let total_columns = u64::from(columns);
+
+        // Each typical gap between events needs room for a message's label. The tail may grow into the other columns.
         let needed_columns = duration.as_ms() * MESSAGE_COLUMNS / intervals.typical_gap.as_ms();
-        let grown_tail = total_columns.saturating_sub(needed_columns).clamp(tail, TAIL_MAX);
-        let scale = Scale::fitting(duration, total_columns.saturating_sub(grown_tail));
+        let tail_columns = total_columns.saturating_sub(needed_columns).clamp(tail_columns_min, TAIL_MAX);
+
+        // This scale's step is already chosen to suit the labels.
+        let scale = Scale::fitting(duration, total_columns.saturating_sub(tail_columns));
         Self { scale, folds: Vec::new(), label_step: scale.step, end, columns }
     }
 
-    /// The distance of an instant from the start of the run.
-    fn offset(&self, at: Time) -> u64 {
+    /// Each fold is narrower than its gap by a `saved` width, so everything after it moves left by that much.
+    fn units_from_start(&self, at: Time) -> u64 {
         let at = at.min(self.end);
         let full_scale = |at: Time| self.scale.units_of(at.since(Time::ZERO));
         let mut saved = 0;
@@ -96,7 +108,7 @@ impl Axis {
 
     pub fn dot(&self, at: Time) -> u64 {
         let last = (DOTS_PER_COLUMN * u64::from(self.columns)).saturating_sub(1);
-        (self.offset(at) / UNITS_PER_DOT).min(last)
+        (self.units_from_start(at) / UNITS_PER_DOT).min(last)
     }
 
     pub fn column(&self, at: Time) -> u16 {
@@ -105,17 +117,17 @@ impl Axis {
 
     /// The earliest time at a dot.
     pub fn time(&self, dot: u64) -> Time {
-        let offset = dot.min(DOTS_PER_COLUMN * u64::from(self.columns)) * UNITS_PER_DOT;
+        let units_from_start = dot.min(DOTS_PER_COLUMN * u64::from(self.columns)) * UNITS_PER_DOT;
         let mut saved = 0;
         for fold in &self.folds {
             let start = self.scale.units_of(fold.gap.from.since(Time::ZERO)) - saved;
-            let Some(inside) = offset.checked_sub(start) else { break };
+            let Some(inside) = units_from_start.checked_sub(start) else { break };
             if inside < fold.width {
                 return fold.gap.from + SimDuration::ms(mul_div(fold.gap.duration().as_ms(), inside, fold.width));
             }
             saved += fold.saved;
         }
-        (Time::ZERO + self.scale.duration_of(offset + saved)).min(self.end)
+        (Time::ZERO + self.scale.duration_of(units_from_start + saved)).min(self.end)
     }
 
     /// Picks which of `len` items in time order to draw, so that the cost depends on the width and not on the run.

@@ -127,13 +127,7 @@ impl Band {
 
     fn draw_point(&mut self, line: &Line, point: Point) {
         let Some(cell) = self.cell(point.x, point.y) else { return };
-
-        // A cell can show many dots, but has only one time, slope and colour. A weak line may set them only if
-        // the cell has no strong line.
-        let has_strong_line = cell.strong != 0;
-        if line.is_strong() || !has_strong_line {
-            cell.set_time_slope_and_colour(line, &point);
-        }
+        cell.update_time_slope_and_colour(line, &point);
 
         // A point usually sets one bit. On a vertical line, it can set the bits of all four dots in its column.
         let new_dots = if point.fills_cell_height { column_bits(&point).iter().sum() } else { dot_bit(&point) };
@@ -156,26 +150,31 @@ impl Band {
 }
 
 impl Cell {
-    /// Updates the cell for a point that is about to be drawn in it.
-    ///
-    /// The first dot of its strength sets all three values, so a first strong dot replaces those of any weak lines.
-    /// A further dot can only make the time earlier, and sets the slope only if it changes the colour.
-    fn set_time_slope_and_colour(&mut self, line: &Line, point: &Point) {
-        let is_first_dot = self.is_first_dot_of_its_strength(line, point);
-        self.at = if is_first_dot { point.at } else { self.at.min(point.at) };
+    /// A cell can show many dots, but has only one time, slope and colour. This updates them for a point that is about
+    /// to be drawn.
+    fn update_time_slope_and_colour(&mut self, line: &Line, point: &Point) {
+        // A weak line yields to a strong line, and a strong line ignores the weak ones.
+        let has_strong_line = self.strong != 0;
+        if has_strong_line && !line.is_strong() {
+            return;
+        }
+        let dots_of_same_strength = if line.is_strong() { self.strong } else { self.dots };
 
-        let changes_colour = self.role != Some(line.role);
-        if is_first_dot || changes_colour {
-            self.slope = line.ascii_symbol(point.y % CELL_HEIGHT);
+        // The point replaces whatever was drawn on its own dot, so only the other dots compete with it.
+        let competing_dots = dots_of_same_strength & !dot_bit(point);
+        let slope = line.ascii_symbol(point.y % CELL_HEIGHT);
+        if competing_dots == 0 {
+            *self = Self { at: point.at, slope, role: Some(line.role), ..*self };
+            return;
+        }
+
+        // Among equals, as when two weak lines cross, the cell keeps the earliest time and the colour that was drawn
+        // last. The slope changes only with the colour.
+        self.at = self.at.min(point.at);
+        if self.role != Some(line.role) {
+            self.slope = slope;
             self.role = Some(line.role);
         }
-    }
-
-    fn is_first_dot_of_its_strength(&self, line: &Line, point: &Point) -> bool {
-        let weak_dots = self.dots & !self.strong;
-        let existing_dots = if line.is_strong() { self.strong } else { weak_dots };
-        // A line can visit the same dot twice. That dot still counts as the first.
-        existing_dots == 0 || existing_dots == dot_bit(point)
     }
 }
 

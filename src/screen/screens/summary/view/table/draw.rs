@@ -10,7 +10,8 @@ use ratatui::layout::Rect;
 use retryscope_core::internal::spec::Policy;
 use retryscope_core::trace::OutcomeKind;
 
-use super::{COLUMN_WIDTH_MIN, FAULT_NAMES_WIDTH_MIN, SummaryTable};
+use super::SummaryTable;
+use super::columns::{COLUMN_WIDTH_MIN, FAULT_NAMES_WIDTH_MIN};
 use crate::explain::wording;
 use crate::lesson::input::PageInput;
 use crate::runs::grid::Cell;
@@ -59,7 +60,7 @@ impl SummaryTable {
             self.draw_outline(frame, appearance, &[cell], StyleRole::HIGHLIGHT);
         }
 
-        for strategy in self.strategy_range.clone() {
+        for strategy in self.columns.strategies.clone() {
             // Splitting a column at its unmarked cells leaves the groups of adjacent marked cells. A group may be
             // empty.
             for group in self.column(strategy).split(|cell| !marked.contains(cell)) {
@@ -80,21 +81,22 @@ impl SummaryTable {
 
     /// The visible cells of one strategy.
     fn column(&self, strategy: usize) -> Vec<Cell> {
-        self.fault_range.clone().map(|fault| Cell { strategy, fault }).collect()
+        self.rows.faults.clone().map(|fault| Cell { strategy, fault }).collect()
     }
 
     fn draw_lines(&self, frame: &mut Frame<'_>, appearance: Appearance) {
-        let [left, right] = [self.strategy_range.start, self.strategy_range.end].map(|strategy| self.left_of(strategy));
-        let [top, bottom] = [self.fault_range.start, self.fault_range.end].map(|fault| self.top_of(fault));
-        let verticals = (left..=right).step_by(self.column_pitch.into());
+        let [left, right] =
+            [self.columns.strategies.start, self.columns.strategies.end].map(|strategy| self.left_of(strategy));
+        let [top, bottom] = [self.rows.faults.start, self.rows.faults.end].map(|fault| self.top_of(fault));
+        let verticals = (left..=right).step_by(self.columns.pitch.into());
         for x in verticals.clone() {
             self.draw_line(frame, appearance, Rect::new(x, top, 1, bottom - top), UP | DOWN);
         }
-        if !self.has_row_lines {
+        if !self.rows.has_lines {
             return;
         }
 
-        for y in (top..=bottom).step_by(self.row_pitch.into()) {
+        for y in (top..=bottom).step_by(self.rows.pitch.into()) {
             self.draw_line(frame, appearance, Rect::new(left, y, right - left, 1), LEFT | RIGHT);
             for x in verticals.clone() {
                 // A crossing has an arm on each side on which the table continues.
@@ -113,10 +115,12 @@ impl SummaryTable {
     fn draw_strategy_names(&self, frame: &mut Frame<'_>, input: &PageInput<'_>, cursor: Option<Cell>, marked: &[Cell]) {
         let appearance = input.view.appearance;
         let grid = input.view.grid;
-        for strategy in self.strategy_range.clone() {
-            let header = Rect::new(self.left_of(strategy) + 1, self.area.y, self.column_pitch - 1, self.header_rows);
+        for strategy in self.columns.strategies.clone() {
+            let header =
+                Rect::new(self.left_of(strategy) + 1, self.area.y, self.columns.pitch - 1, self.rows.header_height);
             let title = wording::column_title(&grid.strategies, strategy);
-            let title = if self.column_pitch < COLUMN_WIDTH_MIN { wording::short_strategy_name(&title) } else { title };
+            let title =
+                if self.columns.pitch < COLUMN_WIDTH_MIN { wording::short_strategy_name(&title) } else { title };
             let lines = wrap_to_rows(appearance, &title, header.width.into(), header.height.into());
 
             let column = self.column(strategy);
@@ -138,12 +142,12 @@ impl SummaryTable {
     fn draw_fault_names(&self, frame: &mut Frame<'_>, input: &PageInput<'_>, cursor: Option<Cell>) {
         let appearance = input.view.appearance;
         let grid = input.view.grid;
-        for fault in self.fault_range.clone() {
-            let cell = self.area_of(Cell { strategy: self.strategy_range.start, fault });
+        for fault in self.rows.faults.clone() {
+            let cell = self.area_of(Cell { strategy: self.columns.strategies.start, fault });
             let middle = skip_rows(cell, usize::from(cell.height.saturating_sub(1) / 2));
             // In the narrowest windows, the names have no margin.
-            let margin = u16::from(self.names_width >= FAULT_NAMES_WIDTH_MIN);
-            let row = Rect { x: self.area.x + margin, width: self.names_width - margin, ..middle };
+            let margin = u16::from(self.columns.names_width >= FAULT_NAMES_WIDTH_MIN);
+            let row = Rect { x: self.area.x + margin, width: self.columns.names_width - margin, ..middle };
 
             let name = truncate(appearance, &grid.faults[fault].name, row.width.into());
             let is_selected = cursor.is_some_and(|cell| cell.fault == fault);
@@ -163,7 +167,7 @@ impl SummaryTable {
     fn draw_outline(&self, frame: &mut Frame<'_>, appearance: Appearance, cells: &[Cell], role: StyleRole) {
         let areas = cells.iter().map(|cell| self.area_of(*cell)).filter(|area| !area.is_empty());
         let Some(area) = areas.reduce(Rect::union) else { return };
-        if self.has_row_lines {
+        if self.rows.has_lines {
             let outline = Rect::new(area.x - 1, area.y - 1, area.width + 2, area.height + 2);
             PaneBorder { role, ..PaneBorder::new(appearance, "") }.draw(frame, outline);
         } else {
