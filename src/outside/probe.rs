@@ -10,6 +10,7 @@ mod checks;
 mod comparison;
 mod contract;
 mod error;
+mod field_fingerprints;
 mod history;
 mod judge;
 mod key;

@@ -9,95 +9,17 @@
 //! | `served_by` | a, b, c | a, d | *changed by a retry* |
 //! | `currency` | EUR, EUR, EUR | EUR, EUR | neither |
 //!
-//! [`ResponseComparison::compare_results`] then compares two responses by three clues, in this order:
-//!
-//! 1. A top-level field with the exact name `id`. If it differs, there are normally two orders.
-//! 2. The distinguishing fields.
-//! 3. The *object id*, which is a looser guess at the id of the order. It is the outermost field with any name such as
-//!    `id` or `order_id`, or else the `Location` header.
+//! The other clue is the *object id*, a guess at the order's id that goes by names alone. It is the outermost field
+//! with a name such as `id` or `order_id`, or else the `Location` header.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use retryscope_core::model::json::unquoted_text;
-use serde_json::Value;
-
+use super::field_fingerprints::{ID_PATH_SUFFIX, TOP_LEVEL_ID_PATH};
 use super::reply::Reply;
-use crate::evidence::{Fingerprint, fields};
 
-/// Bounds the memory that one response takes.
-const FIELDS_MAX: usize = 5_000;
-const NAME_CHARS_MAX: usize = 64;
 /// How many separate orders the probe needs to find the distinguishing fields. With only two orders, a clock
 /// that happened to tick between them would look like an order number.
 pub(super) const OPERATIONS_TO_LEARN_FROM: usize = 3;
-
-/// The fields of a response, as hashes. Each word of a value counts as a field of its own. A field's *path* is the JSON
-/// pointer of the value, followed by the position of the word.
-///
-/// For example, `{"note": "order 7"}` has "order" at the path `/note#0`, and "7" at `/note#1`.
-#[derive(Clone, Debug, Default)]
-pub(super) struct FieldFingerprints(BTreeMap<String, Fingerprint>);
-
-/// The path of `7` in `{"id": 7}`.
-const TOP_LEVEL_ID_PATH: &str = "/id#0";
-/// How the path of an `id` ends at any depth, as in `/order/id#0`.
-const ID_PATH_SUFFIX: &str = "/id#0";
-
-impl FieldFingerprints {
-    pub(super) fn new(body: &Value, location: Option<&str>) -> Self {
-        let mut fields = Self::default();
-        if let Some(location) = location {
-            fields.add("location", &location.into());
-        }
-        fields.add("", body);
-        fields
-    }
-
-    fn add(&mut self, path: &str, value: &Value) {
-        if self.0.len() >= FIELDS_MAX {
-            return;
-        }
-        match value {
-            Value::Object(object) => {
-                // Skip timestamps and trace ids, such as `created_at`. Two separate orders may have the same timestamp,
-                // which must not make them look like one order.
-                let is_weak_evidence =
-                    |name: &str| name.ends_with("_at") || name.ends_with("At") || fields::is_volatile(name);
-                for (name, field) in object.iter().filter(|(name, _)| !is_weak_evidence(name)) {
-                    self.add(&format!("{path}/{name:.NAME_CHARS_MAX$}"), field);
-                }
-            }
-            Value::Array(items) => {
-                for (index, item) in items.iter().enumerate() {
-                    self.add(&format!("{path}/{index}"), item);
-                }
-            }
-            scalar => {
-                for (index, word) in unquoted_text(scalar).split_whitespace().take(FIELDS_MAX).enumerate() {
-                    self.0.insert(format!("{path}#{index}"), Fingerprint::of(word));
-                }
-            }
-        }
-    }
-
-    fn paths(&self) -> impl Iterator<Item = &String> {
-        self.0.keys()
-    }
-
-    /// Whether both have the field, with the same value.
-    fn agrees_at(&self, other: &Self, path: &str) -> bool {
-        matches!((self.0.get(path), other.0.get(path)), (Some(own), Some(theirs)) if own == theirs)
-    }
-
-    /// Whether both have the field, with different values.
-    fn differs_at(&self, other: &Self, path: &str) -> bool {
-        matches!((self.0.get(path), other.0.get(path)), (Some(own), Some(theirs)) if own != theirs)
-    }
-
-    pub(super) fn has_same_paths(&self, other: &Self) -> bool {
-        self.paths().eq(other.paths())
-    }
-}
 
 /// Whether two responses describe the same order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -163,37 +85,32 @@ impl ResponseComparison {
         self.has_unique_object_ids || !self.distinguishing.is_empty()
     }
 
-    /// Whether two responses describe the same order.
+    /// Whether two responses describe the same order. The first rule that applies decides.
     pub(super) fn compare_results(&self, one: &Reply, other: &Reply) -> ResultRelation {
-        // Clue 1: `{"id": 7}` and `{"id": 8}` are two orders.
+        // `{"id": 7}` and `{"id": 8}` are two orders.
         if one.fields.differs_at(&other.fields, TOP_LEVEL_ID_PATH) && !self.has_nested_order_id() {
             return ResultRelation::Different;
         }
 
-        // Clues 2 and 3. Suppose that there are two distinguishing fields, `order_number` and `invoice_number`.
+        // Suppose that `order_number` and `invoice_number` are distinguishing. If both agree, there is one order.
         let some_agree = self.distinguishing.iter().any(|path| one.fields.agrees_at(&other.fields, path));
         let some_differ = self.distinguishing.iter().any(|path| one.fields.differs_at(&other.fields, path));
-        match (some_agree, some_differ) {
-            // Both responses have order 7 and invoice 70.
-            (true, false) => ResultRelation::ProbablySame,
-            // Order 7 with invoice 70, and order 8 with invoice 80. These are two orders, unless they share an object
-            // id.
-            (false, true) => match self.compare_object_ids(one, other) {
-                ResultRelation::ProbablySame => ResultRelation::ProbablySame,
-                ResultRelation::Different | ResultRelation::Unclear => ResultRelation::Different,
-            },
-            // Order 7 with invoice 70, and order 7 with invoice 80. The object id breaks the tie. But if that id only
-            // names the response, not even two equal ids are trusted here.
-            (true, true) => {
-                if self.object_id_is_per_response {
-                    ResultRelation::Unclear
-                } else {
-                    self.compare_object_ids(one, other)
-                }
-            }
-            // There is no distinguishing field to compare, so the object id is the only clue.
-            (false, false) => self.compare_object_ids(one, other),
+        if some_agree && !some_differ {
+            return ResultRelation::ProbablySame;
         }
+        // Order 7 with two invoice numbers is a tie, which only an id of the order itself may break.
+        if some_agree && some_differ && self.object_id_is_per_response {
+            return ResultRelation::Unclear;
+        }
+
+        // If separate orders never share an object id, an equal id outweighs any fields that differ.
+        if self.has_unique_object_ids && one.has_same_object_id(other) {
+            return ResultRelation::ProbablySame;
+        }
+
+        let fields_show_two_orders = some_differ && !some_agree;
+        let ids_show_two_orders = one.has_different_object_id(other) && !self.object_id_is_per_response;
+        if fields_show_two_orders || ids_show_two_orders { ResultRelation::Different } else { ResultRelation::Unclear }
     }
 
     /// Whether a nested `id` distinguishes the orders, as in `{"id": "msg_2", "order": {"id": 7}}`. The top-level `id`
@@ -202,25 +119,13 @@ impl ResponseComparison {
         self.distinguishing.iter().any(|path| path.ends_with(ID_PATH_SUFFIX) && path != TOP_LEVEL_ID_PATH)
     }
 
-    fn compare_object_ids(&self, one: &Reply, other: &Reply) -> ResultRelation {
-        // Equal ids show one order, provided that separate orders get different ids.
-        if one.has_same_object_id(other) && self.has_unique_object_ids {
-            return ResultRelation::ProbablySame;
-        }
-        // Different ids show two orders, unless even a retry of the same order gets a new id.
-        if one.has_different_object_id(other) && !self.object_id_is_per_response {
-            return ResultRelation::Different;
-        }
-        ResultRelation::Unclear
-    }
-
     /// Whether two responses are equal, apart from the fields that a retry was seen to change.
     pub(super) fn is_equal_ignoring_retry_changes(&self, one: &Reply, other: &Reply) -> bool {
         if one.has_same_content(other) {
             return true;
         }
         self.compare_results(one, other) == ResultRelation::ProbablySame
-            && one.fields.has_same_paths(&other.fields)
+            && one.fields.has_same_shape(&other.fields)
             && one
                 .fields
                 .paths()

@@ -34,7 +34,7 @@ impl Report {
 
     /// Assumes no deduplication unless the probe saw it, so that `explore` cannot certify a policy on a guess.
     fn contract(&self) -> Contract {
-        let processing = SimDuration::ms(record::millis(self.observations.response_time_estimate).max(1));
+        let processing = SimDuration::ms(record::millis(self.observations.shortest_response_time).max(1));
         let mut contract = Contract { processing, ..Contract::default() };
         // Real retries have new tracing headers. If those defeat the key, it is as good as ignored.
         if !self.showed_deduplication(Check::Replay) || self.found_defect(Check::VolatileHeaders, Defect::Duplicate) {

@@ -12,12 +12,15 @@
 
 mod advice;
 mod after_error;
+mod concurrent;
 mod diagnosis;
+mod disconnect;
 mod duplicate;
 mod history;
 mod one_effect;
 mod repeat;
 mod replay;
+mod replay_cause;
 mod retry_response;
 mod separate;
 
@@ -180,7 +183,7 @@ impl Judge<'_> {
         match check {
             Check::Replay => {
                 let (Ok(finding) | Err(finding)) = self.judge_replay();
-                Ok(self.explain_replay(finding))
+                Ok(self.with_cause_shown_by_retries(finding))
             }
             Check::Concurrent => self.judge_concurrent(),
             Check::Disconnect => self.judge_disconnect(),
@@ -245,6 +248,6 @@ impl Judge<'_> {
     /// second effect. So proof also takes equal ids, or equal content.
     fn proves_same_operation(&self, reply: &Reply, original: &Reply) -> bool {
         self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame
-            && (reply.has_same_ids(original) || reply.has_same_content(original))
+            && (reply.agrees_on_all_ids(original) || reply.has_same_content(original))
     }
 }

@@ -3,13 +3,16 @@
 //! A *trial* is one experiment of a check, such as a request and its retry. The *calibration checks*, `replay` and
 //! `new-key`, run first and show how the service usually responds.
 
+mod final_answer;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+pub(super) use self::final_answer::{is_interim, is_lasting_refusal};
 use super::Check;
 use super::comparison::{OPERATIONS_TO_LEARN_FROM, ResponseComparison};
 use super::reply::Reply;
-use super::trial::{Exchange, Trial};
+use super::trial::Trial;
 
 /// How far the count can be trusted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -39,10 +42,11 @@ pub(super) struct Observations {
     /// it refuses a copy.
     pub(super) staggered_trials: Vec<Trial>,
     pub(super) count_reliability: CountReliability,
-    /// Measured on new operations only.
-    pub(super) response_time_estimate: Duration,
-    /// Whether each operation has a path of its own, as in `PUT /orders/{{uuid}}`.
-    pub(super) has_unique_paths: bool,
+    /// An estimate of how long the handler takes, measured on new operations only. The shortest time is kept, because
+    /// a longer one may include the service's warm-up.
+    pub(super) shortest_response_time: Duration,
+    /// Whether each operation has a URL of its own, as in `PUT /orders/{{uuid}}`.
+    pub(super) has_url_per_operation: bool,
     pub(super) seed: u64,
 }
 
@@ -60,9 +64,9 @@ impl Observations {
             .chain(&self.staggered_trials)
     }
 
-    /// How long after a request its handler should have ended: 1.5 times the shortest response time.
+    /// How long after a request its handler should have ended, with a margin of 50 %.
     pub(super) fn assumed_handler_time_max(&self) -> Duration {
-        self.response_time_estimate * 3 / 2
+        self.shortest_response_time * 3 / 2
     }
 
     /// A trial's effects, if the count is reliable. If one order writes 3 rows, then 3 rows are one effect, and 4 to 6
@@ -115,61 +119,4 @@ impl Observations {
             self.calibration_successes().into_iter().chain(later_results).take(OPERATIONS_TO_LEARN_FROM).collect();
         ResponseComparison::learn(&separate, &repeated)
     }
-
-    /// The successes of a trial that report a finished operation.
-    pub(super) fn final_successes<'a>(&'a self, trial: &'a Trial) -> impl Iterator<Item = &'a Reply> {
-        trial.successes().filter(|reply| self.usual_success().is_none_or(|usual| !is_interim(reply, usual)))
-    }
-
-    /// Whether a retry got a *final answer*, after which further retries are pointless. That is either the result, or
-    /// this service's usual way of saying "already done".
-    pub(super) fn got_final_answer(&self, retry: &Exchange) -> bool {
-        let Some(reply) = retry.reply() else { return false };
-        let Some(replay_trial) = self.trials_of(Check::Replay).first() else { return false };
-        let Some(usual_success) = replay_trial.first().success() else { return false };
-        if reply.is_success() {
-            return !is_interim(reply, usual_success);
-        }
-
-        // The `replay` check retried a completed request. If its last retry was refused for good, that response is how
-        // this service says "already done".
-        let Some(usual_retry_response) = replay_trial.last().reply() else { return false };
-        is_lasting_refusal(usual_retry_response, usual_success) && matches_usual_refusal(reply, usual_retry_response)
-    }
-}
-
-/// Suppose that the usual refusal is "409, order 1 exists". Then "409, order 2 exists" matches it. The same response
-/// with an added `Retry-After` header does not match, because it asks the client to come back.
-fn matches_usual_refusal(reply: &Reply, usual_refusal: &Reply) -> bool {
-    reply.is_same_kind_as(usual_refusal) && reply.is_temporary_error() == usual_refusal.is_temporary_error()
-}
-
-/// Whether the successful `reply` only says that the result is not ready, such as a 202 from a service whose `usual`
-/// success is a 201.
-pub(super) fn is_interim(reply: &Reply, usual: &Reply) -> bool {
-    // If the service always responds with 202, or with the same wording as `reply`, that is its result.
-    if usual.status == Some(202) || reply.evidence.same_wording(&usual.evidence) {
-        return false;
-    }
-
-    let asks_to_wait = reply.status == Some(202) || (reply.retry_after.is_some() && usual.retry_after.is_none());
-    // A response with the usual fields is a result, even if it describes an order that is "processing".
-    let reports_progress =
-        reply.says_in_progress && !usual.says_in_progress && !reply.fields.has_same_paths(&usual.fields);
-    asks_to_wait || reports_progress
-}
-
-/// Whether `reply` refuses a repeat of `original` for good, and not because the key is still locked.
-pub(super) fn is_lasting_refusal(reply: &Reply, original: &Reply) -> bool {
-    if !reply.is_refusal() {
-        return false;
-    }
-    if !reply.is_temporary_error() {
-        return true;
-    }
-
-    // A word such as "processing" makes an error look temporary. But a 409 may contain the stored order, and the word
-    // may only be that order's status. Such a refusal is lasting, unless it has a `Retry-After` header.
-    let has_result = reply.has_same_content(original) || reply.has_same_object_id(original);
-    has_result && reply.retry_after.is_none()
 }

@@ -1,10 +1,8 @@
 //! A response, classified and redacted.
 //!
 //! The probe keeps excerpts with masked secrets to show in reports, and fingerprints to compare with other responses.
-//! A response's *object id* is its id field or its `Location`, such as `{"id": 7}` or `/orders/7`.
-//!
-//! The comparisons of object ids are not opposites. If either response has none, as in `{"ok": true}`, both
-//! `has_same_object_id` and `has_different_object_id` are false.
+
+mod similarity;
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -14,7 +12,7 @@ use hyper::header::{DATE, HeaderMap, LOCATION, RETRY_AFTER};
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
-use super::comparison::FieldFingerprints;
+use super::field_fingerprints::FieldFingerprints;
 use super::redact::{Redactor, unmasked_excerpt};
 use super::template::{Endpoint, McpFraming, Request};
 use crate::evidence::reader::{self, CallInfo, RawResponse, Reason as FailureReason, ResponseKind};
@@ -57,39 +55,6 @@ pub(super) struct Reply {
     unmasked_excerpt: String,
 }
 
-/// The parts of a response, without the values that the probe itself generated for the request, such as the key.
-///
-/// A service may echo those values. They differ between operations, and so could be mistaken for the service's own ids.
-struct NormalisedResponse<'a> {
-    headers: Vec<(&'a str, String)>,
-    location: Option<String>,
-    /// `None` if the body cannot be decoded.
-    body: Option<String>,
-    /// The parsed `body`. Plain text becomes a JSON string.
-    json: Value,
-    /// The JSON-RPC message with which an MCP tool responded.
-    rpc_response: Option<Message>,
-}
-
-impl<'a> NormalisedResponse<'a> {
-    fn new(headers: &'a HeaderMap, body: Option<&str>, rpc_response: Option<&Message>, request: &Request) -> Self {
-        let erase = |text: &str| request.operation.erase_generated_values(text);
-        let body = body.map(erase);
-        let text = body.as_deref().unwrap_or_default();
-        Self {
-            headers: client::header_pairs(headers).map(|(name, value)| (name, erase(value))).collect(),
-            location: location(headers).map(erase),
-            json: payload::parse(text.as_bytes()).unwrap_or_else(|| text.into()),
-            body,
-            rpc_response: rpc_response.map(|message| Message::parse(erase(&message.text))),
-        }
-    }
-
-    fn text(&self) -> &str {
-        self.body.as_deref().unwrap_or_default()
-    }
-}
-
 impl Reply {
     pub(super) fn new(response: &Response<Bytes>, request: &Request, redactor: &Redactor) -> Self {
         let status = response.status().as_u16();
@@ -104,6 +69,7 @@ impl Reply {
             let headers = normalised.headers.iter().map(|(name, value)| (*name, value.as_str()));
             evidence::Response::http(status, headers, normalised.body.as_deref().map(str::as_bytes))
         };
+        // A tool may report its failure outside its output, as with `isError`, so classify its whole message.
         let failure = if evidence.outcome.looks_successful() {
             None
         } else if let Some(rpc_response) = &rpc_response {
@@ -158,8 +124,8 @@ impl Reply {
             .is_some_and(|reason| matches!(reason.kind(), ResponseKind::OrdinaryError | ResponseKind::AmbiguousError))
     }
 
-    /// Whether it asks the client to come back later. Status 423 is "Locked", and 425 is "Too Early".
-    pub(super) fn is_temporary_error(&self) -> bool {
+    /// Whether it is an error that tells the client to come back later. Status 423 is "Locked", and 425 is "Too Early".
+    pub(super) fn is_retry_later_error(&self) -> bool {
         !self.is_success()
             && (self.retry_after.is_some() || matches!(self.status, Some(423 | 425)) || self.says_in_progress)
     }
@@ -168,56 +134,6 @@ impl Reply {
     /// and a 301 or 302, which may lead to the result or to a login page.
     pub(super) fn is_readable(&self) -> bool {
         self.evidence.outcome != Outcome::Unreadable
-    }
-
-    /// Whether id and body are equal, apart from volatile fields such as a trace id. The status may differ.
-    pub(super) fn has_same_content(&self, other: &Self) -> bool {
-        self.evidence.same_body(&other.evidence) && !self.has_different_object_id(other)
-    }
-
-    /// Whether the body contains the other's body, as an envelope around a stored response does.
-    pub(super) fn contains_body_of(&self, other: &Self) -> bool {
-        !other.unmasked_excerpt.is_empty() && self.unmasked_excerpt.contains(&other.unmasked_excerpt)
-    }
-
-    /// Whether it has an id or a `Location`.
-    pub(super) fn has_object_id(&self) -> bool {
-        // `evidence` keeps both private, and offers only comparisons. So compare the response with itself.
-        self.has_same_kind_of_id_as(self)
-    }
-
-    /// Whether both responses have an id, or both have a `Location`. The values may differ.
-    pub(super) fn has_same_kind_of_id_as(&self, other: &Self) -> bool {
-        self.evidence.same_object(&other.evidence).is_some()
-    }
-
-    pub(super) fn has_same_object_id(&self, other: &Self) -> bool {
-        self.evidence.same_object(&other.evidence) == Some(true)
-    }
-
-    /// Like `has_same_object_id`, but false if a further id differs, as `commentId` may beside an equal `authorId`.
-    /// Tracing ids, such as `reqId`, may differ.
-    pub(super) fn has_same_ids(&self, other: &Self) -> bool {
-        self.has_same_object_id(other) && !self.evidence.suggests_second_object(&other.evidence)
-    }
-
-    pub(super) fn has_different_object_id(&self, other: &Self) -> bool {
-        self.evidence.same_object(&other.evidence) == Some(false)
-    }
-
-    /// Whether the ids differ. Without ids, whether the words are the same and the numbers differ, as in "order 1" and
-    /// "order 2".
-    pub(super) fn has_different_id_or_number(&self, other: &Self) -> bool {
-        self.evidence.is_distinct_from(&other.evidence)
-    }
-
-    /// Whether this is the same kind of response, possibly about another object.
-    pub(super) fn is_same_kind_as(&self, other: &Self) -> bool {
-        if self.status != other.status || self.failure != other.failure {
-            return false;
-        }
-        // Accept equal bodies, bodies with different ids, or texts such as "order 1 exists" and "order 2 exists".
-        self.has_same_content(other) || self.has_different_id_or_number(other)
     }
 
     /// The kind of response, for use in a sentence.
@@ -230,6 +146,39 @@ impl Reply {
             None if self.is_success() => "a result".to_owned(),
             None => "an error".to_owned(),
         }
+    }
+}
+
+/// The parts of a response, without the values that the probe itself generated for the request, such as the key.
+///
+/// A service may echo those values. They differ between operations, and so could be mistaken for the service's own ids.
+struct NormalisedResponse<'a> {
+    headers: Vec<(&'a str, String)>,
+    location: Option<String>,
+    /// `None` if the body cannot be decoded.
+    body: Option<String>,
+    /// The parsed `body`. Plain text becomes a JSON string.
+    json: Value,
+    /// The JSON-RPC message with which an MCP tool responded.
+    rpc_response: Option<Message>,
+}
+
+impl<'a> NormalisedResponse<'a> {
+    fn new(headers: &'a HeaderMap, body: Option<&str>, rpc_response: Option<&Message>, request: &Request) -> Self {
+        let erase = |text: &str| request.operation.erase_generated_values(text);
+        let body = body.map(erase);
+        let text = body.as_deref().unwrap_or_default();
+        Self {
+            headers: client::header_pairs(headers).map(|(name, value)| (name, erase(value))).collect(),
+            location: location(headers).map(erase),
+            json: payload::parse(text.as_bytes()).unwrap_or_else(|| text.into()),
+            body,
+            rpc_response: rpc_response.map(|message| Message::parse(erase(&message.text))),
+        }
+    }
+
+    fn text(&self) -> &str {
+        self.body.as_deref().unwrap_or_default()
     }
 }
 

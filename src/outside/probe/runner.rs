@@ -7,12 +7,10 @@
 //! |---|---|
 //! | [`Runner::send_batch`] | Several requests concurrently, each of them once |
 //! | [`Runner::send`] | One request, and again while the service responds with 429 Too Many Requests |
-//! | [`Runner::retry_until_final_answer`] | Like `send`, and again until the service gives a final response |
-//!
-//! A service *locks* a key while it handles a request. For example, a retry may get 409 "in progress" twice, and then
-//! the stored 201. The *lock wait* is how long the probe retries before it regards the key as stuck.
+//! | [`Runner::retry_until_final_answer`] | Like `send`, and again after a response such as "409, in progress" |
 
 mod counting;
+mod retrying;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -21,7 +19,7 @@ use tokio::sync::Barrier;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, sleep_until};
 
-use super::catalog::{LOCKED_RETRIES_MAX, RESERVE_REQUESTS};
+use super::catalog::RESERVE_REQUESTS;
 use super::observations::Observations;
 use super::reply::Reply;
 use super::target::{Target, std_duration};
@@ -62,7 +60,8 @@ pub(super) struct Runner<'a> {
     pub(super) rate_limited_responses: usize,
     meter: counting::EffectMeter,
     started: Instant,
-    /// The end of the latest `Retry-After` of a 429.
+    /// No request is sent before this time, which is the end of the latest `Retry-After` of a 429. Any other pause
+    /// counts towards it, so the waits do not add up.
     paused_until: Instant,
     /// Keeps the probe within the number of writes that it has announced to the user. It starts with a reserve, and
     /// each check adds its share. Requests that one check leaves unused are available to the next.
@@ -73,7 +72,7 @@ impl<'a> Runner<'a> {
     /// Counts the effects once, so that a broken `--count` is reported before any write.
     pub(super) async fn start(target: &'a Target, transport: Transport) -> Result<Self, Error> {
         let observations = Observations {
-            has_unique_paths: target.template.has_unique_paths(),
+            has_url_per_operation: target.template.has_url_per_operation(),
             seed: target.seed(),
             ..Observations::default()
         };
@@ -133,7 +132,7 @@ impl<'a> Runner<'a> {
     /// data until all are ready. `sync_point` says whether it holds back the whole request or only the last byte.
     pub(super) async fn send_copies(&mut self, copies: Vec<Request>, sync_point: SyncPoint) {
         let barrier = Arc::new(Barrier::new(copies.len()));
-        let barrier_timeout = BARRIER_WAIT + self.observations.response_time_estimate;
+        let barrier_timeout = BARRIER_WAIT + self.observations.shortest_response_time;
         let send_mode = SendMode::Simultaneous { sync_point, barrier, barrier_timeout };
         let batch = copies.into_iter().zip(0..).map(|(request, index)| ScheduledRequest {
             role: Role::Copy,
@@ -163,7 +162,7 @@ impl<'a> Runner<'a> {
         let start = Instant::now();
         // A service may handle the requests one after another, so the last one needs a longer timeout.
         let requests_ahead = u32::try_from(batch.len().saturating_sub(1)).unwrap_or(u32::MAX);
-        let timeout = self.target.timeout() + self.observations.response_time_estimate * requests_ahead;
+        let timeout = self.target.timeout() + self.observations.shortest_response_time * requests_ahead;
         let mut tasks = JoinSet::new();
         for (ScheduledRequest { role, request, send_mode, delay }, message) in batch.into_iter().zip(prepared) {
             tasks.spawn(async move {
@@ -183,95 +182,11 @@ impl<'a> Runner<'a> {
         }
     }
 
-    /// Retries for at most the lock wait, until the service gives its usual answer to a repeat, which is *final*. That
-    /// is the operation's result, or the refusal with which this service responds to every repeat of a completed
-    /// operation, such as "409, already done".
-    pub(super) async fn retry_until_final_answer(&mut self, request: &Request) {
-        self.retry_until_final_answer_or(request, |_| false).await;
-    }
-
-    /// Retries for at most the lock wait, until a response is final or `also_stops_on` accepts it.
-    pub(super) async fn retry_until_final_answer_or(
-        &mut self,
-        request: &Request,
-        also_stops_on: impl Fn(&Exchange) -> bool,
-    ) {
-        self.retry_until_final_answer_within(Role::Retry, request, self.lock_wait(), also_stops_on).await;
-    }
-
-    /// Retries under `role` for at most `budget`, until a response is final or `also_stops_on` accepts it.
-    pub(super) async fn retry_until_final_answer_within(
-        &mut self,
-        role: Role,
-        request: &Request,
-        budget: Duration,
-        also_stops_on: impl Fn(&Exchange) -> bool,
-    ) {
-        self.send_retries(role, request, budget, |retry, observations| {
-            observations.got_final_answer(retry) || also_stops_on(retry)
-        })
-        .await;
-    }
-
-    /// Retries for at most the lock wait, until `should_stop` accepts a response.
-    pub(super) async fn retry_until(&mut self, request: &Request, should_stop: impl Fn(&Exchange) -> bool) {
-        self.send_retries(Role::Retry, request, self.lock_wait(), |retry, _| should_stop(retry)).await;
-    }
-
-    /// The pauses between the retries double, and are never shorter than `Retry-After`.
-    async fn send_retries(
-        &mut self,
-        role: Role,
-        request: &Request,
-        budget: Duration,
-        should_stop: impl Fn(&Exchange, &Observations) -> bool,
-    ) {
-        self.honour_retry_after(request).await;
-        let start = Instant::now();
-        let mut pause = first_doubling_pause(budget, LOCKED_RETRIES_MAX - 1);
-        for attempt in 1..=LOCKED_RETRIES_MAX {
-            // Time is checked before sending, so that one more attempt is made after the budget has run out.
-            let is_out_of_time = attempt > 1 && start.elapsed() >= budget;
-            let is_last_attempt = attempt == LOCKED_RETRIES_MAX || is_out_of_time;
-            self.send(role, request).await;
-
-            let last = self.current_trial.last();
-            let retry_after = last.retry_after().unwrap_or_default();
-            // If the response is still 429, `send` has already given up on the rate limit.
-            let is_hopeless = last.is_rate_limited()
-                || matches!(last.result, ExchangeResult::TimedOut)
-                || retry_after > self.retry_after_max();
-            if is_last_attempt || is_hopeless || should_stop(last, &self.observations) {
-                return;
-            }
-
-            let time_left = budget.saturating_sub(start.elapsed());
-            sleep(pause.min(time_left).max(retry_after)).await;
-            pause *= 2;
-        }
-    }
-
-    /// Waits for the `Retry-After` of the latest response for this key, unless a request with the key has succeeded.
-    async fn honour_retry_after(&self, request: &Request) {
-        let mut with_same_key =
-            self.current_trial.exchanges.iter().filter(|exchange| exchange.key == request.operation.key);
-        if with_same_key.clone().any(|exchange| exchange.success().is_some()) {
-            return;
-        }
-        if let Some(latest) = with_same_key.next_back()
-            && let Some(retry_after) = latest.retry_after()
-            && retry_after <= self.retry_after_max()
-        {
-            // The times of an exchange are measured from the start of the probe.
-            let responded_at = self.started + latest.ended_at;
-            sleep_until((responded_at + retry_after).into()).await;
-        }
-    }
-
-    /// How long a key may stay locked before it counts as stuck: `--lock-wait` plus three response times.
+    /// A service locks a key while it handles a request. This is how long the key may stay locked before it counts as
+    /// stuck: `--lock-wait` plus three response times.
     pub(super) fn lock_wait(&self) -> Duration {
         self.target.options.lock_wait.map_or(DEFAULT_LOCK_WAIT, std_duration)
-            + 3 * self.observations.response_time_estimate
+            + 3 * self.observations.shortest_response_time
     }
 
     /// The longest `Retry-After` that the probe waits for.

@@ -138,7 +138,7 @@ impl Template {
         next
     }
 
-    pub(super) fn has_unique_paths(&self) -> bool {
+    pub(super) fn has_url_per_operation(&self) -> bool {
         has_placeholder(self.path())
     }
 

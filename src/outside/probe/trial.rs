@@ -121,8 +121,8 @@ impl Exchange {
     }
 
     /// Whether the response is an error that asks the client to come back later.
-    pub(super) fn is_temporary_error(&self) -> bool {
-        self.reply().is_some_and(Reply::is_temporary_error)
+    pub(super) fn is_retry_later_error(&self) -> bool {
+        self.reply().is_some_and(Reply::is_retry_later_error)
     }
 
     /// Whether this retry found its key still locked, after the request `first` had failed.
@@ -131,10 +131,10 @@ impl Exchange {
     /// to unlock after a failure might give `first` a 500, and its retry a 409 "in progress".
     pub(super) fn found_key_locked_after(&self, first: &Self) -> bool {
         let Some(reply) = self.reply() else { return false };
-        if !reply.is_temporary_error() {
+        if !reply.is_retry_later_error() {
             return false;
         }
-        if !first.is_temporary_error() {
+        if !first.is_retry_later_error() {
             // Only the retry was told to come back later, as in the example.
             return true;
         }

@@ -6,25 +6,21 @@
 //! ```text
 //! FAIL mine.json: duplicate, charges=2, agent reported: completed (WRONG: …). Why: expected exactly-once
 //! ```
-//!
-//! `advice` then explains one of the failed files. For the duplicate above, it shows the run's events, and the changes
-//! that would make the policy safe.
 
-use retryscope_core::internal::recipe::fix::{Changes, STORED_ERROR, fails_because_of_stored_error};
+mod advice;
+
+use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::HasSpec as _;
-use retryscope_core::internal::{assumption, caveat, outcome};
 use retryscope_core::model::{Scenario, Text};
-use retryscope_core::search::fix::is_wrong;
 use retryscope_core::trace::{OutcomeKind, Trace, record};
 use serde::Serialize;
 
+pub(crate) use self::advice::advice;
 #[expect(deprecated, reason = "keeps the released path")]
 pub use super::deprecated::Checked;
-use super::fix::ClientFix;
 use super::json::{self, RunJson};
 use super::junit::{Case, Found, suite};
-use super::outline::{Outline, ReportLength};
-use super::{excerpt, fix, truncated_name};
+use super::truncated_name;
 use crate::internal::CheckOptions;
 
 /// The result of checking one file.
@@ -144,17 +140,22 @@ impl CheckResult {
     /// twice, a single "expected exactly-once" replaces both of their reasons.
     fn brief_reasons(&self) -> Vec<&str> {
         let mut reasons: Vec<&str> = self.why.iter().map(String::as_str).collect();
-        if !is_judged_only_by_counts(&self.run) {
-            return reasons;
-        }
-
-        // The reasons already include these unmet expectations. Replace them with one short reason.
-        let wrong_counts = self.run.unmet_expectations();
+        let wrong_counts = self.reasons_that_only_restate_counts();
         if !wrong_counts.is_empty() {
             reasons.retain(|reason| !wrong_counts.iter().any(|wrong_count| wrong_count == reason));
             reasons.insert(0, "expected exactly-once");
         }
         reasons
+    }
+
+    /// The entries of [`Self::why`] which say that a task did not take effect exactly once. That released field holds
+    /// only text, so they are computed again.
+    fn reasons_that_only_restate_counts(&self) -> Vec<String> {
+        let run = &self.run;
+        let reasons_say_more_than_counts = run.scenario().expect.is_some()
+            || run.unknown_verdict_reason().is_some()
+            || !run.spec().unsimulated_circumstances().is_empty();
+        if reasons_say_more_than_counts { Vec::new() } else { run.unmet_expectations() }
     }
 
     /// One line of JSON, including the run. `file` is the unsanitised path.
@@ -179,100 +180,6 @@ impl CheckResult {
         let run = RunJson::with_warnings_and_steps(&self.run, self.warnings.clone());
         CheckJson { file, passed: self.passed(), why: &self.why, run }
     }
-}
-
-/// Whether the run is judged only by the default rule, that each task takes effect exactly once.
-fn is_judged_only_by_counts(run: &Trace) -> bool {
-    let has_default_expectation = run.scenario().expect.is_none();
-    // A run also fails if its verdict is unknown, or if one of its circumstances could not be simulated.
-    has_default_expectation
-        && run.unknown_verdict_reason().is_none()
-        && run.spec().unsimulated_circumstances().is_empty()
-}
-
-/// Advice for the first failed file with a *wrong* outcome, which is a duplicate or a false report. If there is none,
-/// the advice is for the first file that fails because the service stored an error, and replays it to every retry.
-pub(crate) fn advice(checked: &[CheckResult], length: ReportLength) -> Option<String> {
-    let failed: Vec<&CheckResult> = checked.iter().filter(|checked| may_need_fix(checked)).collect();
-    if let Some(wrong) = failed.iter().find(|checked| is_wrong(checked.run.worst())) {
-        return Some(advice_for_wrong_outcome(&wrong.file, &wrong.run, length));
-    }
-    // The service has stored an error under the key, and replays it to every retry.
-    let undone = failed.iter().find(|checked| fails_because_of_stored_error(&checked.run))?;
-    Some(format!("{} leaves its task undone. {STORED_ERROR}", undone.file))
-}
-
-fn advice_for_wrong_outcome(file: &Text, run: &Trace, length: ReportLength) -> String {
-    let kind = run.worst();
-    let mut report = Outline::default();
-    report.add_line(format!("{file} has a {kind}. {}", run.scenario().task.effect().substitute_nouns(kind.meaning())));
-    let is_real_client = run.observed().is_some();
-    if is_real_client {
-        report.add_line(fix::general_recipe());
-    } else {
-        add_run_and_fix(&mut report, run);
-    }
-    report.text(length).trim_end().to_owned()
-}
-
-/// Whether a file fails with a known verdict. A file that expects a wrong outcome is not meant to be fixed.
-fn may_need_fix(checked: &CheckResult) -> bool {
-    let expects_harm = checked.run.scenario().expect.as_ref().is_some_and(|expect| is_wrong(expect.outcome));
-    !checked.passed() && !expects_harm && checked.run.unknown_verdict_reason().is_none()
-}
-
-/// Explains why a simulated run went wrong, and how to fix it:
-///
-/// ```text
-/// Cause: …                      the setting to blame, if there is one
-/// It wrongly assumes that …
-/// Setup: …
-///
-/// …                             the run's events, and then the fix
-/// That corrects this run.       the sufficiency remark
-/// … --details adds ….           the footer of a short report
-/// ```
-fn add_run_and_fix(report: &mut Outline, run: &Trace) {
-    let spec = run.spec();
-    if let Some(culprit) = assumption::CulpritSetting::find(run, run.worst()) {
-        report.add_line(format!("Cause: {}.", culprit.describe(spec)));
-    }
-    report.add_lines(assumption::describe_wrong_assumptions(&assumption::contradicted_by(run)));
-    // `CheckResult::text` leaves out the setup of a bare scenario, so add it here.
-    if spec.is_bare_scenario() {
-        report.add_line(format!("Setup: {}.", spec.describe_setup()));
-    }
-    report.add_blank_line();
-    excerpt::add_run(report, run, run.worst());
-
-    let changes = Changes::to_pass_safety_check(spec);
-    let mut remarks = vec![fix::sufficiency_remark(&changes, spec)];
-    remarks.extend(needed_expectation(&changes, run));
-    // This also returns whether the client itself needs a fix.
-    let client_fix = fix::add_changes(report, &changes, remarks);
-    if client_fix == ClientFix::Needed {
-        let shown_only_with_details = "the material arguments, and a remedy for MCP clients";
-        fix::add_footer(report, client_fix, shown_only_with_details);
-    }
-}
-
-/// A sentence with the `expect` that the file needs, if the corrected run is honest but would still fail `check`.
-/// For example, a client that sends once has no effect if its request is lost, and rightly reports "unknown".
-fn needed_expectation(changes: &Changes, run: &Trace) -> Option<String> {
-    let fixed_spec = changes
-        .spec_with_client_changes()
-        .edited(|parts| parts.base_scenario.expect.clone_from(&run.scenario().expect));
-    let fixed = fixed_spec.simulate().ok()?;
-    let outcome = fixed.worst();
-    if !outcome.is_honest() || fixed.unmet_expectations().is_empty() {
-        return None;
-    }
-
-    let result = outcome::outcome_words(outcome).noun_phrase;
-    Some(format!(
-        r#"It then ends in {result}, so the file also needs "expect": {{ "outcome": "{}" }}."#,
-        outcome.name()
-    ))
 }
 
 /// `JUnit` XML with one test case per file.

@@ -6,15 +6,17 @@
 //! The search also makes *extra runs*, for events that plans do not cover. The event of such a run is its *trigger*:
 //! for example a crash, or an "ordinary event" such as a 503.
 //!
-//! | Verdict | Condition | Followed by |
-//! |---|---|---|
-//! | `FAIL` | A run ends in an outcome that the user has ruled out with `--forbid`. | An example run and a fix |
-//! | `FAIL` | The service rejects every request, so the client never works. | The same |
-//! | `UNKNOWN` | No run has failed, but the search is incomplete. | The counts so far |
-//! | `pass` | Otherwise | The counts, which are labelled as a *certificate* |
-//!
-//! The second row applies if both duplicates and false successes are forbidden, as they are by default. A user who
-//! passes only `--forbid duplicate` is not asking whether the client works.
+//! ```text
+//! pass mine.json: within the bounds below, no plan ends in …      the verdict, with its assumptions
+//! Setup: …
+//!                                                                 after FAIL, an example run and a fix
+//! Bounds: …
+//! Not tested: …
+//! Certificate: 1,296 of 1,296 plans, …                            the counts
+//! ```
+
+mod document;
+mod verdict;
 
 use retryscope_core::internal::assumption::{Assumptions, PERSON_MUST_WAIT_SENTENCE, describe_harm};
 use retryscope_core::internal::coverage::{
@@ -24,15 +26,15 @@ use retryscope_core::internal::outcome;
 use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::number::counted;
+use retryscope_core::search::FaultKind;
 use retryscope_core::search::explore::Exploration;
 use retryscope_core::search::fix::is_wrong;
 use retryscope_core::search::safety::{Failure, Trigger};
-use retryscope_core::search::{Delays, FaultKind};
 use retryscope_core::trace::OutcomeKind;
-use serde_json::{Value, json};
 
+pub use self::document::json;
+use self::verdict::{CoverageGap, FailureKind, SearchVerdict, failure_kind};
 use super::fix::ClientFix;
-use super::json::{line, object_by_outcome, pretty};
 use super::junit::{Case, Found};
 use super::outline::{Outline, ReportLength};
 use super::{assumptions, excerpt, fix, thousands, truncated_name};
@@ -40,6 +42,8 @@ use super::{assumptions, excerpt, fix, thousands, truncated_name};
 const NEVER_TAKES_EFFECT: &str = "it never takes effect, even without a fault";
 
 const FAILS_WITHOUT_FAULT: &str = "It fails without any fault. To find its other weaknesses, pass --faults 1 or more.";
+
+const SHORTER_RUNS_HINT: &str = "For a verdict, lower maxAttempts or list fewer agents in others.";
 
 const NO_COPIES_HINT: &str = "Without keys, no client survives a request that the network copies. To test only what \
                               the client can prevent, add --no-copies.";
@@ -50,11 +54,11 @@ pub fn text(file: Option<&str>, search: &Exploration<'_>) -> String {
 }
 
 pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, length: ReportLength) -> String {
-    let failure = search.failure();
+    let verdict = SearchVerdict::of(search);
     let mut report = Outline::default();
-    add_verdict(&mut report, &subject(file, search), search, failure.as_ref());
+    add_verdict(&mut report, &subject(file, search), search, &verdict);
     report.add_line(format!("Setup: {}.", search.spec().describe_setup()));
-    let client_fix = match &failure {
+    let client_fix = match verdict.failure() {
         Some(failure) => add_example_and_fix(&mut report, search, failure),
         None => ClientFix::NotNeeded,
     };
@@ -62,16 +66,21 @@ pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, lengt
     report.add_blank_line();
     add_bounds(&mut report, search);
     report.add_to_full_report_only(plans_per_outcome(search));
-    add_extra_runs(&mut report, search, failure.is_some());
+    add_extra_runs(&mut report, search, verdict.failure().is_some());
     report.add_to_full_report_only([String::new()]);
 
     let summary = summary_line(search);
-    if let Some(failure) = &failure {
-        report.add_to_full_report_only([summary, format!("Forbidden: {}.", describe_forbidden_runs(search, failure))]);
-    } else if first_coverage_gap(search).is_none() {
-        report.add_line(format!("Certificate: {summary}"));
-    } else {
-        report.add_line(summary);
+    match &verdict {
+        SearchVerdict::Fail(failure) => {
+            let forbidden_runs = format!("Forbidden: {}.", describe_forbidden_runs(search, failure));
+            report.add_to_full_report_only([summary, forbidden_runs]);
+        }
+        SearchVerdict::Unknown(_) => {
+            report.add_line(summary);
+        }
+        SearchVerdict::Pass => {
+            report.add_line(format!("Certificate: {summary}"));
+        }
     }
     let shown_only_with_details = "the ordinary events, and the number of plans per outcome";
     fix::add_footer(&mut report, client_fix, shown_only_with_details);
@@ -89,94 +98,42 @@ fn subject(file: Option<&str>, search: &Exploration<'_>) -> String {
     }
 }
 
-/// Why a search that has found no failure still proves nothing.
-enum CoverageGap {
-    Interrupted,
-    /// Some plans were skipped, because their runs have too many events.
-    RunsTooLong {
-        plans: u64,
-    },
-    /// A circumstance, such as `second-worker`, was not simulated, because it needs more agents than a run can have.
-    UnsimulatedCircumstance,
-    /// An extra run, such as the one in which every attempt fails, was skipped because it has too many events.
-    ExtraRunsTooLong,
-}
-
-const SHORTER_RUNS_HINT: &str = "For a verdict, lower maxAttempts or list fewer agents in others.";
-
-fn first_coverage_gap(search: &Exploration<'_>) -> Option<CoverageGap> {
-    if !search.is_done() {
-        return Some(CoverageGap::Interrupted);
-    }
-    let too_long = search.findings().too_long;
-    if too_long > 0 {
-        return Some(CoverageGap::RunsTooLong { plans: too_long });
-    }
-    if !search.spec().unsimulated_circumstances().is_empty() {
-        return Some(CoverageGap::UnsimulatedCircumstance);
-    }
-    if search.extra_runs().is_partial() {
-        return Some(CoverageGap::ExtraRunsTooLong);
-    }
-    None
-}
-
-fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) {
+fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, verdict: &SearchVerdict) {
     let assumed = Assumptions::of_exploration(search);
-    if let Some(failure) = failure {
-        let problem = if failure_kind(failure) == FailureKind::AlwaysRejected {
-            NEVER_TAKES_EFFECT.to_owned()
-        } else {
-            format!("it can {}", describe_harm(failure))
-        };
-        report.add_line(format!("FAIL {subject}: {problem}."));
-        assumptions::add_failed(report, &assumed);
-        let has_searched_without_faults = search.bounds().faults == 0;
-        if has_searched_without_faults {
-            report.add_line(FAILS_WITHOUT_FAULT);
-        }
-        return;
-    }
-
     let forbidden = forbidden_outcomes(search).join(" or ");
-    if first_coverage_gap(search).is_some() {
-        let verdict = format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete.");
-        report.add_line(verdict);
-        if search.extra_runs().is_partial() {
-            report.add_line(SHORTER_RUNS_HINT);
+    match verdict {
+        SearchVerdict::Fail(failure) => {
+            let problem = if failure_kind(failure) == FailureKind::AlwaysRejected {
+                NEVER_TAKES_EFFECT.to_owned()
+            } else {
+                format!("it can {}", describe_harm(failure))
+            };
+            report.add_line(format!("FAIL {subject}: {problem}."));
+            assumptions::add_failed(report, &assumed);
+            let has_searched_without_faults = search.bounds().faults == 0;
+            if has_searched_without_faults {
+                report.add_line(FAILS_WITHOUT_FAULT);
+            }
         }
-    } else if assumed.service_always_rejects_client() {
-        // The user forbids less than the default, so this client passes. Warn that it achieves nothing.
-        report.add_line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_TAKES_EFFECT}."));
-    } else {
-        let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
-        assumptions::add_claim(report, &claim, &assumed.relied_on);
-        report.add_lines(assumed.pinned_key_recommendation());
-        if search.findings().counts.of(OutcomeKind::HonestUnknown) > 0 {
-            report.add_line(PERSON_MUST_WAIT_SENTENCE);
+        SearchVerdict::Unknown(_) => {
+            let line = format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete.");
+            report.add_line(line);
+            if search.extra_runs().is_partial() {
+                report.add_line(SHORTER_RUNS_HINT);
+            }
         }
-    }
-}
-
-#[derive(PartialEq, Eq)]
-enum FailureKind {
-    /// These are the outcomes that `is_wrong` calls *wrong*.
-    DuplicateOrFalseReport,
-    /// The service rejects every request, for example because a required key is missing.
-    AlwaysRejected,
-    /// The user has forbidden an outcome in which the client did nothing wrong, such as a truthful "unknown".
-    ForbiddenButHonest,
-}
-
-fn failure_kind(failure: &Failure) -> FailureKind {
-    if is_wrong(failure.counterexample.kind) {
-        FailureKind::DuplicateOrFalseReport
-    } else if failure.trigger == Trigger::Witness {
-        // Only one witness can fail without a duplicate or a false report: the run in which the service rejects every
-        // request, and the agent truthfully reports "failed".
-        FailureKind::AlwaysRejected
-    } else {
-        FailureKind::ForbiddenButHonest
+        SearchVerdict::Pass if assumed.service_always_rejects_client() => {
+            // The user forbids less than the default, so this client passes. Warn that it achieves nothing.
+            report.add_line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_TAKES_EFFECT}."));
+        }
+        SearchVerdict::Pass => {
+            let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
+            assumptions::add_claim(report, &claim, &assumed.relied_on);
+            report.add_lines(assumed.pinned_key_recommendation());
+            if search.findings().counts.of(OutcomeKind::HonestUnknown) > 0 {
+                report.add_line(PERSON_MUST_WAIT_SENTENCE);
+            }
+        }
     }
 }
 
@@ -290,121 +247,20 @@ fn describe_forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> Strin
 
 /// A `JUnit` test case. A counterexample is a failure, and an incomplete search is an error.
 pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
-    let result = match search.failure() {
-        Some(failure) if failure_kind(&failure) == FailureKind::AlwaysRejected => {
+    let result = match SearchVerdict::of(search) {
+        SearchVerdict::Fail(failure) if failure_kind(&failure) == FailureKind::AlwaysRejected => {
             Found::Failure(NEVER_TAKES_EFFECT.to_owned())
         }
-        Some(failure) => Found::Failure(format!("{}: {}", failure.counterexample.kind, failure.describe())),
-        None => match first_coverage_gap(search) {
-            Some(CoverageGap::Interrupted) => Found::Error("interrupted before all plans were searched".to_owned()),
-            Some(CoverageGap::RunsTooLong { plans }) => {
-                Found::Error(format!("{} plans have runs with too many events", thousands(plans)))
-            }
-            Some(CoverageGap::UnsimulatedCircumstance) => {
-                Found::Error(describe_unsimulated_circumstances(search).join("; "))
-            }
-            Some(CoverageGap::ExtraRunsTooLong) => {
-                Found::Error(format!("extra runs have too many events. {SHORTER_RUNS_HINT}"))
-            }
-            None => Found::Passed,
-        },
+        SearchVerdict::Fail(failure) => {
+            Found::Failure(format!("{}: {}", failure.counterexample.kind, failure.describe()))
+        }
+        SearchVerdict::Unknown(gap) => Found::Error(match gap {
+            CoverageGap::Interrupted => "interrupted before all plans were searched".to_owned(),
+            CoverageGap::RunsTooLong { plans } => format!("{} plans have runs with too many events", thousands(plans)),
+            CoverageGap::UnsimulatedCircumstance => describe_unsimulated_circumstances(search).join("; "),
+            CoverageGap::ExtraRunsTooLong => format!("extra runs have too many events. {SHORTER_RUNS_HINT}"),
+        }),
+        SearchVerdict::Pass => Found::Passed,
     };
     Case { name: subject(file, search), found: result, out: text(file, search), err: String::new() }
-}
-
-/// The result as JSON, indented unless `one_line` is set.
-pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> String {
-    let scenario = search.scenario();
-    let findings = search.findings();
-    let bounds = search.bounds();
-    let failure = search.failure();
-    let delays = match &bounds.delays {
-        // The search has tried every delay at which the order of events changes.
-        Delays::Critical => "critical".into(),
-        Delays::Listed(delays) => json!(delays),
-    };
-    // A failing extra run is not a plan, but a script that reads this count must not see 0 after a failure.
-    let forbidden_count = if failure.is_some() { findings.forbidden.max(1) } else { findings.forbidden };
-    // `by_faults[n]` is the number of plans with n faults. Trailing zeros are left out.
-    let used_length = findings.by_faults.iter().rposition(|plans| *plans > 0).map_or(0, |last| last + 1);
-
-    let mut document = json!({
-        "strategy": scenario.strategy.name,
-        "contract": scenario.contract.name,
-        "setup": search.spec().describe_setup(),
-        "bounds": {
-            "calls": bounds.calls, "faults": bounds.faults, "outcomes": bounds.names(), "delays": delays,
-        },
-        "forbid": forbidden_outcomes(search),
-        // This only says that the search was not interrupted. `certificate` also rules out the other gaps.
-        "complete": search.is_done(),
-        "plans": findings.plans(),
-        "plansByFaults": findings.by_faults[..used_length],
-        // The redundant plans, in which a fault has no effect.
-        "leftOut": findings.idle,
-        "tooLong": findings.too_long,
-        "outcomes": object_by_outcome(|kind| findings.counts.of(kind)),
-        "duplicates": findings.duplicates,
-        "missing": findings.missing.all(),
-        "forbidden": forbidden_count,
-        "extraRuns": extra_runs_json(search),
-        "certificate": first_coverage_gap(search).is_none() && failure.is_none(),
-        "assumptions": assumptions::json(&Assumptions::of_exploration(search)),
-        "counterexample": failure.as_ref().map(counterexample_json),
-    });
-    if scenario.has_jitter() {
-        // With jitter, each wait before a retry has a random length. The search varies the first `pauses` waits, and
-        // takes the lengths of later waits from the seed.
-        document["bounds"]["pauses"] = bounds.pauses.into();
-        document["bounds"]["seed"] = scenario.seed.into();
-    }
-    if let Some(file) = file {
-        document["file"] = file.into();
-    }
-    if one_line { line(&document) } else { pretty(&document) }
-}
-
-fn counterexample_json(failure: &Failure) -> Value {
-    let example = &failure.counterexample;
-    let trigger = match failure.trigger {
-        Trigger::Crash(_) => "agent-crash",
-        Trigger::Exhaustion => "every-attempt-failing",
-        Trigger::Rewording => "reworded-retry",
-        Trigger::SecondOperation => "second-operation",
-        Trigger::ServiceCrash => "service-crash",
-        Trigger::LateRestart(_) => "late-restart",
-        Trigger::LateRequests => "every-request-late",
-        Trigger::OrdinaryEvent => "ordinary-event",
-        Trigger::Witness => "witness",
-        // `Trigger::Faults`, which is a plan. The enum is non-exhaustive, so the match needs a wildcard.
-        _ => "faults",
-    };
-    json!({
-        "faults": example.plan.len(), "settledAtMs": example.at, "forbidden": example.forbidden.name(),
-        "outcome": example.kind.name(), "plan": failure.describe(), "scenario": failure.spec(),
-        "trigger": trigger, "hint": failure.hint(),
-    })
-}
-
-/// The worst outcome of each kind of extra run.
-fn extra_runs_json(search: &Exploration<'_>) -> Value {
-    let extra = search.extra_runs();
-    let outcomes = extra_run_outcomes(extra);
-    let worst_after = |trigger| {
-        outcomes.iter().find(|outcome| outcome.trigger == trigger).map(|outcome| outcome.worst_outcome.name())
-    };
-    let late_restart = outcomes.iter().find(|outcome| matches!(outcome.trigger, Trigger::LateRestart(_)));
-
-    json!({
-        "agentCrash": extra.after_crash().map(OutcomeKind::name),
-        "everyAttemptFailing": extra.after_exhaustion().map(OutcomeKind::name),
-        "rewordedRetry": worst_after(Trigger::Rewording),
-        "secondOperation": worst_after(Trigger::SecondOperation),
-        "serviceCrash": worst_after(Trigger::ServiceCrash),
-        "lateRestart": late_restart.map(|outcome| outcome.worst_outcome.name()),
-        "everyRequestLate": worst_after(Trigger::LateRequests),
-        "ordinaryEvents": worst_after(Trigger::OrdinaryEvent),
-        "witnesses": worst_after(Trigger::Witness),
-        "complete": !extra.is_partial(),
-    })
 }

@@ -80,7 +80,7 @@ impl Runner<'_> {
                 role: Role::Copy,
                 request: request.clone(),
                 send_mode: SendMode::AwaitResponse,
-                delay: self.observations.response_time_estimate * percent / 100,
+                delay: self.observations.shortest_response_time * percent / 100,
             };
             self.send_batch(STAGGERED_START_PERCENTS.map(schedule).into()).await;
 

@@ -69,7 +69,7 @@ impl Runner<'_> {
     }
 
     fn planned_hang_ups(&self) -> Vec<HangUp> {
-        let delay_at = |percent: u32| self.observations.response_time_estimate * percent / 100;
+        let delay_at = |percent: u32| self.observations.shortest_response_time * percent / 100;
         let at_once = HANG_UP_PERCENTS_RETRIED_AT_ONCE.map(delay_at).map(|delay| HangUp::ThenRetryAtOnce { delay });
         let later = HANG_UP_PERCENTS_RETRIED_LATER.map(delay_at).map(|delay| HangUp::ThenRetryLater { delay });
         let mid_body = self.target.template.can_truncate().then_some(HangUp::MidBody);
@@ -77,7 +77,7 @@ impl Runner<'_> {
     }
 
     async fn hang_up_and_retry(&mut self, hang_up: HangUp) -> Coverage {
-        let response_time = self.observations.response_time_estimate;
+        let response_time = self.observations.shortest_response_time;
         let request = self.target.template.new_request();
 
         match hang_up {

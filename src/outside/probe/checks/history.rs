@@ -54,7 +54,7 @@ impl<'a> Runner<'a> {
         let original = &self.target.template;
         let other_body = self.other_body_template().unwrap_or(original);
         let operations: [_; OPERATION_COUNT] = std::array::from_fn(|_| original.new_operation());
-        let handler_time = self.observations.response_time_estimate.max(HANDLER_TIME_MIN);
+        let handler_time = self.observations.shortest_response_time.max(HANDLER_TIME_MIN);
 
         // A plan starts at a random time, such as 40 %. There is no need to wait that long for its first step.
         let start: Percent = steps.first().map_or(0, |step| step.at);

@@ -10,7 +10,7 @@
 //! therefore resends for a limited time. Two terms say when it stops:
 //!
 //! - A *lasting refusal* is one that waiting will not change, such as "409, already done" or "422, wrong payload".
-//! - The *usual answer* to a repeat is the result itself, or the particular lasting refusal that this service gave in
+//! - The *final answer* to a repeat is the result itself, or the particular lasting refusal that this service gave in
 //!   `replay`. That check runs first, so all the others can use `retry_until_final_answer`.
 //!
 //! A [`Template`] builds the requests. A check that needs another URL or body has its own, in `self.target.variants`.
@@ -42,7 +42,7 @@ impl Runner<'_> {
             return Err(Error::FirstRequest { response: first.result.to_string() });
         };
 
-        self.observations.response_time_estimate = first.duration();
+        self.observations.shortest_response_time = first.duration();
         // Learn how much one order raises the count. If it adds 3 rows, then 3 rows are one effect from now on.
         self.calibrate_count().await;
         // A redirect may lead to the new order or to a login page. Only an effect shows that it led to the order.
@@ -66,7 +66,7 @@ impl Runner<'_> {
         }
 
         // A duplicate may show in the count much later than the first effect did.
-        self.count_after_long_pause().await;
+        self.await_late_effects().await;
         self.finish_single_operation_trial(Check::Replay).await;
         Ok(())
     }
@@ -95,7 +95,7 @@ impl Runner<'_> {
             let copies = [&request, &second_request].into_iter().cycle().take(COPIES_PER_ROUND).cloned().collect();
             self.send_copies(copies, sync_point).await;
 
-            self.lower_response_time_estimate();
+            self.update_shortest_response_time();
             // Count before the retry, to tell the effects of the copies from an effect of the retry.
             self.count_now().await;
 
@@ -113,10 +113,10 @@ impl Runner<'_> {
     ///
     /// Suppose that the very first request took 900 ms, because the service was warming up. If every successful copy
     /// took at most 40 ms, use 40 ms. Go by the slowest copy, because the others may have been mere replays.
-    fn lower_response_time_estimate(&mut self) {
+    fn update_shortest_response_time(&mut self) {
         let successes = self.current_trial.exchanges.iter().filter(|copy| copy.success().is_some());
         if let Some(slowest) = successes.map(Exchange::duration).max() {
-            self.observations.response_time_estimate = self.observations.response_time_estimate.min(slowest);
+            self.observations.shortest_response_time = self.observations.shortest_response_time.min(slowest);
         }
     }
 
@@ -143,8 +143,8 @@ impl Runner<'_> {
             *request.http.body_mut() = reorder(request.http.body());
 
             // The service may take the reordered JSON for another payload, and refuse it with a 422. Stop there too.
-            let is_payload_refused = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
-            self.retry_until_final_answer_or(&request, is_payload_refused).await;
+            let is_payload_refused = |retry: &Exchange| retry.is_refused() && !retry.is_retry_later_error();
+            self.retry_until_final_answer_or(Role::Retry, &request, self.lock_wait(), is_payload_refused).await;
         }
         self.finish_single_operation_trial(Check::ReorderedJson).await;
     }
@@ -180,7 +180,10 @@ impl Runner<'_> {
             // The handler may have written before it failed. Wait for those writes, or the retry would get the blame.
             self.count_until_steady().await;
 
-            self.retry_until_final_answer_or(&request, |retry| got_same_error(retry, &first)).await;
+            self.retry_until_final_answer_or(Role::Retry, &request, self.lock_wait(), |retry| {
+                got_same_error(retry, &first)
+            })
+            .await;
         }
         self.finish_single_operation_trial(Check::AfterError).await;
     }
@@ -213,7 +216,7 @@ fn got_same_error(retry: &Exchange, first: &Exchange) -> bool {
         return false;
     }
     // A 503 with `Retry-After` is temporary, and so differs from a plain 503.
-    if retry.is_temporary_error() != first.is_temporary_error() {
+    if retry.is_retry_later_error() != first.is_retry_later_error() {
         return false;
     }
     // Even if both have `Retry-After`, a "503, in progress" after "503, database down" comes from the lock.

@@ -41,16 +41,11 @@ impl Runner<'_> {
             // Effects are counted afresh after the restart, so late effects of earlier checks must be noticed now.
             self.verify_count_stays_still().await;
             // Retries end at a success, or at a refusal that waiting will not cure.
-            let is_lasting_refusal = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
+            let is_lasting_refusal = |retry: &Exchange| retry.is_refused() && !retry.is_retry_later_error();
             match self.restart_service(&request).await {
                 Ok(()) => {
-                    self.retry_until_final_answer_within(
-                        Role::Retry,
-                        &request,
-                        self.target.timeout(),
-                        is_lasting_refusal,
-                    )
-                    .await;
+                    self.retry_until_final_answer_or(Role::Retry, &request, self.target.timeout(), is_lasting_refusal)
+                        .await;
                 }
                 Err(error) => self.current_trial.problem = Some(format!("--restart-command {error}")),
             }

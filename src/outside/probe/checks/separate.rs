@@ -4,13 +4,14 @@
 //! A *control* then sends Bob's order under a fresh key, to show that the service accepts his order at all.
 //!
 //! That check has two *trials*, the pair and the control, whose effects are counted separately. Finishing a trial
-//! stores `self.current_trial` under its check, and the next request starts a new trial.
+//! waits a limited time for its effects, and stores it to be judged later. The next request starts a new trial.
 
 use tokio::time::sleep;
 
 use super::TIME_TO_STORE_RESPONSE;
 use crate::probe::Check;
 use crate::probe::runner::Runner;
+use crate::probe::template::Request;
 use crate::probe::trial::{Exchange, Role};
 
 impl Runner<'_> {
@@ -21,13 +22,12 @@ impl Runner<'_> {
         self.send_first_and_await_effect(&request).await;
         if self.current_trial.first_request_succeeded() {
             // The service may have been warming up when an earlier check measured its response time.
-            self.observations.response_time_estimate =
-                self.observations.response_time_estimate.min(self.current_trial.first().duration());
+            self.observations.shortest_response_time =
+                self.observations.shortest_response_time.min(self.current_trial.first().duration());
             let under_new_key = template.new_operation_with_payload_of(&request.operation);
             self.send(Role::NewKey, &template.request(&under_new_key)).await;
         }
-        let expected_effects = self.current_trial.successes().count() as u64;
-        self.finish_trial(Check::NewKey, expected_effects).await;
+        self.finish_trial_awaiting_each_success(Check::NewKey).await;
     }
 
     /// Sends two different orders without a key. A faulty service stores both under the key "", and loses the second.
@@ -35,22 +35,21 @@ impl Runner<'_> {
         let template = &self.target.template;
         self.send(Role::First, &template.request(&template.new_operation().without_key())).await;
         if !self.current_trial.first_request_succeeded() {
-            return self.finish_single_operation_trial(Check::MissingKey).await;
+            return self.finish_trial_awaiting_each_success(Check::MissingKey).await;
         }
         // The second order borrows the body that the user gave for the `changed-body` check, if there is one.
         let Some(other_body) = self.target.variants.get(&Check::ChangedBody) else {
-            return self.finish_single_operation_trial(Check::MissingKey).await;
+            return self.finish_trial_awaiting_each_success(Check::MissingKey).await;
         };
 
         self.count_until_effects_reach(1).await;
         sleep(TIME_TO_STORE_RESPONSE).await;
         self.send(Role::OtherBody, &other_body.request(&other_body.new_operation().without_key())).await;
-        let expected_effects = self.current_trial.successes().count() as u64;
-        self.finish_trial(Check::MissingKey, expected_effects).await;
+        self.finish_trial_awaiting_each_success(Check::MissingKey).await;
 
         // The second trial is the control.
         self.send(Role::Control, &other_body.new_request()).await;
-        self.finish_single_operation_trial(Check::MissingKey).await;
+        self.finish_trial_awaiting_each_success(Check::MissingKey).await;
     }
 
     /// Reuses a key for a *variant*, which is the same request with another body, user or URL. Then sends the control.
@@ -60,7 +59,7 @@ impl Runner<'_> {
         let request = self.target.template.new_request();
         self.send_first_and_await_effect(&request).await;
         if !self.current_trial.first_request_succeeded() {
-            return self.finish_single_operation_trial(check).await;
+            return self.finish_trial_awaiting_each_success(check).await;
         }
         sleep(TIME_TO_STORE_RESPONSE).await;
 
@@ -69,32 +68,38 @@ impl Runner<'_> {
             self.reset_other_users_baseline().await;
         }
 
-        // Send the second request of the pair.
-        let under_used_key = variant.request(&request.operation);
-        let should_stop = |exchange: &Exchange| match role {
-            // The service should refuse another body, so there is no better response to wait for.
-            Role::OtherBody => true,
-            // Retry while the service says "come back later", to see how it handles the request in the end.
-            _ => !exchange.is_temporary_error(),
-        };
-        let time_limit = self.lock_wait();
-        self.retry_until_final_answer_within(role, &under_used_key, time_limit, should_stop).await;
-        let expected_effects = self.current_trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
-        self.finish_variant_trial(check, role, expected_effects).await;
+        self.send_under_used_key(role, &variant.request(&request.operation)).await;
+        let effects_to_await = self.current_trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
+        self.finish_variant_trial(check, role, effects_to_await).await;
 
         // The second trial is the control.
         self.send(Role::Control, &variant.new_request()).await;
-        let expected_effects = self.current_trial.successes().count() as u64;
-        self.finish_variant_trial(check, role, expected_effects).await;
+        let effects_to_await = self.current_trial.successes().count() as u64;
+        self.finish_variant_trial(check, role, effects_to_await).await;
     }
 
-    /// Waits for the expected effects, and stores the trial. If the variant has another user, also counts as that user.
-    async fn finish_variant_trial(&mut self, check: Check, role: Role, expected_effects: u64) {
-        self.count_until_effects_reach(expected_effects).await;
+    /// Resends while the service says "come back later", to see how it handles the request in the end. A final answer,
+    /// such as the service's usual "409, already done", also ends the resending.
+    async fn send_under_used_key(&mut self, role: Role, request: &Request) {
+        // The service should refuse another body, so there is no better response to wait for.
+        let accepts_any_response = role == Role::OtherBody;
+        let should_stop = |exchange: &Exchange| accepts_any_response || !exchange.is_retry_later_error();
+        self.retry_until_final_answer_or(role, request, self.lock_wait(), should_stop).await;
+    }
+
+    /// The requests are separate operations, so each success should have an effect of its own.
+    async fn finish_trial_awaiting_each_success(&mut self, check: Check) {
+        let effects_to_await = self.current_trial.successes().count() as u64;
+        self.finish_trial(check, effects_to_await).await;
+    }
+
+    /// Finishes a trial of `reuse_key`. If the variant has another user, this also counts as that user.
+    async fn finish_variant_trial(&mut self, check: Check, role: Role, effects_to_await: u64) {
+        self.count_until_effects_reach(effects_to_await).await;
         if role == Role::OtherUser {
             self.current_trial.other_users_count_increase = self.other_users_increase_since_baseline().await;
         }
-        let is_effect_missing = self.current_trial_effects().is_some_and(|effects| effects < expected_effects);
+        let is_effect_missing = self.current_trial_effects().is_some_and(|effects| effects < effects_to_await);
         self.store_trial_when_count_is_steady(check).await;
 
         if is_effect_missing {

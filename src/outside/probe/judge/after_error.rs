@@ -1,7 +1,7 @@
 //! Judges the `after-error` check. The probe has sent `--failing-data`, a body that makes the service's handler fail,
 //! and has then retried it. The retry may fail again, or succeed with one effect. It must not write a second time.
 //!
-//! The key must not be *stuck* either, which can happen in two ways:
+//! The check also fails if the key is *stuck*, which can happen in two ways:
 //!
 //! - The service *locks* the key while the handler runs, and forgets to unlock it after the error. Every retry then
 //!   gets "409, in progress".
@@ -48,7 +48,10 @@ impl Judge<'_> {
         Ok(match (outcome, self.counted_effects) {
             (RetryOutcome::StillPending, _) | (RetryOutcome::RefusedAsDone, Some(0)) => self.stuck_key_finding(),
             (RetryOutcome::Succeeded, Some(0)) => fail(Defect::LostWrite, "the retry succeeded, with no effect"),
-            _ => self.pass_or_warn_after_error(outcome),
+            (RetryOutcome::FailedAgain, _)
+            | (RetryOutcome::Succeeded | RetryOutcome::RefusedAsDone, None | Some(1..)) => {
+                self.pass_or_warn_after_error(outcome)
+            }
         })
     }
 
@@ -95,8 +98,8 @@ impl Judge<'_> {
         if is_error_replayed && self.counted_effects == Some(0) {
             return warn("the error had no effect but is replayed, so no retry can succeed");
         }
-        // Without a count, go by whether the error invites a retry, as a `Retry-After` header or a 503 does.
-        let invites_retry = first.is_temporary_error() || first.status() == Some(503);
+        // Without a count, go by whether the error invites a retry. A 503 does, even without `Retry-After`.
+        let invites_retry = first.is_retry_later_error() || first.status() == Some(503);
         if is_error_replayed && self.counted_effects.is_none() && invites_retry {
             return warn("a temporary error is replayed, so no retry can succeed");
         }
@@ -114,8 +117,7 @@ fn seems_to_be_handler_error(first: &Exchange, retry: &Exchange) -> bool {
     {
         return true;
     }
-    // The key counts as locked if only the retry was told to come back later. If both requests were told so, the retry
-    // must also have got a different error, with words such as "in progress".
+    // A locked key or a timeout is not the handler's error.
     if retry.found_key_locked_after(first) || matches!(retry.result, ExchangeResult::TimedOut) {
         return false;
     }

@@ -9,20 +9,24 @@
 //!    check made a duplicate, the hang-up is not to blame, and both checks get the cause of `replay`.
 //! 2. The module `plausibility` drops a cause that the observations do not support.
 //!
-//! After a duplicate, the probe repeats one completed request many times. The module `experiments` sums up which
+//! After a duplicate, the probe repeats one completed request many times. The module `repeat_pattern` sums up which
 //! repeats ran again, as a [`RepeatPattern`]. For example, `OncePerWorker` means that each worker process of the
 //! service ran the request once, so each must have its own key store.
 //!
 //! [`causes`] is for the final report. The probe asks [`has_general_cause`], [`ignores_keys`] and
 //! [`needs_staggered_trial`] earlier, to decide which further trials are worth making.
 
-mod experiments;
+mod handler_runs;
 mod plausibility;
+mod race;
+mod repeat_pattern;
 mod underlying;
 
 use std::collections::BTreeMap;
 
-use self::experiments::{RepeatPattern, classify_repeats, count_handler_runs, race_cause};
+use self::handler_runs::count_handler_runs;
+use self::race::race_cause;
+use self::repeat_pattern::{RepeatPattern, classify_repeats};
 use super::{Cause, Defect, Finding, finding_of};
 use crate::probe::Check;
 use crate::probe::catalog::COPIES_PER_ROUND;

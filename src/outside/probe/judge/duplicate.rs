@@ -7,6 +7,7 @@
 //! |---|---|---|---|
 //! | 2 | any | any | A duplicate |
 //! | 1 | `{"id": 7}` | `{"id": 8}` | No duplicate, but the id has changed |
+//! | 1 | "Created order 7" | "Created order 8" | The same, if ordinary retries keep the number |
 //! | No count | `{"id": 7}` | `{"id": 8}` | A duplicate |
 //! | No count | "Created order 7" | "Created order 8" | A duplicate |
 //! | No count | `{"id": 7}` | `{"id": 7}` | No duplicate |
@@ -20,33 +21,30 @@ impl Judge<'_> {
     /// Returns a failure as `Err`, so that a check such as `replay` can stop at it with `?`.
     pub(super) fn ensure_no_duplicate(&self) -> RuleResult {
         let requests = self.trial.exchanges.len();
-        let Some(effects) = self.counted_effects else {
-            if self.has_clearly_different_results() || self.unclear_results_show_two_effects() {
-                return Err(fail(Defect::Duplicate, format!("{requests} requests with one key got different results")));
+        match self.counted_effects {
+            Some(effects @ 2..) => {
+                Err(fail(Defect::Duplicate, format!("{effects} effects from {requests} requests with one key")))
             }
-            return Ok(());
-        };
-
-        if effects > 1 {
-            return Err(fail(Defect::Duplicate, format!("{effects} effects from {requests} requests with one key")));
+            // There is no duplicate, but a client that gets two ids for one order is still misled.
+            Some(0 | 1) if self.any_two_results(|one, other| self.is_id_changed(one, other)) => {
+                Err(fail(Defect::OtherResult, "requests with one key got different ids"))
+            }
+            None if self.has_clearly_different_results() || self.unclear_results_show_two_effects() => {
+                Err(fail(Defect::Duplicate, format!("{requests} requests with one key got different results")))
+            }
+            Some(0 | 1) | None => Ok(()),
         }
-        // There is no duplicate, but a client that gets two ids for one order is still misled.
-        if self.any_two_results(|one, other| self.is_id_changed(one, other)) {
-            return Err(fail(Defect::OtherResult, "requests with one key got different ids"));
-        }
-        Ok(())
     }
 
-    /// `compare_results` says whether two results describe the same order: `ProbablySame`, `Different` or `Unclear`.
+    /// Whether two results differ in a value that identifies the order.
+    ///
+    /// The probe has learned those values from ordinary retries. If such retries keep the number in "Created order 7",
+    /// then "Created order 8" is `Different`. If they change it, it could be a timestamp, and the pair is `Unclear`.
     pub(super) fn has_clearly_different_results(&self) -> bool {
         self.any_two_results(|one, other| self.comparison.compare_results(one, other) == ResultRelation::Different)
     }
 
-    /// Catches a duplicate that `compare_results` misses, by comparing the ids or numbers directly.
-    ///
-    /// `compare_results` ignores values that it has seen change on a retry, such as a timestamp. If a service makes a
-    /// new order for every retry, the order number is such a value. "Created order 7" and "Created order 8" are then
-    /// `Unclear`, but they are still a duplicate.
+    /// Catches a service that makes a new order even for an ordinary retry, so that its order numbers are `Unclear`.
     fn unclear_results_show_two_effects(&self) -> bool {
         // The results must prove two effects. `estimate` counts one for the first success, and one for each further id
         // or number. It adds none for a later result with `Idempotent-Replayed: true`, even if that has a new number.
@@ -66,7 +64,7 @@ impl Judge<'_> {
     /// Whether two results give different ids for the order.
     fn is_id_changed(&self, one: &Reply, other: &Reply) -> bool {
         // An id can change in a field, or in a text, as from "Created order 7" to "Created order 8". Texts with
-        // different wording do not count, such as "Created order 7" and "We already have order 7".
+        // different wording do not count, such as "Created order 7" and "Already done 8 s ago".
         let id_field_differs = one.has_different_object_id(other);
         let are_equal_apart_from_numbers = one.evidence.same_wording(&other.evidence);
         (id_field_differs || are_equal_apart_from_numbers)

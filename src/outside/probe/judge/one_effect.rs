@@ -40,7 +40,7 @@ impl Judge<'_> {
     /// Whether an error comes from the service's check of the key, which precedes any effect.
     fn is_from_key_check(&self, exchange: &Exchange, error: &Reply) -> bool {
         // For example, "409, in progress", 423 (Locked), or any error with `Retry-After`. A bare 503 does not count.
-        let says_in_progress = error.is_temporary_error();
+        let says_in_progress = error.is_retry_later_error();
         // The refusal that this service gives to every repeat of a completed request, such as "409, order 7 exists".
         let says_already_done = self.observations.got_final_answer(exchange);
         says_in_progress || says_already_done || self.resembles_changed_body_refusal(error)

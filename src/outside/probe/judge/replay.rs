@@ -12,11 +12,8 @@
 //! `self.trial` has these requests with their responses, and `self.observations` has the trials of all checks.
 //! `self.counted_effects` is this trial's number of effects, or `None` without a reliable `--count`. A rule such as
 //! `ensure_no_duplicate` returns its finding as `Err`, so `?` skips the later rules.
-//!
-//! After a duplicate, `explain_replay` guesses the service's mistake from the sequence of responses. If the retries got
-//! order 7 and then order 8, for example, the first replay must have deleted the key.
 
-use super::{Cause, Defect, Finding, Judge, RuleResult, pass, unknown, warn};
+use super::{Finding, Judge, RuleResult, pass, unknown, warn};
 use crate::probe::Check;
 use crate::probe::reply::Reply;
 use crate::probe::trial::Exchange;
@@ -54,8 +51,9 @@ impl Judge<'_> {
     fn judge_refused_retry(&self, refusal: &Reply, original: &Reply) -> Finding {
         let status = refusal.describe_status();
         // The `changed-body` check sends another payload under a used key, which is a real conflict. Some services
-        // refuse an identical retry in the same words.
-        let looks_like_conflict = !refusal.has_same_content(original) && self.resembles_changed_body_refusal(refusal);
+        // refuse an identical retry in the same words. That misleads a client, unless the refusal holds its order.
+        let returns_finished_order = refusal.has_same_content(original);
+        let looks_like_conflict = !returns_finished_order && self.resembles_changed_body_refusal(refusal);
 
         let observed = format!("1 effect, but the retry got {status} instead of {}", original.describe_status());
         match self.lock_suspicion(refusal, original) {
@@ -100,61 +98,8 @@ impl Judge<'_> {
         let copies = self.observations.trials_of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
         let lock_responds_differently = copies
             .filter_map(Exchange::reply)
-            .filter(|reply| reply.is_refusal() && reply.is_temporary_error())
+            .filter(|reply| reply.is_refusal() && reply.is_retry_later_error())
             .any(|lock_response| !lock_response.is_same_kind_as(refusal));
         if lock_responds_differently { LockSuspicion::Weak } else { LockSuspicion::Strong }
-    }
-
-    /// Adds the cause to a duplicate, if the retries show it.
-    pub(super) fn explain_replay(&self, finding: Finding) -> Finding {
-        if finding.defect == Some(Defect::Duplicate)
-            && let Some(cause) = self.cause_shown_by_retries()
-        {
-            return finding.with_cause(cause);
-        }
-        finding
-    }
-
-    /// Guesses which mistake made the duplicate. The *handler* is the service's code that creates the order.
-    fn cause_shown_by_retries(&self) -> Option<Cause> {
-        let retries = &self.trial.exchanges[1..];
-        let first_retry = retries.first()?;
-        // A header such as `Idempotent-Replayed`, or a refusal, shows that the service recognised a retry. If it
-        // recognised every retry and still made a duplicate, it must run the handler regardless.
-        if retries.iter().all(Exchange::is_marked_replay) {
-            return Some(Cause::HandlerRunsOnReplay);
-        }
-        if retries.iter().all(Exchange::is_refused) {
-            return Some(Cause::HandlerRunsOnRefusal);
-        }
-
-        // The retries got, say, a 409 and then order 8. The key was locked at first. When the lock expired, the service
-        // had no stored response to replay, and ran the handler again.
-        let Some(reply) = first_retry.success() else { return Some(Cause::ResponseNeverStored) };
-
-        if self.has_replay_mark_or_first_id(first_retry) {
-            return Some(if self.has_replay_mark_or_first_id(self.trial.last()) {
-                // The retries got the orders 7, 7. The key was kept, but the handler ran despite the replay.
-                Cause::HandlerRunsOnReplay
-            } else {
-                // The retries got the orders 7, 8. The key was gone after one replay.
-                Cause::ReplayDeletesKey
-            });
-        }
-
-        // The first retry has neither a replay mark nor the first id, as in `{"ok": true}`. If it had no effect, it was
-        // still a replay, and a later retry made the duplicate. A new id would reveal an effect that the count does not
-        // show yet.
-        let original = self.trial.first().success()?;
-        let had_no_effect = self.counted_effects.is_some() && first_retry.count_increase == Some(0);
-        if had_no_effect && !reply.has_different_object_id(original) {
-            return Some(Cause::ReplayDeletesKey);
-        }
-        None
-    }
-
-    fn has_replay_mark_or_first_id(&self, retry: &Exchange) -> bool {
-        let results = retry.success().zip(self.trial.first().success());
-        retry.is_marked_replay() || results.is_some_and(|(reply, original)| reply.has_same_ids(original))
     }
 }

@@ -28,7 +28,7 @@ impl Judge<'_> {
         // An id is due. There are two kinds: a field in the body, and the `Location` header. The retry must have the
         // kind that the client saw first.
         if let Some(first_with_id) = self.observations.final_successes(self.trial).find(|result| result.has_object_id())
-            && retry.has_same_kind_of_id_as(first_with_id)
+            && retry.has_comparable_object_id(first_with_id)
         {
             return Ok(());
         }
@@ -76,7 +76,7 @@ impl Judge<'_> {
         let retry = self.trial.last();
         if self.retry_got_final_answer() {
             Ok(())
-        } else if retry.is_temporary_error() || retry.success().is_some() {
+        } else if retry.is_retry_later_error() || retry.success().is_some() {
             // A success that is not a final answer only asks the client to wait, as a 202 does.
             Err(self.stuck_key_finding())
         } else {

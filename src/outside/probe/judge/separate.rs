@@ -38,7 +38,7 @@ impl Judge<'_> {
         let are_results_distinct = reply.has_different_id_or_number(original);
 
         // The message mentions paths if each operation has its own, as with the URL `/orders/{{uuid}}`.
-        let keys = if self.observations.has_unique_paths { "2 keys and paths" } else { "2 keys" };
+        let keys = if self.observations.has_url_per_operation { "2 keys and paths" } else { "2 keys" };
         Ok(match self.counted_effects {
             Some(2) => pass(format!("2 effects for one payload under {keys}")),
             Some(3..) => unknown(TOO_MANY_EFFECTS),
@@ -63,7 +63,7 @@ impl Judge<'_> {
         if reply.status == Some(202) {
             return false;
         }
-        self.observations.count_reliability == CountReliability::StoppedRising && reply.has_same_ids(original)
+        self.observations.count_reliability == CountReliability::StoppedRising && reply.agrees_on_all_ids(original)
     }
 
     /// The check sends two payloads under one key, and expects the second to be refused with 422.
@@ -71,32 +71,35 @@ impl Judge<'_> {
         let second = self.trial.last();
         let original = self.ensure_first_succeeded()?;
         let option_in_messages = "--other-data";
-        // Find out whether the second request was executed, replayed or refused, or whether it failed.
         let handling = self.handling_of_second(original, option_in_messages, control)?;
-        if handling == Handling::Executed {
-            return Ok(fail(Defect::Duplicate, "a different payload under the same key was carried out too"));
-        }
-
-        if handling == Handling::Replayed
-            && let Some(reply) = second.success()
-        {
-            // An update also looks like a replay, because a second `PUT /orders/7` does not raise the count. Suspect an
-            // update if the path names one resource, and the response has changed more than on an ordinary retry.
-            let may_be_update = self.observations.has_unique_paths
-                && !reply.is_marked_replay
-                && !self.comparison.is_equal_ignoring_retry_changes(reply, original);
-            return Ok(if may_be_update {
+        Ok(match (handling, second.success()) {
+            (Handling::Executed, _) => {
+                fail(Defect::Duplicate, "a different payload under the same key was carried out too")
+            }
+            (Handling::Replayed, Some(reply)) if self.may_be_update(original, reply) => {
                 warn("a different payload to the same path was accepted, and may have updated the resource")
-            } else {
+            }
+            (Handling::Replayed, Some(_)) => {
                 fail(Defect::WrongReplay, "a different payload got a success response, but was not carried out")
-            });
-        }
-
-        Ok(if second.is_refused_with(422) {
-            pass(format!("a different payload under the same key is refused with {}", second.describe_status()))
-        } else {
-            warn(format!("a different payload under the same key got {} instead of 422", second.describe_status()))
+            }
+            // A replay without a success is an error that quotes the original, such as a 409 with the stored order.
+            (Handling::Replayed, None) | (Handling::Refused | Handling::Failed, _) => {
+                let status = second.describe_status();
+                if second.is_refused_with(422) {
+                    pass(format!("a different payload under the same key is refused with {status}"))
+                } else {
+                    warn(format!("a different payload under the same key got {status} instead of 422"))
+                }
+            }
         })
+    }
+
+    /// An update looks like a replay, because a second `PUT /orders/7` does not raise the count. Suspect an update if
+    /// the URL names one resource, and the response has changed more than on an ordinary retry.
+    fn may_be_update(&self, original: &Reply, reply: &Reply) -> bool {
+        self.observations.has_url_per_operation
+            && !reply.is_marked_replay
+            && !self.comparison.is_equal_ignoring_retry_changes(reply, original)
     }
 
     /// The check reuses a key as another user or at another endpoint, and expects a new operation or a refusal.
@@ -111,7 +114,9 @@ impl Judge<'_> {
             Handling::Replayed => fail(Defect::WrongReplay, format!("another {part} got the first {part}'s response")),
             Handling::Executed => pass(format!("the same key is a new operation for another {part}")),
             // The first request has completed, so an error such as "409, in progress" means that its lock remains.
-            Handling::Refused | Handling::Failed if self.trial.last().is_temporary_error() => self.stuck_key_finding(),
+            Handling::Refused | Handling::Failed if self.trial.last().is_retry_later_error() => {
+                self.stuck_key_finding()
+            }
             Handling::Refused if reveals_id => {
                 warn(format!("another {part} is refused, but sees the first result's id"))
             }
@@ -122,6 +127,7 @@ impl Judge<'_> {
 
     /// Whether `reply` shows the original's id, as a 409 does that quotes the first user's order `{"id": 1}`.
     fn reveals_id_of(&self, original: &Reply, reply: &Reply) -> bool {
+        // An equal id is not enough, because it may be one that all orders share, such as `{"shop_id": 5}`.
         let is_about_same_order = self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame;
         // A response can be about the same order without showing its id, for example if only an invoice number agrees.
         is_about_same_order && (reply.has_same_object_id(original) || reply.has_same_content(original))

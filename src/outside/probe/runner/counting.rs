@@ -8,16 +8,11 @@
 //! For example, the very first request raises the count from 10 to 13, so one effect is 3 rows. If a later
 //! trial raises the count from 13 to 19, it has two effects, which is a duplicate.
 //!
-//! The probe calls [`Runner::calibrate_count`] to learn the rows per effect. A check then sends its requests, and
-//! calls [`Runner::finish_trial`], which waits for the expected effects and then for the quiet time.
-//!
-//! The count proves something only while it is [`CountReliability::Reliable`]. The probe stops counting in these cases:
-//!
-//! | State | The count | Possible cause |
-//! |---|---|---|
-//! | `NeverRose` | Did not rise after the very first request | It counts something else. |
-//! | `StoppedRising` | Did not rise after a later new operation | It has reached a page size. |
-//! | `Noisy` | Fell, or rose when no effect was due | Someone else writes to the service. |
+//! A check sends its requests, and then calls [`Runner::finish_trial`], which waits for the expected effects and then
+//! for the quiet time. The probe stops counting once the count has proved unreliable.
+
+mod other_user;
+mod reliability;
 
 use std::mem;
 use std::time::{Duration, Instant};
@@ -30,16 +25,12 @@ use crate::probe::Check;
 use crate::probe::observations::CountReliability;
 use crate::probe::progress::Pace;
 use crate::probe::target::{CountSource, std_duration};
-use crate::probe::trial::{Role, Trial};
+use crate::probe::trial::Trial;
 
-/// The shortest timeout for the very first effect, whose delay is not known yet.
-const FIRST_EFFECT_TIMEOUT_MIN: Duration = Duration::from_secs(2);
 /// The shortest timeout for a later effect that a response has promised.
 const EFFECT_TIMEOUT_MIN: Duration = Duration::from_millis(500);
 /// The least idle time that reveals late effects and other writers.
 const IDLE_WAIT: Duration = Duration::from_millis(750);
-/// The least lag assumed for a service that answers 202 Accepted, and so does its work later.
-const QUEUE_LAG: Duration = Duration::from_millis(50);
 
 /// The latest count, and the measured times that decide how long to wait for an effect.
 #[derive(Default)]
@@ -49,8 +40,9 @@ pub(super) struct EffectMeter {
     /// The count that a second account (`--other-user`) saw. That account's next increase is measured from here.
     /// `None` if unavailable.
     other_users_baseline: Option<u64>,
-    /// The lag of the very first effect.
+    /// The lag of the very first effect. It stands for the usual lag, when the probe waits for an effect that is due.
     first_lag: Duration,
+    /// The worst case so far. The quiet time must outlast it, or a slow duplicate would be missed.
     longest_lag: Duration,
     /// How long the latest count took.
     count_time: Duration,
@@ -66,44 +58,35 @@ impl Runner<'_> {
         self.observations.counted_effects(&self.current_trial)
     }
 
-    /// Measures how much one operation raises the count, and how late. Call it after the very first request.
-    pub(in crate::probe) async fn calibrate_count(&mut self) {
-        if self.target.count_source.is_none() {
-            return;
-        }
-        if self.current_trial.first().status() == Some(202) {
-            self.meter.longest_lag = QUEUE_LAG;
-        }
+    /// Waits for `expected` effects and for any further ones, stores the trial under `check`, and starts an empty one.
+    pub(in crate::probe) async fn finish_trial(&mut self, check: Check, expected: u64) {
+        let trial = self.take_settled_trial(expected).await;
+        let lacks_effect = self.observations.counted_effects(&trial).is_some_and(|effects| effects < expected);
+        self.observations.trials.entry(check).or_default().push(trial);
 
-        // The increase per effect is not known yet, so assume 1 for now. Wait for any increase, and then for the rest
-        // of the operation's rows.
-        self.observations.count_reliability = CountReliability::Reliable { increase_per_effect: 1 };
-        self.poll_count(1, FIRST_EFFECT_TIMEOUT_MIN).await;
-        // `poll_count` has just measured this lag.
-        self.meter.first_lag = self.meter.longest_lag;
+        // Either the service has lost a write, or the count has stalled.
+        if lacks_effect {
+            self.verify_count_rises().await;
+        }
+    }
+
+    /// Like [`Self::finish_trial`], but waits for no particular number of effects.
+    pub(in crate::probe) async fn store_trial_when_count_is_steady(&mut self, check: Check) {
+        self.finish_trial(check, 0).await;
+    }
+
+    /// Waits for `expected` effects and for any further ones, then returns the trial and starts an empty one.
+    pub(in crate::probe) async fn take_settled_trial(&mut self, expected: u64) -> Trial {
+        self.count_until_effects_reach(expected).await;
         self.count_until_steady().await;
-
-        if self.has_reliable_count() {
-            self.observations.count_reliability = match self.current_trial.count_increase() {
-                None | Some(0) => CountReliability::NeverRose,
-                Some(increase_per_effect) => CountReliability::Reliable { increase_per_effect },
-            };
-        }
+        mem::take(&mut self.current_trial)
     }
 
     /// Counts, waiting a limited time until the trial has `expected` effects.
     /// With 0, it counts once and does not wait.
     pub(in crate::probe) async fn count_until_effects_reach(&mut self, expected: u64) {
-        let usual_time_to_effect = self.meter.first_lag + self.observations.response_time_estimate;
+        let usual_time_to_effect = self.meter.first_lag + self.observations.shortest_response_time;
         self.poll_count(expected, EFFECT_TIMEOUT_MIN + 3 * usual_time_to_effect).await;
-    }
-
-    /// Waits for the effect of a new operation that has succeeded. If none shows, the count has stalled.
-    pub(in crate::probe) async fn await_effect_or_distrust_count(&mut self) {
-        self.count_until_effects_reach(1).await;
-        if self.current_trial_effects() == Some(0) {
-            self.observations.count_reliability = CountReliability::StoppedRising;
-        }
     }
 
     /// Counts until the trial has `expected` effects, and notes their lag. Gives up after `patience` or the quiet time,
@@ -144,78 +127,14 @@ impl Runner<'_> {
         self.observations.count_reliability = CountReliability::Noisy;
     }
 
-    /// Waits for effects that come much later than the first one did, and allows for that delay from then on.
-    pub(in crate::probe) async fn count_after_long_pause(&mut self) {
+    /// Waits for effects of the current trial that come much later than its first, and allows for that lag from now on.
+    pub(in crate::probe) async fn await_late_effects(&mut self) {
         if self.has_reliable_count() {
             sleep(IDLE_WAIT).await;
             if self.attribute_increase().await.is_some_and(|increase| increase > 0) {
                 // The quiet time includes twice the lag, so it now covers this whole wait.
                 self.meter.longest_lag = self.meter.longest_lag.max(IDLE_WAIT / 2);
             }
-        }
-    }
-
-    /// Waits for `expected` effects and for any further ones, stores the trial under `check`, and starts an empty one.
-    pub(in crate::probe) async fn finish_trial(&mut self, check: Check, expected: u64) {
-        let trial = self.take_settled_trial(expected).await;
-        let lacks_effect = self.observations.counted_effects(&trial).is_some_and(|effects| effects < expected);
-        self.observations.trials.entry(check).or_default().push(trial);
-
-        // Either the service has lost a write, or the count has stalled.
-        if lacks_effect {
-            self.verify_count_rises().await;
-        }
-    }
-
-    /// Like [`Self::finish_trial`], but waits for no particular number of effects.
-    pub(in crate::probe) async fn store_trial_when_count_is_steady(&mut self, check: Check) {
-        self.finish_trial(check, 0).await;
-    }
-
-    /// Waits for `expected` effects and for any further ones, then returns the trial and starts an empty one.
-    pub(in crate::probe) async fn take_settled_trial(&mut self, expected: u64) -> Trial {
-        self.count_until_effects_reach(expected).await;
-        self.count_until_steady().await;
-        mem::take(&mut self.current_trial)
-    }
-
-    /// Tests the count itself: a new operation, sent once, must show as exactly one effect.
-    pub(in crate::probe) async fn verify_count_rises(&mut self) {
-        // A service may refuse this payload under any new key, for example because an e-mail address must be unique.
-        // Such a service cannot be asked for another effect.
-        if !self.has_reliable_count() || !self.observations.accepts_new_operations() {
-            return;
-        }
-        self.send(Role::Control, &self.target.template.new_request()).await;
-        let trial = self.take_settled_trial(1).await;
-        if self.has_reliable_count() {
-            match self.observations.counted_effects(&trial) {
-                Some(1) => {}
-                Some(0) | None => self.observations.count_reliability = CountReliability::StoppedRising,
-                Some(_) => self.observations.count_reliability = CountReliability::Noisy,
-            }
-        }
-        self.observations.unjudged_trials.push(trial);
-    }
-
-    /// Stays idle briefly. If the count moves meanwhile, effects cannot be attributed to trials.
-    pub(in crate::probe) async fn verify_count_stays_still(&mut self) {
-        if self.has_reliable_count() {
-            self.stay_idle(IDLE_WAIT + 2 * self.meter.longest_lag).await;
-        }
-    }
-
-    /// Sends nothing for the time `wait`, and marks the count as noisy if it changes meanwhile.
-    pub(in crate::probe) async fn stay_idle(&mut self, wait: Duration) {
-        sleep(wait).await;
-        if !self.has_reliable_count() {
-            return;
-        }
-
-        let before = self.meter.last_count;
-        let has_new_count = self.refresh_last_count().await.is_ok();
-        if has_new_count && before.is_some() && self.meter.last_count != before {
-            self.observations.count_reliability = CountReliability::Noisy;
         }
     }
 
@@ -231,33 +150,11 @@ impl Runner<'_> {
         } else {
             Duration::ZERO
         };
-        Some(Pace { response_time: self.observations.response_time_estimate, counting_time })
+        Some(Pace { response_time: self.observations.shortest_response_time, counting_time })
     }
 
     fn quiet_time(&self) -> Duration {
         self.target.options.settle.map_or(POLL_INTERVAL + 2 * self.meter.longest_lag, std_duration)
-    }
-
-    pub(in crate::probe) async fn reset_other_users_baseline(&mut self) {
-        self.meter.other_users_baseline = self.count_as_other_user().await;
-    }
-
-    /// `None` if either count is unavailable, or if the count fell.
-    pub(in crate::probe) async fn other_users_increase_since_baseline(&self) -> Option<u64> {
-        let count = self.count_as_other_user().await?;
-        count.checked_sub(self.meter.other_users_baseline?)
-    }
-
-    /// The count as `--other-user` sees it, because each user may see only their own effects.
-    /// `None` if it fails, or if the count is not a request with the main user's credentials.
-    async fn count_as_other_user(&self) -> Option<u64> {
-        let Some(CountSource::HttpOrCommand(counter)) = &self.target.count_source else { return None };
-        let is_http_request = self.target.options.count.is_some();
-        let has_separate_headers = !self.target.options.count_headers.is_empty();
-        if !is_http_request || has_separate_headers {
-            return None;
-        }
-        counter.count_as(&self.target.other_user_headers).await.ok()
     }
 
     /// Reads the count into `last_count`, without attributing the change to a request.

@@ -40,7 +40,7 @@ impl Runner<'_> {
             return;
         }
 
-        let time_limit = SHRINK_TIME + SHRINK_RESPONSE_TIMES * self.observations.response_time_estimate;
+        let time_limit = SHRINK_TIME + SHRINK_RESPONSE_TIMES * self.observations.shortest_response_time;
         if self.other_check_found(defect) {
             // For example, plain retries work, but the check with concurrent requests has found a duplicate too. A
             // short history then adds less, so it gets half the time.

@@ -10,7 +10,7 @@
 //! response was a success.
 
 use super::Diagnosis;
-use super::experiments::RepeatPattern;
+use super::repeat_pattern::RepeatPattern;
 use crate::probe::Check;
 use crate::probe::judge::{Cause, Defect};
 use crate::probe::trial::Exchange;
@@ -79,6 +79,6 @@ impl Diagnosis<'_> {
     fn different_payloads_got_same_order(&self) -> bool {
         let [book_trial, lamp_trial, ..] = self.observations.trials_of(Check::ChangedBody) else { return false };
         let responses = book_trial.first().success().zip(lamp_trial.first().success());
-        responses.is_some_and(|(book, lamp)| lamp.has_same_ids(book))
+        responses.is_some_and(|(book, lamp)| lamp.agrees_on_all_ids(book))
     }
 }

@@ -4,11 +4,8 @@
 //! order 1 too, the service has replayed. If he gets 403, he may simply not be allowed to order. So a *control* sends
 //! his request under a fresh key, which shows how the service responds when it does carry it out.
 //!
-//! `self.trial` holds the requests under K, so `self.trial.last()` is Bob's request. `self.counted_effects` counts
-//! their effects, and is `None` without a reliable `--count`. A service may hide Bob's orders from Ann, so the probe
-//! also reads the *other user's count*, with Bob's credentials.
-//!
-//! The comments use Ann and Bob throughout, but the same rules apply to a changed body or endpoint.
+//! An evident replay, such as one with `Idempotent-Replayed`, settles the question at once. Otherwise the count of
+//! effects decides, and the responses are the last resort. The same rules apply to a changed body or endpoint.
 
 use crate::probe::Check;
 use crate::probe::comparison::ResultRelation;
@@ -17,8 +14,8 @@ use crate::probe::reply::Reply;
 use crate::probe::trial::Trial;
 
 /// How the service handled the second request of a trial.
-#[derive(PartialEq, Eq)]
 pub(super) enum Handling {
+    /// This includes an error that quotes the original response.
     Replayed,
     Executed,
     Refused,
@@ -62,23 +59,17 @@ impl Judge<'_> {
             return Ok(Handling::Replayed);
         }
 
-        // Only the responses are left. Equal ones show a replay, unless the control got the same, as with a service
-        // that always says `{"ok": true}`.
-        let are_readable = second_reply.is_readable() && control_reply.is_readable();
-        if are_readable && second_reply.has_same_content(original) && !control_reply.has_same_content(original) {
-            Ok(Handling::Replayed)
-        } else if are_readable && self.is_new_result(second_reply, original, control_reply) {
-            Ok(Handling::Executed)
-        } else {
-            Err(unknown(format!("the response could be a replay or a new result; pass a --count that covers {option}")))
-        }
+        self.handling_shown_by_responses(second_reply, original, control_reply).ok_or_else(|| {
+            unknown(format!("the response could be a replay or a new result; pass a --count that covers {option}"))
+        })
     }
 
     const fn has_reliable_count(&self) -> bool {
         self.counted_effects.is_some()
     }
 
-    /// Whether Bob's request raised either Ann's count or his own.
+    /// Whether Bob's request raised either Ann's count or his own. A service may hide Bob's orders from Ann, so the
+    /// probe also counts with his credentials.
     fn count_shows_second_effect(&self) -> bool {
         self.counted_more_than(1) || (self.has_reliable_count() && raised_other_users_count(self.trial))
     }
@@ -131,33 +122,42 @@ impl Judge<'_> {
         }
     }
 
-    /// Whether Bob's `reply` describes an order of his own.
-    fn is_new_result(&self, reply: &Reply, original: &Reply, control_reply: &Reply) -> bool {
-        // A new order looks like the control's order, as "201, order 2" looks like "201, order 3".
-        if !reply.is_same_kind_as(control_reply) {
-            return false;
+    /// Compares Bob's successful `reply` with Ann's and the control's. `None` if that leaves the question open.
+    fn handling_shown_by_responses(&self, reply: &Reply, original: &Reply, control_reply: &Reply) -> Option<Handling> {
+        if !reply.is_readable() || !control_reply.is_readable() {
+            return None;
         }
-        match self.comparison.compare_results(reply, original) {
+        // Bob got Ann's response, apart from timestamps and trace ids. That shows a replay unless the control got it
+        // too, as with a service that always says `{"ok": true}`.
+        if reply.has_same_content(original) && !control_reply.has_same_content(original) {
+            return Some(Handling::Replayed);
+        }
+
+        // A new order must look like the control's order, as "201, order 2" looks like "201, order 3".
+        if !reply.is_same_kind_as(control_reply) {
+            return None;
+        }
+        let is_new_order = match self.comparison.compare_results(reply, original) {
             ResultRelation::ProbablySame => false,
             ResultRelation::Different => true,
             ResultRelation::Unclear => differs_in_shape_or_words(reply, original),
-        }
+        };
+        is_new_order.then_some(Handling::Executed)
     }
 }
 
-/// Whether two responses differ by more than a replay could. This is the last resort, if no field shows whether they
-/// describe the same order.
+/// Whether two responses differ by more than a replay could.
 fn differs_in_shape_or_words(reply: &Reply, original: &Reply) -> bool {
-    // The JSON paths differ, as in `{"sent": true}` and `{"queued": true}`.
-    if !reply.fields.has_same_paths(&original.fields) {
+    // For example, `{"sent": true}` and `{"queued": true}`.
+    if !reply.fields.has_same_shape(&original.fields) {
         return true;
     }
-    // A replay may have a new id that belongs to the response and not to the order. It may also have a new number, as
-    // in "Sent at 12" after "Sent at 11".
+    // A replay may have a new id that belongs to the response and not to the order. Its text may also differ in
+    // numbers alone, as in "Sent at 12" after "Sent at 11".
     if reply.has_different_id_or_number(original) {
         return false;
     }
-    // Any other change counts, such as "Sent to Bob" after "Sent to Ann".
+    // Any other change counts, such as "Sent to Bob at 12" after "Sent to Ann at 11".
     !reply.has_same_content(original)
 }
 

@@ -8,6 +8,7 @@
 //! |---|---|---|---|
 //! | 400 | (not sent) | 0 | Pass: a key is required. |
 //! | Order 7 | Order 8 | 2 | Pass: a key is optional. |
+//! | Order 7 | Order 8 | 1 | Unknown if the count includes lamps, and otherwise a pass |
 //! | Order 7 | Order 7 | 1 | Fail: the lamp was lost. |
 //! | Order 7 | 409 | 1 | Warning: the lamp was refused, but the client knows that. |
 //!
@@ -79,15 +80,19 @@ impl Judge<'_> {
         // This returns early if the evidence is unclear, or if the lamp got an error and still took effect.
         let lamp_handling = self.handling_of_second(book_reply, "--other-data", control)?;
         Ok(match lamp_handling {
-            Handling::Executed if self.counted_effects == Some(0) => unknown(SUCCESS_NOT_COUNTED),
-            Handling::Executed => pass(BOTH_KEYLESS_RAN),
+            // Only the responses show that the lamp ran. Either there is no count, or it leaves out lamps, because the
+            // control did not raise it either. A count should still show the book.
+            Handling::Executed => match self.counted_effects {
+                Some(0) => unknown(SUCCESS_NOT_COUNTED),
+                Some(1..) | None => pass(BOTH_KEYLESS_RAN),
+            },
             Handling::Replayed => self.judge_apparent_replay(book_reply),
             Handling::Refused | Handling::Failed => self.judge_unsuccessful_lamp(),
         })
     }
 
-    /// The lamp seems to have got a replay. For example, a header says so, or the lamp succeeded but fewer than two
-    /// effects were counted. That usually means that the lamp was lost, but there are two innocent explanations.
+    /// The lamp seems to have got a replay. For example, a header says so, or a count that includes lamps shows fewer
+    /// than two effects. That usually means that the lamp was lost, but there are two innocent explanations.
     fn judge_apparent_replay(&self, book_reply: &Reply) -> Finding {
         let lamp = self.trial.last();
 

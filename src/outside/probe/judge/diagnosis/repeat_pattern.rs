@@ -1,0 +1,124 @@
+//! The probe has found a duplicate. Does the service recognise the repeats of a completed request at all?
+//!
+//! The *diagnosis trial* completes a request, which makes order 1. It repeats that request as simultaneous *copies*,
+//! and then as *retries*, one after another. A repeat *runs* if the service executes its handler again.
+//!
+//! | Orders that the copies get | Orders that the retries get | Pattern |
+//! |---|---|---|
+//! | 1, 1 | 1, 1, 1 | `NoneRuns` |
+//! | 2, 2 | 2, 2, 2 | `KeyLostOnce` |
+//! | 1, 1 | 2, 2, 2 | `KeyLostOnce` |
+//! | 2, 1 | 1, 2, 1 | `OncePerWorker` |
+//! | 1, 1 | 2, 1, 2 | `OncePerWorker` |
+//! | 1, 1 | 2, 2, 3 | `KeyLostRepeatedly` |
+//! | 2, and a 409 | 3, 4, 5 | `AllRunUnlessLocked` |
+//! | 2, 3 | 4, 5, 6 | `AllRun` |
+
+use super::handler_runs::{are_probably_different, count_handler_runs};
+use crate::probe::comparison::{ResponseComparison, ResultRelation};
+use crate::probe::observations::Observations;
+use crate::probe::reply::Reply;
+use crate::probe::trial::{Exchange, Role, Trial};
+
+/// Which repeats of a completed request ran.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum RepeatPattern {
+    /// The service recognises every repeat.
+    NoneRuns,
+    /// The service has several worker processes, and each knows only the keys that it has seen itself.
+    OncePerWorker,
+    /// The service forgot the key, but nothing shows that it keeps doing so.
+    KeyLostOnce,
+    /// The service forgets the key again and again, as when each replay deletes it.
+    KeyLostRepeatedly,
+    /// The service locks the key while a request runs, and forgets it afterwards.
+    AllRunUnlessLocked,
+    /// The service ignores the key.
+    AllRun,
+}
+
+/// `None` if the trial is missing, or cannot show which repeats ran.
+pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPattern> {
+    let trial = observations.diagnosis_trial.as_ref()?;
+    let retries_sent = trial.with_role(Role::Retry).count() as u64;
+    if trial.problem.is_some() || retries_sent == 0 {
+        return None;
+    }
+
+    // Without a count, the responses must tell a run from a replay. `{"ok": true}` every time does not.
+    // `learn_comparison` finds out which fields of a response identify a result.
+    let comparison = observations.learn_comparison();
+    let has_count = observations.counted_effects(trial).is_some();
+    let shows_which_ran =
+        has_count || comparison.can_tell_results_apart() || any_result_differs_from_first(trial, &comparison);
+    if !shows_which_ran {
+        return None;
+    }
+
+    let copies_that_ran = count_handler_runs(trial, observations, |exchange| exchange.role == Role::Copy);
+    let retries_that_ran = count_handler_runs(trial, observations, |exchange| exchange.role == Role::Retry);
+
+    if copies_that_ran == 0 && retries_that_ran == 0 {
+        return Some(RepeatPattern::NoneRuns);
+    }
+
+    // A single key store holds only the latest order. If an older order survives, there seem to be several stores.
+    let is_any_retry_recognised = retries_that_ran < retries_sent;
+    let older_order_survives = if retries_that_ran == 0 {
+        // Only copies ran. Their sequence is unknown, so any repeat that may have got order 1 counts, even a copy.
+        !is_first_result_replaced(trial, &comparison)
+    } else {
+        is_any_retry_recognised && replays_older_result(trial, &comparison)
+    };
+
+    Some(if older_order_survives {
+        RepeatPattern::OncePerWorker
+    } else if retries_that_ran <= 1 {
+        RepeatPattern::KeyLostOnce
+    } else if is_any_retry_recognised {
+        RepeatPattern::KeyLostRepeatedly
+    } else if trial.with_role(Role::Copy).any(|copy| copy.is_refused_with(409)) {
+        RepeatPattern::AllRunUnlessLocked
+    } else {
+        RepeatPattern::AllRun
+    })
+}
+
+fn any_result_differs_from_first(trial: &Trial, comparison: &ResponseComparison) -> bool {
+    trial
+        .first()
+        .success()
+        .is_some_and(|first| trial.successes().any(|reply| are_probably_different(comparison, reply, first)))
+}
+
+/// Whether every repeat got a result that clearly differs from the first. A probable difference is not enough, because
+/// even a replay may differ a little. A copy that was told to come back later has no result, and is skipped.
+fn is_first_result_replaced(trial: &Trial, comparison: &ResponseComparison) -> bool {
+    let Some((first, repeats)) = trial.exchanges.split_first() else { return false };
+    let is_deferred_copy = |repeat: &Exchange| repeat.role == Role::Copy && repeat.is_retry_later_error();
+    repeats.iter().filter(|repeat| !is_deferred_copy(repeat)).all(|repeat| {
+        let (Some(reply), Some(original)) = (repeat.success(), first.success()) else { return false };
+        comparison.compare_results(reply, original) == ResultRelation::Different
+    })
+}
+
+/// Whether a result was replayed after a later one had been made.
+fn replays_older_result(trial: &Trial, comparison: &ResponseComparison) -> bool {
+    let results: Vec<(&Exchange, &Reply)> =
+        trial.exchanges.iter().filter_map(|exchange| Some((exchange, exchange.success()?))).collect();
+
+    // Look for three requests, one after another, with the results A, B and A.
+    for (first, result) in &results {
+        for (second, other_result) in &results {
+            if second.sent_at < first.ended_at || !are_probably_different(comparison, other_result, result) {
+                continue;
+            }
+            if results.iter().any(|(third, again)| {
+                third.sent_at >= second.ended_at && !are_probably_different(comparison, again, result)
+            }) {
+                return true;
+            }
+        }
+    }
+    false
+}
