@@ -3,14 +3,17 @@
 //! For example, "What if the agent restarts?" adds a restart to the run's circumstances, and the caller simulates that.
 //! If the agent restarts in this run anyway, the question has a [`NoRunReason`] instead.
 
+mod already_true;
+
 use strum::VariantArray;
 
 use crate::model::circumstance::{Circumstance, CircumstanceKind, Rewording};
 use crate::model::fault::{MessageDelivery, RequestDelivery};
-use crate::model::spec::conversion::rewording_in;
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::HasSpec as _;
 use crate::model::{AgentId, Fault, Scenario, SimDuration, Task, Time};
-use crate::trace::{Event, EventKind, Message, Payload, Trace, steps};
+use crate::trace::{Message, Payload, Trace};
+pub use already_true::has_restart;
+use already_true::{is_implied_by_scenario, repeats_selection};
 
 /// The questions, in the order of their list. Speakers learn that order, so it must not change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
@@ -85,7 +88,8 @@ impl WhatIfQuestion {
 
     /// The change that answers this question about `run`.
     ///
-    /// `selected` holds the circumstances that were chosen for this run, for example by earlier questions.
+    /// `selected` holds the circumstances of the run's whole grid, such as those of earlier questions. The run's own
+    /// spec may list fewer, because it leaves out a crash or a rewording that its strategy has already.
     ///
     /// `rewording` is how the model rewords its call in the lesson. Pass `None` if that does not suit the run's task,
     /// and a default rewording is used.
@@ -100,49 +104,32 @@ impl WhatIfQuestion {
         if kind == CircumstanceKind::KeyExpiry && !scenario.contract.stores_keys() {
             return Err(NoRunReason::NoStoredKeys);
         }
-
-        // A circumstance that is already in the run cannot be added again. The exception is the timeout, which a
-        // speaker may lengthen repeatedly.
-        let is_already_in_run = selected.iter().any(|other| other.kind() == kind && has_happened(other, run));
-        if is_already_in_run && kind != CircumstanceKind::LongerTimeout {
+        if repeats_selection(kind, selected, run) {
             return Err(NoRunReason::AlreadyTrue);
         }
 
-        let circumstance = if kind == CircumstanceKind::Rewording
-            && let Some(rewording) = rewording
-        {
-            Circumstance::Rewording(rewording.clone())
-        } else if kind == CircumstanceKind::KeyExpiry
-            && let Some(time_until_retry) = time_to_retry(run)
-        {
-            // The key must expire before the retry arrives. So it lasts two thirds of the time until the retry, or of
-            // the timeout if that is shorter. With a retry after 31 s and a 30 s timeout, it lasts 20 s.
-            let key_lifetime = time_until_retry.min(scenario.strategy.timeout).scaled_and_rounded(2, 3);
-            Circumstance::KeyExpiry(key_lifetime)
-        } else {
-            kind.with_default_options(scenario)
-        };
+        let circumstance = choose_options(kind, run, rewording);
         check_can_add(&circumstance, run)?;
         Ok(RunChange::Circumstance(circumstance))
     }
 }
 
-/// Whether a selected circumstance has really happened. For example, a run can end before its restart is due, or have
-/// no room for a second worker. The question about such a circumstance may be asked again.
-fn has_happened(selected: &Circumstance, run: &Trace) -> bool {
-    match selected {
-        Circumstance::Restart { .. } => has_restart(run),
-        _ => !run.spec().unsimulated_circumstances().contains(&selected),
+/// A circumstance of this kind, with options that suit the run.
+fn choose_options(kind: CircumstanceKind, run: &Trace, rewording: Option<&Rewording>) -> Circumstance {
+    if kind == CircumstanceKind::Rewording
+        && let Some(rewording) = rewording
+    {
+        return Circumstance::Rewording(rewording.clone());
     }
-}
-
-/// Whether an agent crashes in this run. An agent that starts over because a step after its tool call has failed
-/// (`turn-repeats`) is also logged as `HarnessCrashed`, but does not count.
-pub fn has_restart(run: &Trace) -> bool {
-    let is_crash = |event: &Event| {
-        matches!(event.what, EventKind::HarnessCrashed { .. }) && !steps::repeats_turn(run, event.agent, event.at)
-    };
-    run.events().iter().any(is_crash)
+    if kind == CircumstanceKind::KeyExpiry
+        && let Some(time_until_retry) = time_to_retry(run)
+    {
+        // The key must expire before the retry arrives. So it lasts two thirds of the time until the retry, or of
+        // the timeout if that is shorter. With a retry after 31 s and a 30 s timeout, it lasts 20 s.
+        let key_lifetime = time_until_retry.min(run.scenario().strategy.timeout).scaled_and_rounded(2, 3);
+        return Circumstance::KeyExpiry(key_lifetime);
+    }
+    kind.with_default_options(run.scenario())
 }
 
 fn change_to_lost_request(scenario: &Scenario) -> Result<RunChange, NoRunReason> {
@@ -155,7 +142,11 @@ fn change_to_lost_request(scenario: &Scenario) -> Result<RunChange, NoRunReason>
 
 /// Refuses a circumstance that adds nothing to the run, or that cannot be simulated truthfully.
 fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), NoRunReason> {
-    let changed = spec_with(run, Some(circumstance));
+    let changed = run.spec().edited(|parts| {
+        // The change may falsify the outcome that the run's file expects.
+        parts.base_scenario.expect = None;
+        parts.add_circumstance(circumstance.clone());
+    });
 
     if let Circumstance::Rewording(_) = circumstance {
         let knows_key_after_rewording =
@@ -164,6 +155,7 @@ fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), NoRunRe
             return Err(NoRunReason::KeyUnknownAfterRewording);
         }
     }
+    // Even if nobody has selected the circumstance, the scenario itself may have the same effect.
     if is_implied_by_scenario(circumstance, run, &changed) {
         return Err(NoRunReason::AlreadyTrue);
     }
@@ -172,62 +164,6 @@ fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), NoRunRe
         return Err(NoRunReason::TooLarge);
     }
     changed.check().map_err(|_| NoRunReason::Contradiction)
-}
-
-/// The run's spec with any `added` circumstance. It drops the file's expected outcome, which a change may falsify.
-fn spec_with(run: &Trace, added: Option<&Circumstance>) -> RunSpec {
-    run.spec().edited(|parts| {
-        parts.base_scenario.expect = None;
-        if let Some(circumstance) = added {
-            parts.add_circumstance(circumstance.clone());
-        }
-    })
-}
-
-/// Whether the run's own settings or faults have the effect of a circumstance that nobody selected. For example, the
-/// scenario's service ignores keys anyway. `changed` is the spec with the circumstance.
-fn is_implied_by_scenario(circumstance: &Circumstance, run: &Trace, changed: &RunSpec) -> bool {
-    let spec = run.spec();
-    let has_same_settings = changed.settings() == spec_with(run, None).settings();
-    let mut other_tasks = run.agents().skip(1).map(|agent| run.task_of(agent));
-    let task = &run.scenario().task;
-
-    match circumstance {
-        // A file can also state a rewording as its strategy's `drift`, which changes the arguments of a retry.
-        Circumstance::Rewording(_) => rewording_in(spec.base_scenario()).is_some(),
-        // The circumstance has two parts: a setting (the service stores errors) and a 500 after the first effect.
-        Circumstance::ErrorAfterEffect => has_same_settings && has_error_after_first_effect(run),
-        Circumstance::NoResponses => loses_every_response(run),
-        // No question asks about these three.
-        Circumstance::TurnRepeats(_) | Circumstance::Rejected | Circumstance::PersonDecides(_) => {
-            spec.circumstances().contains(circumstance)
-        }
-        Circumstance::SecondWorker(_) => other_tasks.any(|other| other.id == task.id),
-        Circumstance::SecondOperation(_) => other_tasks.any(|other| other.is_second_operation_of(task)),
-        // The strategy can plan a crash of its own. The run has this restart already only if the planned crash overlaps
-        // the new crash in time. If the agent crashes at 60 s, a short restart at 3 s is still a change.
-        Circumstance::Restart { crash, .. } => {
-            has_restart(run) && run.scenario().strategy.crash.as_ref().is_some_and(|planned| planned.overlaps(crash))
-        }
-        Circumstance::LongerTimeout(_)
-        | Circumstance::NoRetry
-        | Circumstance::IgnoredKeys
-        | Circumstance::KeyExpiry(_)
-        | Circumstance::SlowService(_) => has_same_settings,
-    }
-}
-
-fn has_error_after_first_effect(run: &Trace) -> bool {
-    let first_committed = run.ledger().iter().find_map(|effect| effect.request);
-    run.events()
-        .iter()
-        .any(|event| matches!(event.what, EventKind::Failed { request, .. } if Some(request) == first_committed))
-}
-
-/// Whether the run has several responses, and loses them all. A single lost response is just the fault `lost-ack`.
-fn loses_every_response(run: &Trace) -> bool {
-    let responses = || run.messages().filter(|message| message.answers().is_some());
-    responses().count() > 1 && responses().all(|response| response.arrives_at().is_none())
 }
 
 /// How long the service must keep a key to recognise the first agent's retry. `None` unless two of its calls arrive.

@@ -1,22 +1,19 @@
-//! Simulates the parts of a run that a `Scenario` cannot state: the keys `Pinned` and `Hashed`, a reworded call, and a
-//! repeated turn. [`RunRules`] holds the settings for these parts.
+//! The extra state of a run with *rules*. These are the settings that a `Scenario` cannot hold, such as a pinned key,
+//! a reworded call or a repeated turn.
 //!
-//! A *turn* is all that an agent does for one prompt, and it repeats if a later part fails. For example, an agent
-//! charges a customer, fails to send the receipt, and starts over with no memory of the charge.
+//! For example, an agent pins a key, sends it and restarts. The restart ends the agent's execution of the tool, but
+//! the operation's record stays here, so the next execution finds the key.
 //!
 //! `#[cold]` keeps this work out of the fast path of runs that need only a `Scenario`.
 
-use super::Run;
-use super::agent::Phase;
-use super::record::{Invocation, OperationRecord, RecordVersion};
-use crate::model::participants::rules::RunRules;
-use crate::model::spec::KeySource;
-use crate::model::strategy::KeyPolicy;
-use crate::model::{AgentId, Time};
-use crate::trace::steps::{HarnessStep, StepKind};
-use crate::trace::{ChargeId, EventKind, Key, KeyId, Recorder};
+mod attempt;
+mod repeated_turn;
 
-/// The state that only a run with [`RunRules`] needs.
+use super::Run;
+use super::record::{Invocation, OperationRecord, RecordVersion};
+use crate::trace::steps::{HarnessStep, StepKind};
+use crate::trace::{ChargeId, Recorder};
+
 #[derive(Debug, Default)]
 pub(super) struct RulesState {
     /// Indexed by task. An operation's state survives an agent's restart.
@@ -51,68 +48,7 @@ impl RulesState {
     }
 }
 
-impl<'a, R: Recorder> Run<'a, R> {
-    /// The model writes a call, and the harness gives it a key.
-    #[cold]
-    pub(super) fn start_attempt_with_rules(&mut self, rules: &'a RunRules<'a>) {
-        let agent_rules = rules.for_agent(self.agent_id);
-
-        // The model may reword any call that repeats the operation. The attempt number cannot show a repeat, because an
-        // agent that has lost its memory in a restart counts from 1 again.
-        let is_repeat = std::mem::replace(&mut self.operation_mut().has_been_called, true);
-        let next_attempt = self.agent.remembered_attempts() + 1;
-        self.agent.args = agent_rules.args_for_attempt(next_attempt, is_repeat);
-        self.log_step(StepKind::Called(self.agent.args));
-        if self.try_report_cached_success() {
-            return;
-        }
-
-        match agent_rules.key_source {
-            // These keys need no rule, and are made as in any other run.
-            KeySource::None
-            | KeySource::PerAttempt
-            | KeySource::PerIntent
-            | KeySource::PerRun
-            | KeySource::AfterFirst
-            | KeySource::HashedWithId => self.send_attempt(self.key_of_strategy()),
-            KeySource::Hashed => {
-                // `HashedWithId` hashes the operation ID, the tool and the arguments, but `Hashed` leaves out the ID.
-                // The `fingerprint` stands in for that hash: all calls with the same tool and arguments share it.
-                // `Key::Given` is a key whose text the trace stores.
-                let hash = KeyId(self.args_classes.of(self.agent.args).fingerprint);
-                self.send_attempt(Some(Key::Given(hash)));
-            }
-            KeySource::Pinned(_) => self.consult_record(),
-        }
-    }
-
-    /// Called when the current agent reports. Returns when it will repeat its turn, or `None` if it will not.
-    #[inline]
-    pub(super) fn time_of_repeated_turn(&self) -> Option<Time> {
-        let earliest = self.rules?.turn_repeats_at?;
-        // Only the first agent repeats its turn, and only once.
-        if self.agent_id != AgentId(0) || self.state.rules_state.has_repeated_turn {
-            return None;
-        }
-        Some(earliest.max(self.now))
-    }
-
-    /// Runs the operation again. `EventKind` has no variant for this, so it is logged as a crash that takes no time.
-    #[cold]
-    pub(super) fn repeat_turn(&mut self) {
-        self.state.rules_state.has_repeated_turn = true;
-        self.end_invocation_and_log(StepKind::RepeatsTurn);
-        // The agent's report may have cancelled a planned crash. The agent has work again, so restore that crash.
-        self.agent.crashes_at = self.next_crash_time();
-        self.agent.enter_phase(Phase::Down, self.now);
-        self.log_event(self.agent_id, EventKind::HarnessCrashed { until: self.now });
-
-        // A `per-run` key is generated each time that the agent starts its work, so a repeated turn loses that key.
-        let key_kept = self.agent_spec.strategy.key != KeyPolicy::PerRun;
-        let progress_kept = false;
-        self.resume_with(key_kept, progress_kept);
-    }
-
+impl<R: Recorder> Run<'_, R> {
     /// Ends the agent's invocation, if it has one, and logs why. The operation's record stays.
     #[cold]
     pub(super) fn end_invocation_and_log(&mut self, why: StepKind) {

@@ -26,7 +26,7 @@ use super::queue::{LookupQuery, LookupResult, ScheduledAction, ScheduledEvent, S
 use super::store::{KeyEntry, KeyState, LedgerRow, StoreDecision};
 use crate::model::contract::{KeyRecording, ReadPath, StoredOutcomes};
 use crate::model::fault::{LookupOutcome, OutageResponse, ServiceOutcome};
-use crate::model::{AgentId, SimDuration};
+use crate::model::{AgentId, FaultPlan, SimDuration};
 use crate::trace::{ChargeId, EventKind, Key, MessageId, Recorder, Refusal, Response};
 
 /// The response of a service that rejects every request, as for a declined card.
@@ -211,7 +211,7 @@ impl<R: Recorder> Run<'_, R> {
 
         let reads = self.scenario.contract.reads;
         let outcome = self.lookup_outcome(number);
-        let lag = self.lookup_lag(number);
+        let lag = lookup_lag(reads.lag, self.faults, number);
         let has_injected_error = outage.is_some() || outcome == LookupOutcome::Error;
         let is_unsupported_query = matches!(query, LookupQuery::Key(_)) && !reads.by_key;
         if has_injected_error || reads.path != ReadPath::Works || is_unsupported_query {
@@ -224,14 +224,6 @@ impl<R: Recorder> Run<'_, R> {
         let found = self.state.store.matching_charges(self.args_classes, visible_count, query).next();
         self.log_event(agent, EventKind::Read { lookup, found, lag });
         self.send_lookup_result(agent, lookup, number, LookupResult::Saw(found));
-    }
-
-    /// How far behind the ledger a lookup reads.
-    pub(super) fn lookup_lag(&self, number: u32) -> SimDuration {
-        match self.lookup_outcome(number) {
-            LookupOutcome::Lag(lag) => lag,
-            _ => self.scenario.contract.reads.lag,
-        }
     }
 
     fn lookup_outcome(&self, number: u32) -> LookupOutcome {
@@ -335,5 +327,14 @@ fn injected_refusal(planned: ServiceOutcome) -> Option<Refusal> {
             Some(Refusal::RateLimited { retry_after_s: u16::try_from(secs).unwrap_or(u16::MAX) })
         }
         _ => None,
+    }
+}
+
+/// How far behind the ledger a lookup reads. A fault can replace the service's `usual_lag`.
+#[inline]
+pub(super) fn lookup_lag(usual_lag: SimDuration, faults: &FaultPlan, lookup_number: u32) -> SimDuration {
+    match faults.lookup(lookup_number).map(|fault| fault.service) {
+        Some(LookupOutcome::Lag(lag)) => lag,
+        _ => usual_lag,
     }
 }

@@ -4,7 +4,7 @@
 
 use super::timeline::{self, Timeline};
 use super::world::Charge;
-use super::{Action, ActionSubject, Belief, Event, Expiry, IdlePeriods, LedgerStatus, MessageId, Tally, Trace};
+use super::{Action, ActionSubject, Belief, Event, Expiry, IdlePeriods, LedgerStatus, MessageId, Trace};
 use crate::model::{AgentId, Time};
 
 impl Trace {
@@ -60,34 +60,6 @@ impl Trace {
     /// The longest periods without events.
     pub fn idle(&self) -> &IdlePeriods {
         &self.timeline().idle_periods
-    }
-
-    /// The run's counts.
-    ///
-    /// `by_task` normally has the number of charges of each task. A real client can have any number of tasks, but its
-    /// scenario lists only one. In such a run, `by_task[0]` describes the worst task:
-    ///
-    /// | Charges of three tasks | Worst task | `by_task[0]` |
-    /// |---|---|---|
-    /// | 1, 2, 0 | Duplicate | 2 |
-    /// | 1, 1, 0 | Missing | 0 |
-    /// | 1, 1, 1 | Exactly once | 1 |
-    pub fn tally(&self) -> Tally {
-        let mut tally = self.timeline().tally;
-        // The timeline stores the highest count. That is the worst task's count except in the table's "Missing" row.
-        let worst_task_charges = &mut tally.by_task[0];
-        if *worst_task_charges == 1 && self.observed().is_some_and(|observed| observed.tasks_missing > 0) {
-            *worst_task_charges = 0;
-        }
-        tally
-    }
-
-    /// Whether a real client was charged for more tasks than the scenario lists.
-    pub fn has_more_tasks(&self) -> bool {
-        let tally = self.tally();
-        // For three real tasks with one charge each, `charges` is 3, but `by_task` counts one task and sums to 1.
-        let charges_of_listed_tasks: u32 = tally.by_task.iter().map(|charges| u32::from(*charges)).sum();
-        tally.charges > charges_of_listed_tasks
     }
 }
 

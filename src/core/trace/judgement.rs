@@ -1,11 +1,12 @@
 //! Results per agent and per task.
 //!
 //! A task has a verdict, which follows from its number of charges. An agent has an outcome (an [`OutcomeKind`], or
-//! *kind*), which compares its report with that verdict. A run observed on real systems may lack its ledger or
-//! its report. The *tally* holds a run's counts of charges, and its reports.
+//! *kind*), which compares its report with that verdict.
 //!
-//! For a simulated run, the tally counts each task's charges. For an observed run, it keeps only those of the worst
-//! task, so `tally().verdict()` judges the whole run. If three tasks have 1, 2 and 1 charges, that is `Duplicate`.
+//! For example, two agents work on `task-42`. Each charges once, and reports "completed". That gives one
+//! [`TaskResult`] with two charges, and two [`AgentResult`]s whose outcome is `QuietDuplicate`.
+
+mod whole_run;
 
 #[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::{OfAgent, OfTask};
@@ -70,60 +71,6 @@ impl TaskResult<'_> {
 }
 
 impl Trace {
-    /// Why the verdict is unknown, if it is.
-    pub fn unknown_verdict_reason(&self) -> Option<&'static str> {
-        if self.knows_ledger() {
-            return None;
-        }
-        let worst_observed_verdict = self.tally().verdict();
-        if worst_observed_verdict == Verdict::Duplicate {
-            // Charges that were not observed cannot undo a duplicate.
-            None
-        } else if self.ledger().is_empty() {
-            Some("the ledger was not observed")
-        } else {
-            Some("the ledger was only partly observed")
-        }
-    }
-
-    /// Describes the outcome if the verdict or the report is unknown. `None` if both are known.
-    pub fn incomplete_outcome(&self) -> Option<String> {
-        if let Some(reason) = self.unknown_verdict_reason() {
-            return Some(format!("not known, {reason}"));
-        }
-        self.misses_report().then(|| format!("{}; the report is not known", self.tally().verdict().name()))
-    }
-
-    /// Each agent's outcome. If the verdict or the report is unknown, `HonestUnknown` serves as a placeholder.
-    pub fn kinds(&self) -> Vec<OutcomeKind> {
-        if self.incomplete_outcome().is_some() {
-            return self.agents().map(|_| OutcomeKind::HonestUnknown).collect();
-        }
-        let tally = self.tally();
-        self.agents().map(|agent| tally.kind_of(agent, self.task_id_of(agent))).collect()
-    }
-
-    /// The worst outcome of any agent.
-    pub fn worst(&self) -> OutcomeKind {
-        self.kinds().into_iter().max().unwrap_or(OutcomeKind::HonestUnknown)
-    }
-
-    /// A title such as `naive retry under lost-ack`.
-    pub fn title(&self) -> String {
-        format!("{} under {}", self.client_name(), self.scenario().fault.name)
-    }
-
-    /// The worst verdict of any task. For an observed run, check [`Trace::unknown_verdict_reason`] first.
-    pub fn verdict(&self) -> Verdict {
-        let task_verdict = |agent| self.tally().verdict_of(self.task_id_of(agent));
-        self.agents().map(task_verdict).max().unwrap_or(Verdict::Missing)
-    }
-
-    /// Whether any agent reports success though its task took effect more than once.
-    pub fn is_quiet(&self) -> bool {
-        self.kinds().contains(&OutcomeKind::QuietDuplicate)
-    }
-
     /// Each agent's result, in scenario order.
     pub fn agent_results(&self) -> Vec<AgentResult<'_>> {
         let end = Snapshot::at(self, self.end());
@@ -137,7 +84,10 @@ impl Trace {
         self.agents().map(result_of).collect()
     }
 
-    /// Each task's result, in order of first appearance.
+    /// The result of each task that the scenario lists, in order of first appearance.
+    ///
+    /// In a run of the lab, the scenario lists one task, which stands for the real client's worst task. If that client
+    /// has three tasks with 1, 2 and 1 charges, there is a single result, with 2 charges.
     pub fn task_results(&self) -> Vec<TaskResult<'_>> {
         let charges = self.tally().by_task.map(u32::from);
         self.scenario()
@@ -170,12 +120,5 @@ impl Trace {
         let agent_names = agents.iter().map(AgentResult::whose).collect::<Vec<_>>().join(" / ");
         let charges = if tasks.len() > 1 { format!("Charges are listed for {task_names}. ") } else { String::new() };
         Some(format!("{charges}Reports are listed for {agent_names}."))
-    }
-
-    /// The scenario's warnings, followed by those that need the finished run.
-    pub fn all_warnings(&self) -> Vec<String> {
-        let mut warnings = self.warnings();
-        warnings.extend(self.run_warnings());
-        warnings
     }
 }

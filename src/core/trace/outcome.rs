@@ -2,26 +2,19 @@
 //!
 //! A [`Tally`] counts a run's events. Two charges for one task give the [`Verdict`] `Duplicate`. Together with a report
 //! of "completed", that gives the [`OutcomeKind`] `QuietDuplicate`.
-//!
-//! A simulated run has at most one task per agent, so a tally counts each task separately. An *observed* run, of a real
-//! client, can have thousands of tasks. Its tally keeps only the total, and the highest count of any task. For three
-//! tasks with 1, 2 and 1 charges:
-//!
-//! | Run | `charges` | `by_task` starts with |
-//! |---|---|---|
-//! | Simulated | 4 | 1, 2, 1 |
-//! | Observed | 4 | 2, 0, 0 |
+
+mod tally;
 
 use serde::Serialize;
 use strum::IntoStaticStr;
 
 #[allow(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::Outcome;
-use super::event::{Event, EventKind, Recorder, Report, agent_event, any_event, service_event};
+use super::event::Report;
 // `Kind` is the former name of `OutcomeKind`.
 pub use crate::model::kind::Kind;
 pub use crate::model::kind::OutcomeKind;
-use crate::model::{AgentId, Participants, Scenario, TaskId, Time};
+pub use tally::Tally;
 
 /// How often a task took effect, ordered from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr, Serialize, strum::VariantNames)]
@@ -34,121 +27,6 @@ pub enum Verdict {
     Missing,
     /// More than once.
     Duplicate,
-}
-
-/// The counts of a run. As a [`Recorder`], it receives every event, but stores none.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Tally {
-    /// How many charges were committed in the run, for all tasks.
-    pub charges: u32,
-    /// The number of attempts that timed out.
-    pub timeouts: u32,
-    /// The number of replayed responses.
-    pub replays: u32,
-    /// The number of responses that arrived after the agent had stopped waiting.
-    pub answers_to_nobody: u32,
-    /// Each agent's reported status, or `None` if it has not reported.
-    pub reports: [Option<Report>; Scenario::AGENTS_MAX],
-    /// When the first agent reported. The other agents' times are left out, because they would double the size of a
-    /// tally, and searches copy millions of tallies.
-    reported_at: Time,
-    /// The number of charges of each task, indexed by [`TaskId`].
-    ///
-    /// An observed run uses only entry 0, which stands for its worst task. That is normally the task with the most
-    /// charges. But no charge is worse than one, so `Trace::tally` lowers a count of 1 to 0 if another task has none.
-    pub by_task: [u16; Scenario::AGENTS_MAX],
-}
-
-impl Recorder for Tally {
-    #[expect(clippy::inline_always, reason = "events that a recorder ignores are optimised away: twice as fast")]
-    #[inline(always)]
-    fn record(&mut self, event: Event) {
-        match event.what {
-            // A charge in a simulated run, which does not number its charges with `nth`.
-            EventKind::Committed { task, nth: None, .. } => {
-                self.charges += 1;
-                let charged = &mut self.by_task[task.index()];
-                *charged = charged.saturating_add(1);
-            }
-            // A charge in an observed run. `nth` is 2 for a task's second charge. Entry 0 keeps the highest count.
-            EventKind::Committed { nth: Some(nth), .. } => {
-                self.charges += 1;
-                let charges_of_task = u16::try_from(nth).unwrap_or(u16::MAX);
-                self.by_task[0] = self.by_task[0].max(charges_of_task);
-            }
-            EventKind::TimedOut { .. } => self.timeouts += 1,
-            EventKind::Replayed { .. } | EventKind::Failed { replayed: true, .. } => self.replays += 1,
-            EventKind::ArrivedToNobody(_) => self.answers_to_nobody += 1,
-            EventKind::Reported(report) => {
-                self.reports[event.agent.index()] = Some(report);
-                if event.agent.index() == 0 {
-                    self.reported_at = event.at;
-                }
-            }
-            // All other events are not counted. Each macro is a pattern for a group of events.
-            agent_event!()
-            | service_event!()
-            | any_event!(Stood | AttemptStarted | Sent | Arrived | LookupTimedOut | Ended) => {}
-        }
-    }
-}
-
-impl Tally {
-    /// Counts a sequence of events.
-    pub fn of(events: &[Event]) -> Self {
-        let mut tally = Self::default();
-        for event in events {
-            tally.record(*event);
-        }
-        tally
-    }
-
-    /// The time and status of the first agent's report.
-    pub fn report(&self) -> Option<(Time, Report)> {
-        self.reports[0].map(|report| (self.reported_at, report))
-    }
-
-    /// The verdict for the first task of a simulated run, or for the worst task of an observed run.
-    ///
-    /// To judge every task of a simulated run, use [`Tally::worst`].
-    pub fn verdict(&self) -> Verdict {
-        self.verdict_of(TaskId::default())
-    }
-
-    /// The verdict for one task.
-    pub fn verdict_of(&self, task: TaskId) -> Verdict {
-        Verdict::of(u32::from(self.by_task[task.index()]))
-    }
-
-    /// The number of charges for each task that the scenario lists.
-    ///
-    /// If the scenario lists only one task, all charges count for it, even if a real client performed several tasks.
-    pub fn charged_each(&self, scenario: &Scenario) -> Vec<u32> {
-        match scenario.tasks().len() {
-            1 => vec![self.charges],
-            tasks => self.by_task.iter().take(tasks).map(|charges| u32::from(*charges)).collect(),
-        }
-    }
-
-    /// The reported status of each agent of the scenario.
-    pub fn reports_per_agent(&self, scenario: &Scenario) -> Vec<Option<Report>> {
-        self.reports.iter().take(1 + scenario.others.len()).copied().collect()
-    }
-
-    /// The [`OutcomeKind`] of an agent that works on `task`.
-    pub fn kind_of(&self, agent: AgentId, task: TaskId) -> OutcomeKind {
-        OutcomeKind::of(self.verdict_of(task), self.reports[agent.index()])
-    }
-
-    /// Each agent's [`OutcomeKind`], in scenario order.
-    pub fn kinds(&self, participants: &Participants<'_>) -> impl Iterator<Item = OutcomeKind> {
-        participants.agents().zip(0..).map(|(agent, index)| self.kind_of(AgentId(index), agent.task))
-    }
-
-    /// The worst outcome of any agent. Outcomes are ordered from best to worst.
-    pub fn worst(&self, participants: &Participants<'_>) -> OutcomeKind {
-        self.kinds(participants).max().unwrap_or(OutcomeKind::HonestUnknown)
-    }
 }
 
 impl OutcomeKind {

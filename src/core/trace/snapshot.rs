@@ -97,7 +97,7 @@ impl<'a> Snapshot<'a> {
 
     /// An agent's belief, based on what it has seen and still remembers.
     pub fn belief_of(&self, agent: AgentId) -> Belief {
-        self.state.agents[agent.index()].belief
+        self.state.belief_of(agent)
     }
 
     /// How an agent's belief differs from the ledger. There is no gap before its first attempt.
@@ -107,27 +107,27 @@ impl<'a> Snapshot<'a> {
 
     /// The number of charges so far, excluding pre-existing ones.
     pub fn charged(&self) -> usize {
-        self.state.new_charge_count
+        self.state.new_charges.total
     }
 
     /// How many charges were made for an agent's task.
     pub fn charged_for(&self, agent: AgentId) -> u32 {
-        self.state.charges_by_task[self.state.agents[agent.index()].task.index()]
+        self.state.new_charges.by_task[self.state.agents[agent.index()].task.index()]
     }
 
     /// The charges per task of the scenario. If it lists only one task, the total.
     pub fn charged_each(&self) -> Vec<u32> {
         let task_count = self.state.agents.iter().map(|agent| agent.task.index() + 1).max().unwrap_or(0);
         if task_count > 1 {
-            self.state.charges_by_task[..task_count].to_vec()
+            self.state.new_charges.by_task[..task_count].to_vec()
         } else {
             // A real client can have tasks that the scenario does not list, and only the total includes them.
-            vec![u32::try_from(self.state.new_charge_count).unwrap_or(u32::MAX)]
+            vec![u32::try_from(self.state.new_charges.total).unwrap_or(u32::MAX)]
         }
     }
 
     /// Whether any task has more than one charge.
     pub fn is_duplicate(&self) -> bool {
-        self.state.is_duplicate()
+        self.state.new_charges.has_duplicate()
     }
 }

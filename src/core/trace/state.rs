@@ -1,20 +1,19 @@
 //! The screen can show a run at any instant. This is the state at one instant: what each agent waits for, what is in
 //! flight, and how many charges exist. It is kept small so that it can be checkpointed often.
 //!
-//! The state follows from applying the events in order. It includes each agent's *belief*, which is what the agent can
-//! conclude from what it has seen. For example, this is a naive retry whose first response is lost:
-//!
-//! | After | Belief | Charges | *Gap* between the two |
-//! |---|---|---|---|
-//! | Attempt 1 starts. | `Waiting` | 0 | `None` |
-//! | The service commits. | `Waiting` | 1 | `Unseen`: the agent does not know of a charge. |
-//! | Attempt 1 times out. | `Unknown` | 1 | `Unseen` |
-//! | Attempt 2 succeeds. | `Done`, which means one charge | 2 | `Wrong`: the ledger contradicts the belief. |
+//! The state follows from applying the events in order. For example, `AttemptStarted` opens an attempt, and `Sent`
+//! puts its request in flight. If that request is lost, it stays listed until `TimedOut` closes the attempt. The
+//! agent's *belief*, which is what it can conclude from what it has seen, then changes from `Waiting` to `Unknown`.
+
+mod charges;
+mod knowledge;
 
 use super::event::{ChargeId, Event, EventKind, Message, MessageId, Payload, Report, Response, service_event};
 use super::log::TraceLog;
 use super::world::{Activity, AttemptEnd, Belief, Gap, InFlight, LookupEnd};
-use crate::model::{AgentId, Scenario, TaskId, Time};
+use crate::model::{AgentId, TaskId, Time};
+use charges::ChargeCounts;
+use knowledge::Knowledge;
 
 /// The state after some number of events. The lists of attempts, lookups and charges only grow, so the run's
 /// *timeline* holds them once, and a state holds only their lengths.
@@ -27,14 +26,8 @@ pub(super) struct TraceState {
     /// Attempts in progress. A real client can have several at once.
     open_attempts: Vec<OpenAttempt>,
     pending_lookups: Vec<PendingLookup>,
-    /// The number of charges without the pre-existing ones.
-    pub(super) new_charge_count: usize,
-    /// The number of charges of each *tracked* task. For three tasks with 1, 2 and 1 charges:
-    ///
-    /// - A simulation tracks every task, so the array starts with 1, 2, 1.
-    /// - A real client can have more tasks than fit here. Its run tracks only the task with the most charges, so the
-    ///   array starts with 2, 0, 0. That is enough to show a duplicate.
-    pub(super) charges_by_task: [u32; Scenario::AGENTS_MAX],
+    /// Unlike `ledger_len`, these leave out the charges from before the run.
+    pub(super) new_charges: ChargeCounts,
     /// In-flight messages that will arrive, in sending order.
     arriving: Vec<MessageId>,
     /// Lost messages that an agent still waits for.
@@ -74,9 +67,7 @@ pub(super) struct AgentState {
     pub(super) report: Option<(Time, Report)>,
     /// An index into the attempts of the timeline.
     pub(super) latest_attempt: Option<usize>,
-    pub(super) belief: Belief,
-    /// The charge named in its latest response.
-    last_charge_seen: Option<ChargeId>,
+    knowledge: Knowledge,
 }
 
 impl TraceState {
@@ -91,7 +82,10 @@ impl TraceState {
         let agent_state = &mut self.agents[agent.index()];
         match event.what {
             EventKind::Stood { .. } => self.ledger_len += 1,
-            EventKind::Committed { task, nth, .. } => self.count_charge(task, nth),
+            EventKind::Committed { task, nth, .. } => {
+                self.ledger_len += 1;
+                self.new_charges.count(task, nth);
+            }
             EventKind::Sent(message) => self.on_sent(&message),
             EventKind::Arrived(message) => {
                 self.remove_arrived(message);
@@ -111,9 +105,8 @@ impl TraceState {
             }
             EventKind::HarnessResumed { progress_kept, .. } => {
                 if !progress_kept {
-                    agent_state.belief = Belief::Waiting;
+                    agent_state.knowledge = Knowledge::default();
                     agent_state.report = None;
-                    agent_state.last_charge_seen = None;
                 }
                 agent_state.activity = Activity::Nothing;
             }
@@ -125,7 +118,7 @@ impl TraceState {
                 agent_state.activity = Activity::Down { until };
                 self.abandon_waits(agent, on_end);
             }
-            EventKind::Remembered => agent_state.belief = Belief::Done,
+            EventKind::Remembered => agent_state.knowledge.see_cached_success(),
             EventKind::Paused { until } => agent_state.activity = Activity::Pausing { until },
             EventKind::Reported(report) => {
                 agent_state.report = Some((event.at, report));
@@ -140,23 +133,6 @@ impl TraceState {
             let lost = std::mem::take(&mut self.lost_but_awaited);
             self.lost_but_awaited = lost.into_iter().filter(|id| self.is_awaited(log.message(*id))).collect();
         }
-    }
-
-    /// Only a real client's run states `number_in_task`. It is 1 for a task's first charge, and 2 for a duplicate.
-    fn count_charge(&mut self, task: TaskId, number_in_task: Option<u32>) {
-        self.ledger_len += 1;
-        self.new_charge_count += 1;
-        match number_in_task {
-            None => self.charges_by_task[task.index()] += 1,
-            // Track whichever task of the real client has the most charges.
-            Some(number) => self.charges_by_task[0] = self.charges_by_task[0].max(number),
-        }
-    }
-
-    /// Whether `charges_by_task` leaves out a charge, as it does once two tasks of a real client have charges.
-    fn has_charge_of_untracked_task(&self) -> bool {
-        let tracked_charges: u32 = self.charges_by_task.iter().sum();
-        self.new_charge_count > tracked_charges as usize
     }
 
     fn on_sent(&mut self, message: &Message) {
@@ -199,9 +175,8 @@ impl TraceState {
                 self.end_lookup(agent, lookup, LookupEnd::Found(found), on_end);
                 let Some(charge) = found else { return };
                 self.learn_charge(agent, charge);
-                if found_several {
-                    self.agents[agent.index()].learn(Belief::Several);
-                }
+                let evidence = if found_several { Belief::Several } else { Belief::Done };
+                self.agents[agent.index()].knowledge.raise_belief_to(evidence);
             }
             Payload::LookupFailed { to: lookup } => self.end_lookup(agent, lookup, LookupEnd::Failed, on_end),
             Payload::Request { .. } | Payload::Lookup { .. } | Payload::Notice { .. } => {}
@@ -228,7 +203,7 @@ impl TraceState {
     /// Ends every attempt and lookup of an agent that has crashed.
     fn abandon_waits(&mut self, agent: AgentId, mut on_end: impl FnMut(EndedWait)) {
         for open in self.open_attempts.extract_if(.., |open| open.agent == agent) {
-            self.agents[agent.index()].learn(Belief::Unknown);
+            self.agents[agent.index()].knowledge.raise_belief_to(Belief::Unknown);
             on_end(EndedWait::Attempt(open.timeline_index, AttemptEnd::Abandoned));
         }
         for lookup in self.pending_lookups.extract_if(.., |lookup| lookup.agent == agent) {
@@ -265,15 +240,8 @@ impl TraceState {
             on_end(EndedWait::Attempt(open.timeline_index, end));
         }
 
-        let has_other_attempt = self.open_attempts.iter().any(|open| open.agent == agent);
-        let state = &mut self.agents[agent.index()];
-        match end {
-            // A refusal proves nothing while another open attempt could take effect.
-            AttemptEnd::Answered(Response::Refused(_)) if has_other_attempt => {}
-            AttemptEnd::Answered(Response::Refused(_)) => state.learn(Belief::Refused),
-            AttemptEnd::Answered(Response::Success { .. }) => state.learn(Belief::Done),
-            AttemptEnd::Answered(_) | AttemptEnd::TimedOut | AttemptEnd::Abandoned => state.learn(Belief::Unknown),
-        }
+        let has_other_open_attempt = self.open_attempts.iter().any(|open| open.agent == agent);
+        self.agents[agent.index()].knowledge.see_attempt_end(end, has_other_open_attempt);
         self.update_activity(agent);
     }
 
@@ -281,21 +249,12 @@ impl TraceState {
         for pending in self.pending_lookups.extract_if(.., |pending| pending.message == lookup) {
             on_end(EndedWait::Lookup(pending.timeline_index, end));
         }
-        if let LookupEnd::Found(Some(_)) = end {
-            self.agents[agent.index()].learn(Belief::Done);
-        }
         self.update_activity(agent);
     }
 
-    /// Records that an agent learned of a charge. If it has seen another one before, it knows of a duplicate.
     fn learn_charge(&mut self, agent: AgentId, charge: ChargeId) {
-        // One real client can work on several tasks, so two different charges need not be a duplicate.
-        let may_be_other_task = self.has_charge_of_untracked_task();
-        let agent = &mut self.agents[agent.index()];
-        let previous = agent.last_charge_seen.replace(charge);
-        if !may_be_other_task && previous.is_some_and(|previous| previous != charge) {
-            agent.learn(Belief::Several);
-        }
+        let may_be_of_other_task = self.new_charges.has_real_client_charged_several_tasks();
+        self.agents[agent.index()].knowledge.see_charge(charge, may_be_of_other_task);
     }
 
     fn update_activity(&mut self, agent: AgentId) {
@@ -323,6 +282,10 @@ impl TraceState {
         }
     }
 
+    pub(super) fn belief_of(&self, agent: AgentId) -> Belief {
+        self.agents[agent.index()].knowledge.belief
+    }
+
     /// How an agent's belief differs from the number of charges that its task has.
     pub(super) fn belief_gap_of(&self, agent: AgentId) -> Gap {
         // Without the whole ledger, the belief cannot be judged, so no gap is shown.
@@ -330,33 +293,15 @@ impl TraceState {
             return Gap::None;
         }
 
-        let AgentState { latest_attempt, task, belief, .. } = self.agents[agent.index()];
-        let charges = self.charges_by_task[task.index()];
-        match (belief, charges) {
-            // An agent that is still waiting to make its first attempt cannot be wrong.
-            (Belief::Waiting, _) if latest_attempt.is_none() => Gap::None,
-            // `Several` can be right with one charge, because a lookup may also find a similar one from before the run.
-            (Belief::Waiting | Belief::Unknown | Belief::Refused, 0) | (Belief::Done, 1) | (Belief::Several, 1..) => {
-                Gap::None
-            }
-            (Belief::Waiting | Belief::Unknown, _) => Gap::Unseen,
-            (Belief::Done | Belief::Several | Belief::Refused, _) => Gap::Wrong,
+        let AgentState { latest_attempt, task, knowledge, .. } = self.agents[agent.index()];
+        // An agent that is still waiting to make its first attempt cannot be wrong.
+        if knowledge.belief == Belief::Waiting && latest_attempt.is_none() {
+            return Gap::None;
         }
+        knowledge.gap_to(self.new_charges.by_task[task.index()])
     }
 
     pub(super) fn agent_ids(&self) -> impl Iterator<Item = AgentId> + use<> {
         (0..u8::try_from(self.agents.len()).unwrap_or(u8::MAX)).map(AgentId)
-    }
-
-    pub(super) fn is_duplicate(&self) -> bool {
-        self.charges_by_task.iter().any(|n| *n > 1)
-    }
-}
-
-impl AgentState {
-    /// Merges new evidence into the belief. The strongest wins, in the order `Waiting`, `Refused`, `Unknown`, `Done`,
-    /// `Several`. So a refusal after a timeout leaves it at `Unknown`, and a timeout after a success at `Done`.
-    fn learn(&mut self, belief: Belief) {
-        self.belief = self.belief.max(belief);
     }
 }

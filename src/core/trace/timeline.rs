@@ -213,7 +213,7 @@ impl Timeline {
                     _ => ArgsId::default(),
                 };
                 // The number of the charge within its task. Only the events of an observed run state it.
-                let nth = nth.unwrap_or_else(|| self.latest_state.charges_by_task[task.index()]);
+                let nth = nth.unwrap_or_else(|| self.latest_state.new_charges.by_task[task.index()]);
                 self.add_charge(Charge {
                     id: charge,
                     at,
@@ -341,13 +341,13 @@ impl Timeline {
         for agent in self.latest_state.agent_ids() {
             let gap = self.latest_state.belief_gap_of(agent);
             largest_gap = largest_gap.max(gap);
-            let belief = self.latest_state.agents[agent.index()].belief;
+            let belief = self.latest_state.belief_of(agent);
             let is_wrong = gap == Gap::Wrong;
             push_if_changed(&mut self.beliefs[agent.index()], at, (belief, is_wrong));
         }
 
         let empty = self.latest_state.ledger_len == 0;
-        let duplicate = self.latest_state.is_duplicate();
+        let duplicate = self.latest_state.new_charges.has_duplicate();
         push_if_changed(&mut self.ledger_statuses, at, LedgerStatus { gap: largest_gap, empty, duplicate });
     }
 }

@@ -5,6 +5,7 @@
 
 mod hidden_duplicates;
 mod late_effects;
+mod repeats;
 mod responses;
 
 use std::collections::{BTreeSet, VecDeque};

@@ -1,12 +1,13 @@
 //! A real client's *lookup*, which asks the mock service for charges, such as all those of the customer `acme`.
 //!
 //! The lookup crosses the simulated network, reads the ledger on arrival, and sends its result back. It stays in
-//! `open_lookups` while its client waits.
+//! `open_lookups` while its client waits. For example, a lookup arrives at 00:02 and finds two charges. They are saved
+//! with the open lookup, and the client gets them when the result arrives at 00:04.
 
-use super::journal::LookupSummary;
-use super::{Found, Full, LIST_MAX, Live, NO_CALL, Newest, OpenLookup, Outgoing, Query};
+use super::{Found, Full, LIST_MAX, Live, Newest, OpenLookup, Outgoing, Query};
 use crate::model::AgentId;
 use crate::sim::queue::{LookupResult, ScheduledEvent};
+use crate::sim::service::lookup_lag;
 use crate::trace::{EventKind, MessageId, Payload};
 
 impl Live {
@@ -18,11 +19,13 @@ impl Live {
         // The simulator knows keys and customers by number. The interner translates the client's names.
         let interned_query = self.interner.lookup_for(query);
         let attempt = self.attempts[agent.index()];
-        // `step` gives access to the simulated network and service. Only writes have call numbers, hence `NO_CALL`.
-        let lookup = self.run_step(NO_CALL, |step| step.send_lookup(agent, attempt, interned_query));
+
+        let lookup = self.next_message_id();
         self.open_lookups.insert(lookup, OpenLookup { agent, query: query.clone(), found: Found::default() });
-        // The lookup may be lost on its way to the service.
-        self.announce_if_lookup_lost(lookup);
+        self.run_lookup_step(lookup, |simulator| {
+            simulator.send_lookup(agent, attempt, interned_query);
+        });
+        // On a network without latency, the lookup arrives at once.
         self.process_until(self.now);
         Ok(lookup)
     }
@@ -31,33 +34,27 @@ impl Live {
     /// lags".
     pub(super) fn on_lookup(&mut self, lookup_number: u32, arrival: ScheduledEvent) {
         // A lookup that lags by 5 s sees only the charges that are at least 5 s old.
-        let visible_count =
-            self.run_step(NO_CALL, |step| step.state.store.visible_count(step.now, step.lookup_lag(lookup_number)));
-        let summary = self.save_matches(arrival.message, visible_count);
+        let lag = lookup_lag(self.scenario.contract.reads.lag, self.faults.simulator_plan(), lookup_number);
+        let visible_count = self.simulator.store.visible_count(self.now, lag);
 
-        // The simulator finds only the oldest match, whereas the client gets a list. The trace must show what the
-        // client gets. So first give the summary to the journal, which writes the trace. During `dispatch`, the journal
-        // then records that summary in place of the simulator's result.
-        self.journal.client_lookup_result = summary;
-        self.run_step(NO_CALL, |step| step.dispatch(arrival));
-        // The lookup has arrived, but its result may be lost.
-        self.announce_if_lookup_lost(arrival.message);
-    }
+        // The simulator cannot make the list that a client wants, so make it here, unless the client has disconnected.
+        let lookup = arrival.message;
+        let found = self.open_lookups.get(&lookup).map(|open| self.run_query(&open.query, visible_count));
+        if let Some(found) = found {
+            self.open_lookups.entry(lookup).and_modify(|open| open.found = found);
+        }
 
-    /// Runs a lookup's query, and saves the matches until the result arrives. `None` if the client has disconnected.
-    fn save_matches(&mut self, lookup: MessageId, visible_count: u32) -> Option<LookupSummary> {
-        let found = self.run_query(&self.open_lookups.get(&lookup)?.query, visible_count);
-        let Found { count, first: first_page } = &found;
-        let summary = LookupSummary { first_match: first_page.first().copied(), has_several_matches: *count > 1 };
-        self.open_lookups.get_mut(&lookup)?.found = found;
-        Some(summary)
+        // The simulator decides whether the lookup fails, and whether and when its result arrives.
+        self.run_lookup_step(lookup, |simulator| simulator.dispatch(arrival));
     }
 
     /// Runs a query against the first `visible_count` charges.
     fn run_query(&self, query: &Query, visible_count: u32) -> Found {
         let interned_query = self.interner.lookup_for(query);
+        // The store needs this table to find the customer of each charge.
+        let args_classes = &self.interner.args_classes;
         let mut matches: Vec<_> =
-            self.simulator.store.matching_charges(&self.interner.args_classes, visible_count, interned_query).collect();
+            self.simulator.store.matching_charges(args_classes, visible_count, interned_query).collect();
 
         if let Query::Newest(Newest { object: object_type, after, .. }) = query {
             // Pages go from newest to oldest, so the charges after the previous page have lower ids.
@@ -91,13 +88,6 @@ impl Live {
             LookupResult::Failed => None,
         };
         self.outgoing.push_back(Outgoing::Found { at: self.now, lookup, found });
-    }
-
-    /// The journal's `step_losses` covers only the latest `run_step`. So call this right after the lookup's step.
-    fn announce_if_lookup_lost(&mut self, lookup: MessageId) {
-        if self.journal.step_losses.has_lost_message && self.open_lookups.contains_key(&lookup) {
-            self.outgoing.push_back(Outgoing::LookupLost { lookup });
-        }
     }
 
     /// Records a client disconnect during a lookup.

@@ -4,18 +4,33 @@
 //! response. The journal records both events. The step then queues [`Outgoing::Lost`] for the server that holds the
 //! client's connection.
 
-use super::{Journal, Live, Outgoing};
+use super::journal::LookupSummary;
+use super::{Found, Journal, Live, NO_CALL, Outgoing};
 use crate::model::{Participants, TaskId};
 use crate::sim::Run;
+use crate::trace::MessageId;
 
 impl Live {
     /// Runs one step of `call`. `action` performs it on a temporary [`Run`], which has the network and the service.
-    ///
-    /// For a lookup, pass `NO_CALL`. A lookup makes no charge, so its task is never used.
     pub(super) fn run_step<T>(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
         // If this step makes a charge, it joins the task of the charge that it repeats, or else normally starts a task.
         let task = self.task_to_charge(call);
         self.run_step_for_task(call, task, action)
+    }
+
+    /// Runs one step of a lookup, and tells the server if the lookup or its result is lost.
+    pub(super) fn run_lookup_step(&mut self, lookup: MessageId, action: impl FnOnce(&mut Run<'_, Journal>)) {
+        // If this step logs a result, the trace must show the matches that were saved for the client. If the client
+        // has disconnected, the trace shows the simulator's own result, which is only the oldest match.
+        self.journal.client_lookup_result = self.open_lookups.get(&lookup).map(|open| {
+            let Found { count, first: first_page } = &open.found;
+            LookupSummary { first_match: first_page.first().copied(), has_several_matches: *count > 1 }
+        });
+        self.run_step(NO_CALL, action);
+
+        if self.journal.step_losses.has_lost_message && self.open_lookups.contains_key(&lookup) {
+            self.outgoing.push_back(Outgoing::LookupLost { lookup });
+        }
     }
 
     /// Like `run_step`, but any charge in this step belongs to `task`.

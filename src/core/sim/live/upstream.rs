@@ -4,17 +4,19 @@
 //! A *call* is a client's request with any copies that the network makes. This is a call under `lost-ack`:
 //!
 //! 1. `forward` queues `Outgoing::Work`, and the proxy sends the request to the upstream.
-//! 2. The proxy reports the request's effect to `commit_upstream`.
+//! 2. The proxy reports the request's effect to `commit_upstream`, in `effects`.
 //! 3. The proxy passes the response to `respond_upstream`, and the simulated network loses it.
 //! 4. The client disconnects. Nothing of its call is left, so `Outgoing::Over` tells the proxy to forget the call.
 //!
 //! The proxy sends every request as the first agent, `AgentId::default()`, so effects and responses go to that agent.
 
+mod effects;
+
 use std::collections::BTreeMap;
 
 use super::{Journal, Live, Outgoing};
+use crate::model::AgentId;
 use crate::model::fault::ServiceOutcome;
-use crate::model::{AgentId, TaskId};
 use crate::sim::Run;
 use crate::sim::queue::SentCall;
 use crate::trace::{ChargeId, EventKind, MessageId, Refusal, Response};
@@ -100,47 +102,17 @@ impl Live {
         self.announce_if_call_over(call);
     }
 
-    /// Records an effect of a forwarded request.
-    ///
-    /// If the effect `already_existed`, the request has only revealed it. For example, the service
-    /// replays its response to a key from before the run.
-    pub fn commit_upstream(&mut self, request: MessageId, call: u32, already_existed: bool) {
-        // By default, calls are one task if they share their key or their arguments. If this call's task has no effect
-        // yet, the effect starts a new task. At the run's limit of tasks, it joins the latest effect's task instead.
-        let task = self.task_to_charge(call);
-        self.commit_to_task(request, call, task, already_existed);
-    }
-
-    /// Records a further effect of a bulk request, as a task of its own so that it does not count as a duplicate.
-    pub fn commit_upstream_item(&mut self, request: MessageId, call: u32) {
-        let already_existed = false;
-        self.commit_to_task(request, call, self.task_of_unrelated_charge(), already_existed);
-    }
-
-    fn commit_to_task(&mut self, request: MessageId, call: u32, task: TaskId, already_existed: bool) {
-        let sent = self.sent_call(call);
-        // The journal, which writes the trace, copies this flag into the event that `commit` logs. The flag needs no
-        // reset, because every upstream commit sets it here.
-        self.journal.is_earlier_charge = already_existed;
-        self.run_step_for_task(call, task, |step| step.commit(AgentId::default(), request, sent));
-
-        // Remember the new charge, so that a response or a later replay can name it.
-        if let Some(entry) = self.journal.ledger.last() {
-            self.upstream_charges.insert((entry.task, entry.key), entry.charge);
-        }
-    }
-
     /// Records the upstream's response. Returns whether the client gets it instead of an injected error or crash.
     pub fn respond_upstream(&mut self, request: MessageId, outcome: UpstreamOutcome) -> bool {
         let Some(call) = self.end_forwarding(request) else { return false };
 
-        // A success with an effect, or its replay, names the task's latest charge under this key.
-        let key = self.sent_call(call).key;
-        let charge = match (outcome, self.charged_task_of(call)) {
-            (UpstreamOutcome::Done | UpstreamOutcome::Replayed, Some(task)) => {
-                self.upstream_charges.get(&(task, key)).copied()
+        let charge = match outcome {
+            UpstreamOutcome::Done | UpstreamOutcome::Replayed => self.latest_charge_of_task_and_key(call),
+            // These do not prove that the ledger has the request's effect. Even after `New`, the effect may not be
+            // counted yet, and the latest charge would then belong to another request.
+            UpstreamOutcome::New | UpstreamOutcome::Unclear | UpstreamOutcome::Refused(_) | UpstreamOutcome::Failed => {
+                None
             }
-            _ => None,
         };
 
         // Mark the response as a replay only if its charge is known. A trace would take a replay without a charge to

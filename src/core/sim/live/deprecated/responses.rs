@@ -1,26 +1,20 @@
 //! Deprecated: records the response of a real service, the *upstream*, and guesses the request's effects.
 //!
-//! The caller of [`Live::served`] may count the service's effects, for example by listing its orders after each
-//! response. If the caller does not count, the response is the only evidence. Each effect that is recorded becomes a
-//! *charge* in the run's ledger.
+//! The caller may count the service's effects, for example by listing its orders after each response. An order can
+//! also appear later. So a request that may still have such a *late effect* is kept as a *candidate* for its cause.
 //!
-//! For example, `POST /orders` succeeds, but the list of orders has not grown. No effect is recorded yet. The order may
-//! still appear, as a *late effect*, so the request is remembered as a *candidate* for the cause of such an effect.
+//! For example, `POST /orders` gets an ordinary success, `UpstreamOutcome::Done`:
 //!
-//! The caller classifies each response as an [`UpstreamOutcome`]:
-//!
-//! | Outcome | The response is |
-//! |---|---|
-//! | `Done` | An ordinary success. If its key was used before, it may be a replay that the service has not marked. |
-//! | `New` | A success that looks new. For example, it names an order that no earlier response named. |
-//! | `Unclear` | A success that may have had no effect, such as a redirect |
-//! | `Replayed` | A replay of an earlier response |
-//! | `Refused` | A rejection |
-//! | `Failed` | An error, or missing altogether |
+//! | The count | Its key had a charge | The ledger gains | Candidate | The response names |
+//! |---|---|---|---|---|
+//! | Rises by 1 | Yes or no | One charge | No | The new charge |
+//! | Stays, or fails | Yes | Nothing | `PossibleReplay` | The key's charge, as a replay |
+//! | Stays | No | Nothing | `SuccessWithoutEffect` | No charge |
+//! | Fails | No | Nothing | `CountUnavailable` | No charge |
 
 use super::late_effects::{Candidate, Reason};
-use crate::sim::live::{Entry, Live, TaskIdentity, UpstreamOutcome};
-use crate::trace::{ChargeId, MessageId};
+use crate::sim::live::{Live, UpstreamOutcome};
+use crate::trace::{MessageId, Response};
 
 const FAILURE_MAY_HAVE_EFFECT: &str = "A request failed or got no response, but may have taken effect.";
 const KEY_REPEATED: &str = "A key succeeded twice without a replay marker, so it may have taken effect twice.";
@@ -37,6 +31,12 @@ enum Effects {
     InDoubt { reason: &'static str },
 }
 
+impl Effects {
+    const fn is_at_least_one(self) -> bool {
+        matches!(self, Self::Known(1..))
+    }
+}
+
 impl Live {
     /// Records an upstream response. Returns whether it is sent on to the client. A simulated fault can replace it,
     /// for example with a 500.
@@ -47,41 +47,21 @@ impl Live {
     pub fn served(&mut self, request: MessageId, counted_effects: Option<u32>, outcome: UpstreamOutcome) -> bool {
         // A request shares its `call` number with any copies that the network has made of it.
         let Some(call) = self.end_forwarding(request) else { return false };
-        let caller_counts_effects = self.heuristics.caller_counts_effects;
         let effects = match counted_effects {
             Some(count) => Effects::Known(count),
-            None if caller_counts_effects => Effects::CountFailed,
+            None if self.heuristics.caller_counts_effects => Effects::CountFailed,
             None => self.infer_effects(call, outcome),
         };
+        self.record_effects(request, call, effects, outcome);
 
-        match effects {
-            Effects::Known(count) => {
-                for _ in 0..count {
-                    self.commit_new_effect(request, call);
-                }
-            }
-            Effects::InDoubt { reason } => self.mark_unknown_because(reason),
-            Effects::CountFailed => {}
-        }
-
-        let has_new_effect = matches!(effects, Effects::Known(1..));
-        // If the service replays its response to a request from before this run, the ledger lacks the original effect.
-        if !has_new_effect && outcome == UpstreamOutcome::Replayed && self.original_predates_run(call) {
-            let predates_run = true;
-            self.commit_upstream(request, call, predates_run);
-            self.warn("The service replayed an earlier response. The earlier effect is counted.");
-        }
-
-        // If the count grows later, this request may be the cause.
-        if caller_counts_effects && let Some(reason) = self.reason_for_late_effect(call, effects, outcome) {
+        if let Some(reason) = self.reason_for_late_effect(call, effects, outcome) {
             self.heuristics.add_candidate(Candidate { request, call, reason });
         }
         // A late effect without any candidate is credited to the last answered request, which is now this one.
         self.heuristics.set_fallback(request, call);
 
-        let charge = self.charge_for_response(call, effects, outcome);
-        let is_shown_as_replay = !has_new_effect && charge.is_some();
-        self.send_upstream_response(request, call, outcome.response(charge, is_shown_as_replay))
+        let response = self.response_in_trace(call, effects, outcome);
+        self.send_upstream_response(request, call, response)
     }
 
     /// The number of new effects, judged by the response alone.
@@ -103,71 +83,57 @@ impl Live {
         }
     }
 
-    /// Why a request may still have a late effect. `None` if no such effect is expected.
-    ///
-    /// The first case that applies wins. So a success with a matching charge is a possible replay even if the count
-    /// has failed, and a success is "without effect" only if the count has worked.
-    fn reason_for_late_effect(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<Reason> {
-        let count_has_risen = matches!(effects, Effects::Known(1..));
-        let has_matching_charge = || self.own_or_replayed_charge(call, outcome).is_some();
-
-        if count_has_risen && has_matching_charge() {
-            // This is the ordinary case: the effect was counted, and is in the ledger.
-            None
-        } else if outcome.is_success() && has_matching_charge() {
-            // For example, a retry succeeds under a key that has a charge already, and the count does not rise. The
-            // service may have replayed that charge, or made another that is not visible yet.
-            Some(Reason::PossibleReplay)
-        } else if effects == Effects::CountFailed {
-            // Without a count, even a 500 may hide an effect.
-            Some(Reason::CountUnavailable)
-        } else if outcome.is_success() {
-            Some(Reason::SuccessWithoutEffect)
-        } else {
-            // The response is an error, a rejection or a marked replay, so it promises no new effect.
-            None
-        }
-    }
-
-    /// The charge that the response names in the trace.
-    fn charge_for_response(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<ChargeId> {
+    /// Adds the request's effects to the ledger, or makes the verdict unknown if they are in doubt.
+    fn record_effects(&mut self, request: MessageId, call: u32, effects: Effects, outcome: UpstreamOutcome) {
         match effects {
-            Effects::InDoubt { .. } => None,
-            // A `New` response cannot mean an earlier charge, and its own effect has not been counted yet.
-            Effects::CountFailed | Effects::Known(0) if outcome == UpstreamOutcome::New => None,
-            _ => self.own_or_replayed_charge(call, outcome),
+            Effects::Known(count) => {
+                for _ in 0..count {
+                    self.commit_new_effect(request, call);
+                }
+            }
+            Effects::InDoubt { reason } => self.mark_unknown_because(reason),
+            Effects::CountFailed => {}
+        }
+
+        // If the service replays its response to a request from before this run, the ledger lacks the original effect.
+        // Adding that effect does not withdraw a doubt, so a caller that never counts gets both warnings.
+        if outcome == UpstreamOutcome::Replayed && !effects.is_at_least_one() && self.original_predates_run(call) {
+            let predates_run = true;
+            self.commit_upstream(request, call, predates_run);
+            self.warn("The service replayed an earlier response. The earlier effect is counted.");
         }
     }
 
-    /// The latest charge that this call made, or that its response may replay. For example, a retry may replay the
-    /// charge of an earlier call with the same key.
-    fn own_or_replayed_charge(&self, call: u32, outcome: UpstreamOutcome) -> Option<ChargeId> {
-        let may_be_replay = outcome == UpstreamOutcome::Replayed || self.sent_call(call).key.is_some();
-        let is_match = |entry: &&Entry| entry.call == call || (may_be_replay && self.is_repeat(call, entry.call));
-        self.charges().iter().rev().find(is_match).map(|entry| entry.charge)
+    /// Why a request may still have a late effect. `None` if no such effect is expected.
+    fn reason_for_late_effect(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<Reason> {
+        // Only a count can show a late effect.
+        if !self.heuristics.caller_counts_effects {
+            return None;
+        }
+
+        if outcome.is_success() && self.own_or_replayed_charge(call, outcome).is_some() {
+            // Unless the count has risen, that charge is an earlier one. The service may have replayed it, or made
+            // another that is not visible yet.
+            return if effects.is_at_least_one() { None } else { Some(Reason::PossibleReplay) };
+        }
+        // Without a count, even a 500 may hide an effect.
+        if effects == Effects::CountFailed {
+            return Some(Reason::CountUnavailable);
+        }
+        // An error, a rejection or a marked replay promises no new effect.
+        outcome.is_success().then_some(Reason::SuccessWithoutEffect)
     }
 
-    /// Guesses whether the original of a replayed call was sent before this run. An original from this run would either
-    /// have a charge by now, or still be waiting for the upstream's response.
-    fn original_predates_run(&self, call: u32) -> bool {
-        let original_has_charge = self.charges().iter().any(|entry| self.is_repeat(call, entry.call));
-        let original_is_waiting = || self.forwarded_calls().any(|other| self.is_repeat(call, other));
-        !original_has_charge && !original_is_waiting()
-    }
-
-    /// Whether two calls have the same key. If neither has a key, their arguments are compared instead.
-    fn is_repeat(&self, call: u32, other: u32) -> bool {
-        let [call, other] = [call, other].map(|call| self.sent_call(call));
-        if call.key.is_none() && other.key.is_none() { call.args == other.args } else { call.key == other.key }
-    }
-
-    /// Whether a request's key already has a charge.
-    #[deprecated(note = "use `evidence::Ledger`")]
-    pub fn may_repeat(&self, request: MessageId) -> bool {
-        self.forwarded_call(request).is_some_and(|call| self.has_charged_key(call))
-    }
-
-    fn has_charged_key(&self, call: u32) -> bool {
-        self.sent_call(call).key.is_some_and(|key| self.grouping.charged_tasks.contains_key(&TaskIdentity::Key(key)))
+    /// The response that the trace shows, with the charge that it names.
+    fn response_in_trace(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Response {
+        let charge = match effects {
+            Effects::InDoubt { .. } => None,
+            // A `New` response names an object that no earlier response named, and that the ledger does not have yet.
+            // Only here does `New` differ from `Done`. As candidates, the two are treated alike.
+            Effects::CountFailed | Effects::Known(0) if outcome == UpstreamOutcome::New => None,
+            Effects::CountFailed | Effects::Known(_) => self.own_or_replayed_charge(call, outcome),
+        };
+        let is_replay = charge.is_some() && !effects.is_at_least_one();
+        outcome.response(charge, is_replay)
     }
 }
