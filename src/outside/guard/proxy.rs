@@ -1,29 +1,22 @@
-//! The event loop between an MCP client on standard input and output, and a server that runs as a child process.
+//! The event loop between an MCP client on standard input and output, and a server that runs as a child process. One
+//! thread handles all messages, so they keep their order unless a call has to wait.
 //!
-//! One thread handles all messages, so they keep their order unless a call has to wait.
+//! Most messages are *relayed* unchanged. But a write such as `send_email` is *guarded*, and takes these steps:
 //!
-//! A *guarded* call is a write that is checked against the journal, and a *send* is its message to the server, under an
-//! id that the guard chooses. Other requests are *relayed* unchanged. If a call's outcome is unknown, the guard may
-//! show the user a form that asks whether the call took effect.
-//!
-//! An ordinary guarded call takes these steps:
-//!
-//! 1. The module `client` reads the request, and submits it to the [`Coordinator`], which makes the decisions.
-//! 2. The coordinator records the call and returns [`ProxyAction::Send`], which [`Proxy::perform`] carries out.
-//! 3. The module `server` reads the response, and passes its outcome to the coordinator, which returns
-//!    [`ProxyAction::Reply`].
-//! 4. The proxy writes the reply. It then hands the action's [`ReplyReceipt`] back to the coordinator, which records
-//!    that the client was told.
-//!
-//! This file also ends the session. If the client leaves while an email is being sent, [`Proxy::run`] gives that write
-//! a few seconds to finish before it shuts the server down.
+//! 1. [`Proxy::submit`] passes the request to the [`Coordinator`], which checks the journal for an earlier email.
+//! 2. The coordinator returns [`ProxyAction::Send`]. The resulting message to the server is called a *send*.
+//! 3. When the server has responded, the coordinator returns [`ProxyAction::Reply`].
+//! 4. The proxy writes the reply, and hands back its [`ReplyReceipt`], so that the result is recorded as seen.
 
 mod client;
 mod discovery;
 mod long_line;
 mod questions;
 mod relayed_writes;
+mod sends;
 mod server;
+mod shutdown;
+mod task_outcome;
 mod tasks;
 mod transport;
 
@@ -40,8 +33,9 @@ use serde_json::Value;
 use self::discovery::ToolDiscovery;
 use self::questions::Questions;
 use self::relayed_writes::OpenRelayedWrites;
-use self::tasks::{BackgroundTaskRequest, BackgroundTaskSchemas};
-use self::transport::{DescendantPolicy, Event, Peer, Transport};
+use self::task_outcome::BackgroundTaskSchemas;
+use self::tasks::BackgroundTaskRequest;
+use self::transport::{Event, Peer, Transport};
 use super::coordinator::{Coordinator, ProxyAction, ReplyContent, ReplyReceipt, SendId, Settings};
 use super::environment::Environment;
 use super::error::{Error, ErrorKind, printable_path};
@@ -60,13 +54,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// outcome of a call that the user is being asked about.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 const PURGE_INTERVAL: Duration = Duration::from_secs(10);
-/// How long running writes may take after the client has left.
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long the server may take to exit after its input is closed.
-const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long to wait for the server's last output, and then for its exit, before killing it. This is short, because
-/// clients kill the guard 2 s after they have asked it to exit.
-const GRACE_PERIOD: Duration = Duration::from_secs(1);
 
 /// Runs the guard until the client leaves, the server exits or `signal` holds a signal's number.
 ///
@@ -94,47 +81,52 @@ pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize) -> Result<
         id_prefix: format!("retryscope-guard-{:x}-", settings.client.process),
         id_count: 0,
         is_client_open: true,
-        is_server_open: true,
-        was_last_receive_empty: false,
+        is_server_output_open: true,
+        is_idle: false,
     };
     if let Err(error) = proxy.journal.purge_expired() {
         log_problem(&format!("writes will be refused: {}: {error}", printable_path(journal)));
     }
-    Ok(proxy.run())
+
+    proxy.relay_while(Duration::MAX, |proxy| proxy.is_client_open && proxy.caught_signal().is_none());
+    Ok(proxy.shut_down())
 }
 
 struct Proxy<'a> {
     options: &'a Options,
     settings: Settings,
-    signal: &'a AtomicUsize,
-    journal_path: &'a Path,
+
+    // The connections.
     transport: Transport,
+    signal: &'a AtomicUsize,
+    is_client_open: bool,
+    is_server_output_open: bool,
+    /// Whether the latest wait brought no message, which means that all messages so far have been handled.
+    is_idle: bool,
+    /// The guard's own requests have ids that consist of this prefix and `id_count`.
+    id_prefix: String,
+    id_count: u64,
+
+    // The guarded calls.
     journal: Journal,
+    journal_path: &'a Path,
     coordinator: Coordinator<Rc<ToolRequest>>,
-    tool_catalog: ToolCatalog,
-    /// The guard's own request for the list of tools.
-    tool_discovery: ToolDiscovery,
-    /// The forms that ask the user whether a call took effect.
-    questions: Questions,
     /// The sends that have no response yet, by the id that the guard chose. The client's id would not be unique,
     /// because a client may reuse the id of a request that it has cancelled.
     open_sends: HashMap<Value, OpenSend>,
-    /// The client's other requests that have no response yet, by their id.
+
+    // Only the child modules use the remaining fields.
+    tool_catalog: ToolCatalog,
+    tool_discovery: ToolDiscovery,
+    /// The forms that ask the user whether a call took effect.
+    questions: Questions,
+    /// The relayed requests that have no response yet, by their id. Cancelled and batched ones are left out.
     relayed_requests: HashMap<Value, RelayedRequest>,
-    /// The relayed writes that may still take effect. Unlike `relayed_requests`, this includes cancelled and batched
-    /// ones.
+    /// The relayed writes that may still take effect, including cancelled and batched ones.
     relayed_writes: OpenRelayedWrites,
-    /// The client's requests about *background tasks*, by their id. A server can start such a task for a slow call, and
-    /// the client then polls for the result.
+    /// The client's open requests about the server's background jobs, by their id.
     background_task_requests: HashMap<Value, BackgroundTaskRequest>,
-    /// The output schema that each task's result must fit.
     background_task_schemas: BackgroundTaskSchemas,
-    id_prefix: String,
-    id_count: u64,
-    is_client_open: bool,
-    is_server_open: bool,
-    /// Whether the latest wait for a message ended without one.
-    was_last_receive_empty: bool,
 }
 
 struct OpenSend {
@@ -161,71 +153,14 @@ enum RelayedRequest {
 }
 
 impl Proxy<'_> {
-    /// Relays messages until the session ends. Then lets running writes finish, closes the server's input, asks the
-    /// server to terminate, and finally kills it, as far as each is needed. Returns the exit status.
-    fn run(mut self) -> u8 {
-        self.relay_while(Duration::MAX, |proxy| proxy.is_client_open && proxy.caught_signal().is_none());
-        let has_server_left_first = !self.is_server_open;
-        if !has_server_left_first {
-            self.disconnect_client();
-        }
-
-        // Some servers abandon their work when their input is closed, so let the running writes finish first.
-        self.relay_while(DRAIN_TIMEOUT, |proxy| proxy.has_open_calls() && proxy.caught_signal().is_none());
-        self.transport.close_server_input();
-        self.relay_while(EXIT_TIMEOUT, |proxy| proxy.caught_signal().is_none() && !proxy.has_server_finished());
-
-        let (time_to_exit, descendant_policy) = self.terminate_server_if_running();
-
-        self.abandon_sends();
-        let signal = self.caught_signal();
-        self.journal.close();
-        let server_status = self.transport.stop(time_to_exit, descendant_policy);
-
-        match signal {
-            Some(number) => 128 + number,
-            None if has_server_left_first => server_status.unwrap_or(1),
-            None => 0,
-        }
-    }
-
-    /// Returns how much longer the server may take to exit, and what becomes of the processes that it has started.
-    fn terminate_server_if_running(&mut self) -> (Duration, DescendantPolicy) {
-        if !self.is_server_open || self.has_server_finished() {
-            // Those processes may outlive the server, as they would without the guard.
-            return (GRACE_PERIOD, DescendantPolicy::KeepIfServerExits);
-        }
-        self.transport.terminate_server();
-        self.relay_while(GRACE_PERIOD, |_| true);
-        // A server whose output is still open has ignored the signal, and gets no more time to exit.
-        let time_to_exit = if self.is_server_open { Duration::ZERO } else { GRACE_PERIOD };
-        (time_to_exit, DescendantPolicy::Kill)
-    }
-
-    fn caught_signal(&self) -> Option<u8> {
-        u8::try_from(self.signal.load(Ordering::Relaxed)).ok().filter(|number| *number != 0)
-    }
-
-    fn has_open_calls(&self) -> bool {
-        self.open_sends.values().any(|send| !send.is_cancelled)
-            || self.coordinator.pending_count() > 0
-            || self.tool_discovery.is_listing()
-    }
-
-    /// Whether the server has exited, and all its messages are handled. The server's output may still be open then,
-    /// because a process that the server started may have inherited the pipe.
-    fn has_server_finished(&mut self) -> bool {
-        !self.has_open_calls() && self.was_last_receive_empty && self.transport.has_server_exited()
-    }
-
     /// Handles messages and timers until `condition` fails, the time is up, or the server closes its output.
     fn relay_while(&mut self, timeout: Duration, condition: impl Fn(&mut Self) -> bool) {
         let started = Instant::now();
         let [mut polled_at, mut journal_checked_at, mut purged_at] = [started; 3];
-        self.was_last_receive_empty = false;
-        while self.is_server_open && condition(self) && started.elapsed() < timeout {
+        self.is_idle = false;
+        while self.is_server_output_open && condition(self) && started.elapsed() < timeout {
             let event = self.transport.receive(POLL_INTERVAL);
-            self.was_last_receive_empty = event.is_none();
+            self.is_idle = event.is_none();
             match event {
                 Some(Event::ClientLine { line, arrived_at }) if self.is_client_open => {
                     self.on_client_line(line, arrived_at);
@@ -233,11 +168,11 @@ impl Proxy<'_> {
                 Some(Event::ServerLine(line)) => self.on_server_line(line),
                 Some(Event::LongServerLine(pieces)) => self.on_long_line(&pieces),
                 Some(Event::Closed(Peer::Client)) => self.is_client_open = false,
-                Some(Event::Closed(Peer::Server)) => self.is_server_open = false,
+                Some(Event::Closed(Peer::Server)) => self.is_server_output_open = false,
                 Some(Event::ClientLine { .. }) | None => {}
             }
 
-            if self.is_server_open && polled_at.elapsed() >= POLL_INTERVAL {
+            if self.is_server_output_open && polled_at.elapsed() >= POLL_INTERVAL {
                 self.expire_discovery();
                 self.reconsider_waiting_requests();
                 polled_at = Instant::now();
@@ -258,9 +193,20 @@ impl Proxy<'_> {
         }
     }
 
+    fn caught_signal(&self) -> Option<u8> {
+        u8::try_from(self.signal.load(Ordering::Relaxed)).ok().filter(|number| *number != 0)
+    }
+
     fn disconnect_client(&mut self) {
         self.is_client_open = false;
         self.coordinator.note_client_disconnected(&mut self.journal, now());
+    }
+
+    fn submit(&mut self, request: Rc<ToolRequest>) {
+        let id = request.message.id().to_string();
+        let new_request = request.to_new_request(self.options);
+        let action = self.coordinator.submit(&mut self.journal, id, request, new_request, now());
+        self.perform(action);
     }
 
     fn reconsider_waiting_requests(&mut self) {
@@ -289,13 +235,6 @@ impl Proxy<'_> {
                 }
             }
         }
-    }
-
-    fn submit(&mut self, request: Rc<ToolRequest>) {
-        let id = request.message.id().to_string();
-        let new_request = request.to_new_request(self.options);
-        let action = self.coordinator.submit(&mut self.journal, id, request, new_request, now());
-        self.perform(action);
     }
 
     fn reply(&mut self, request: &ToolRequest, content: ReplyContent, receipt: ReplyReceipt) {

@@ -1,44 +1,37 @@
 //! The journal's record of one tool call: how the call ended, and what its client knows about that.
 //!
-//! A call can have several requests from the client, and several *sends* to the server. Each running guard is a
-//! *process*. Processes share the journal, so a retry may come through another one. Clients have no ID, so a client is
-//! recognised by its guard's working *directory* and *environment* variables.
+//! A call can have several requests from the client, and several *sends* to the server. Guard processes share the
+//! journal, so a retry may come through another process. For example, a client sends an email:
 //!
-//! A *repeat* is a later request with the same arguments. For example, a client sends an email:
-//!
-//! | Event | Change to the [`Record`] | A repeat would now |
+//! | Event | Change to the [`Record`] | A *repeat*, with the same arguments, would now |
 //! |---|---|---|
 //! | Process A sends the call | A is the `sending_process` | Wait for this call's result |
 //! | The client times out | `client_may_have_given_up` is set | Wait for this call's result |
 //! | It retries through process B | B is the `latest_request_process` | Wait for this call's result |
-//! | The server responds | The state is `Succeeded` | Get the stored result |
+//! | The server responds | The state is `Succeeded` | Get a *replay* of the stored result |
 //! | B replies to the client | `client_saw_result_at` is set | Be sent, as a new email |
-//!
-//! To *replay* is to answer a repeat with the stored result. The `decision` module does that for a finished call only
-//! if all of these hold:
-//!
-//! 1. The repeat has the call's directory and environment, and no conflicting answer to a question such as "Confirm?".
-//! 2. The client had not seen the result when the repeat arrived, and no warning has quoted the result.
-//! 3. The call started within the [`REPLAY_PERIOD`].
-//! 4. The result is not *outdated*. It becomes outdated whenever another write starts or ends, because that write may
-//!    undo this one, as "light off" undoes "light on".
-//!
-//! With `--identity`, an operation may run only once, so rules 2 to 4 do not apply.
 
+mod background_task;
 mod change;
 mod delivery;
 mod ending;
+mod latest_request;
+mod origin;
+mod resolution;
 mod retention;
 mod state;
+mod stop;
 mod warnings;
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
 pub(super) use self::change::{MessageNumber, RecordChange};
+pub(super) use self::latest_request::RequestStatus;
+pub(super) use self::origin::{Client, RecordedDirectory, RecordedEnvironment};
+pub use self::resolution::Resolution;
 pub(super) use self::retention::FINISHED_CALL_RETENTION;
 pub(super) use self::state::{SendOutcome, State};
 pub(super) use self::warnings::Warning;
-use super::environment::{Environment, EnvironmentHash};
 
 /// Microseconds since the Unix epoch. Processes compare these, so a monotonic clock would not do.
 pub(super) type Timestamp = i64;
@@ -57,75 +50,6 @@ pub(super) const REPLAY_PERIOD: i64 = 600 * SECOND;
 pub(super) fn now() -> Timestamp {
     let elapsed = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     elapsed.as_micros().try_into().unwrap_or_default()
-}
-
-/// What a person found out about a call.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
-pub enum Resolution {
-    /// It took effect.
-    Applied,
-    /// It had no effect, and will have none.
-    NotApplied,
-}
-
-/// The client of one running guard.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Client {
-    pub(super) process: GuardProcessId,
-    pub(super) directory: DirectoryId,
-    /// The guard's environment variables. A different API token, for example, may mean a different account.
-    pub(super) environment: Environment,
-}
-
-/// The working directory of a call's client.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) enum RecordedDirectory {
-    Known(DirectoryId),
-    /// An old journal did not store the directory, so a retry may come from anywhere.
-    #[default]
-    MatchesEveryClient,
-}
-
-impl RecordedDirectory {
-    pub(super) const fn id(self) -> Option<DirectoryId> {
-        match self {
-            Self::Known(id) => Some(id),
-            Self::MatchesEveryClient => None,
-        }
-    }
-}
-
-/// The environment that a client must have to get a call's result.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) enum RecordedEnvironment {
-    Known(EnvironmentHash),
-    /// An old journal did not store the environment, or [`Record::forbid_replay`] has removed it. No client matches.
-    #[default]
-    Unknown,
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) enum RequestStatus {
-    /// The client is presumed to give up at the deadline, but the request stays open even then.
-    Open { client_deadline: Timestamp },
-    /// The request was answered or cancelled, or its client has disconnected.
-    #[default]
-    Closed,
-}
-
-impl RequestStatus {
-    /// The journal stores a closed request as a deadline of [`LONG_AGO`]. A disconnected client has that deadline too.
-    pub(super) const fn from_deadline(client_deadline: Timestamp) -> Self {
-        if client_deadline == LONG_AGO { Self::Closed } else { Self::Open { client_deadline } }
-    }
-
-    pub(super) const fn deadline(self) -> Timestamp {
-        match self {
-            Self::Open { client_deadline } => client_deadline,
-            Self::Closed => LONG_AGO,
-        }
-    }
 }
 
 /// One call. Its arguments and response can be large, and are loaded separately.
@@ -190,10 +114,20 @@ pub(super) struct Record {
     pub(super) warning_period_ends_at: Option<Timestamp>,
 
     // Limits on replaying the result.
-    /// The end of the [`REPLAY_PERIOD`]. `None` once the result is outdated, as after another write.
-    pub(super) replay_until: Option<Timestamp>,
+    pub(super) replay_limit: ReplayLimit,
     /// Whether a warning has quoted the result. A client that calls again after reading it wants a new write.
     pub(super) was_result_quoted_in_warning: bool,
+}
+
+/// How long a call's stored result may answer a repeat. A repeat under `--identity` ignores this limit.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) enum ReplayLimit {
+    /// The end of the [`REPLAY_PERIOD`], which may already have passed.
+    Until(Timestamp),
+    /// The result may no longer be true, usually because another write has started or ended since. For example,
+    /// "light off" undoes "light on".
+    #[default]
+    Outdated,
 }
 
 impl Record {
@@ -208,12 +142,13 @@ impl Record {
                 State::Unknown
             }
             // The user has pressed the client's Stop button, perhaps after the effect. `Unknown` makes a person check.
+            // An error needs no such arm: if it needs a person, `record_outcome` has already stored it as `Unknown`.
             State::Stopped if self.needs_person_instead_of_warning() => State::Unknown,
             state => state,
         }
     }
 
-    /// Whether a person must check this call before it is repeated, if it ends without a success.
+    /// Whether a person must check this call before it is repeated, if it fails or is stopped.
     ///
     /// Normally the guard only warns once, and then lets a repeat through. That is not enough in three cases:
     ///
@@ -224,73 +159,8 @@ impl Record {
         self.is_strict || self.identity_digest.is_some() || self.is_resent
     }
 
-    /// Whether the latest request is neither answered nor cancelled. Unlike [`Self::is_awaited_by_client`], this stays
-    /// true after the client's presumed timeout.
-    const fn has_open_request(&self) -> bool {
-        matches!(self.latest_request_status, RequestStatus::Open { .. })
-    }
-
-    const fn close_request(&mut self) {
-        self.latest_request_status = RequestStatus::Closed;
-    }
-
-    /// Whether the client is still waiting for the result, and has not reached its timeout.
-    pub(super) fn is_awaited_by_client(&self, now: Timestamp, is_alive: impl Fn(GuardProcessId) -> bool) -> bool {
-        now < self.latest_request_status.deadline() && is_alive(self.latest_request_process)
-    }
-
-    pub(super) const fn has_client_seen_result(&self) -> bool {
-        self.client_saw_result_at.is_some()
-    }
-
-    /// Whether another write may have undone this call, so that its result must not answer a retry.
-    pub(super) const fn is_result_outdated(&self) -> bool {
-        self.replay_until.is_none()
-    }
-
     pub(super) const fn mark_result_outdated(&mut self) {
-        self.replay_until = None;
-    }
-
-    pub(super) const fn is_from_directory(&self, directory: DirectoryId) -> bool {
-        match self.directory {
-            RecordedDirectory::Known(recorded) => recorded == directory,
-            RecordedDirectory::MatchesEveryClient => true,
-        }
-    }
-
-    pub(super) fn has_environment(&self, environment: &Environment) -> bool {
-        match self.environment {
-            RecordedEnvironment::Known(hash) => environment.matches(hash),
-            RecordedEnvironment::Unknown => false,
-        }
-    }
-
-    pub(super) fn matches_directory_and_environment(&self, client: &Client) -> bool {
-        self.is_from_directory(client.directory) && self.has_environment(&client.environment)
-    }
-
-    /// Keeps this call's result from answering any retry, even with `--identity`.
-    pub(super) const fn forbid_replay(&mut self) {
-        self.environment = RecordedEnvironment::Unknown;
-    }
-
-    /// Whether the call started a background task that was cancelled, is unknown to the server or has expired.
-    pub(super) fn has_dead_background_task(&self, now: Timestamp) -> bool {
-        match self.state {
-            State::BackgroundTask => self.background_task_expires_at.is_some_and(|at| at <= now),
-            // A cancelled task leaves its call `Stopped`, and a task that the server has forgotten leaves it `Unknown`.
-            State::Stopped | State::Unknown => self.background_task_id.is_some(),
-            _ => false,
-        }
-    }
-
-    /// Makes a new request the one that waits for the result.
-    pub(super) const fn begin_request(&mut self, process: GuardProcessId, deadline: Timestamp) {
-        self.latest_request_process = process;
-        self.latest_request_number += 1;
-        self.latest_request_status = RequestStatus::from_deadline(deadline);
-        self.mark_result_unseen_by_client();
+        self.replay_limit = ReplayLimit::Outdated;
     }
 
     pub(super) fn begin_send(&mut self, process: GuardProcessId) {

@@ -8,7 +8,7 @@
 //! *answer*. A call that answers "no" must not get the result of a call that answered "yes".
 
 use super::{EarlierCall, NewRequest};
-use crate::guard::record::{Client, Record};
+use crate::guard::record::{Client, Record, ReplayLimit};
 
 /// Whether `request` may get the result of `earlier`. It must be the same request, from the same working directory and
 /// environment variables.
@@ -35,11 +35,12 @@ pub(super) fn may_share_result(request: &NewRequest, client: &Client, earlier: &
         return false;
     }
 
-    // `replay_until` is the time limit for sharing. The guard clears it when another write, such as "set off", may have
-    // undone the earlier call.
-    let Some(replay_until) = record.replay_until else { return false };
-    // The result must be recent, or still to come. Yesterday's backup must not stand in for today's.
-    earlier.is_server_still_working(request.arrived_at) || request.arrived_at < replay_until
+    match record.replay_limit {
+        // Another write, such as "set off", may have undone the earlier call.
+        ReplayLimit::Outdated => false,
+        // The result must be recent, or still to come. Yesterday's backup must not stand in for today's.
+        ReplayLimit::Until(end) => earlier.is_server_still_working(request.arrived_at) || request.arrived_at < end,
+    }
 }
 
 /// The digests of a client's answers to a server's questions, such as "yes" to "Confirm?".

@@ -24,7 +24,7 @@ use super::ResultSharing::{Allowed, Denied};
 use super::earlier_call::PRESUMED_TASK_DURATION;
 use super::*;
 use crate::guard::environment::Environment;
-use crate::guard::record::{END_OF_TIME, GuardProcessId, RecordedDirectory, RecordedEnvironment, State};
+use crate::guard::record::{END_OF_TIME, GuardProcessId, RecordedDirectory, RecordedEnvironment, ReplayLimit, State};
 
 const SEND_AS_NEW_WRITE: Decision =
     Decision::SendAsNewWrite(Predecessors { continued_call: None, previous_poll: None });
@@ -64,7 +64,7 @@ fn call_whose_client_lacks_outcome(current_state: State) -> EarlierCall {
         latest_request_process: client().process,
         response_overdue_at: END_OF_TIME,
         // The result is still recent enough to be replayed.
-        replay_until: Some(NOW + 1),
+        replay_limit: ReplayLimit::Until(NOW + 1),
         ..Record::default()
     };
     EarlierCall { record, current_state, is_awaited_by_client: false }
@@ -188,7 +188,7 @@ fn a_repeat_joins_a_call_whose_client_still_waits() {
 
 /// A call whose client has missed the outcome, and which is too old for a replay.
 fn past_replay_period(state: State) -> EarlierCall {
-    with_record_change(call_whose_client_lacks_outcome(state), |record| record.replay_until = Some(NOW))
+    with_record_change(call_whose_client_lacks_outcome(state), |record| record.replay_limit = ReplayLimit::Until(NOW))
 }
 
 #[test]

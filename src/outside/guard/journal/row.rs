@@ -4,7 +4,7 @@ use rusqlite::Row;
 use rusqlite::types::{FromSqlError, Value};
 
 use crate::guard::environment::EnvironmentHash;
-use crate::guard::record::{Record, RecordedDirectory, RecordedEnvironment, RequestStatus, Timestamp};
+use crate::guard::record::{Record, RecordedDirectory, RecordedEnvironment, ReplayLimit, RequestStatus, Timestamp};
 
 /// The columns that [`record_to_values`] fills and [`read_record`] reads, in order. A query selects the id after them.
 pub(super) const RECORD_COLUMNS: &str = "tool, operation, identity, key, directory, state, is_strict, started_at, \
@@ -18,6 +18,10 @@ pub(super) fn record_to_values(record: &Record, now: Timestamp) -> [Value; RECOR
     let (environment_salt, environment_hash) = match record.environment {
         RecordedEnvironment::Known(EnvironmentHash { salt, hash }) => (Some(salt), Some(hash)),
         RecordedEnvironment::Unknown => (None, None),
+    };
+    let replay_until = match record.replay_limit {
+        ReplayLimit::Until(end) => Some(end),
+        ReplayLimit::Outdated => None,
     };
     [
         record.tool.clone().into(),
@@ -39,7 +43,7 @@ pub(super) fn record_to_values(record: &Record, now: Timestamp) -> [Value; RECOR
         record.client_may_have_given_up.into(),         // was_abandoned
         record.client_saw_result_at.into(),             // seen_at
         record.warning_period_ends_at.into(),           // held_until
-        record.replay_until.into(),
+        replay_until.into(),
         serde_json::json!(record.warnings_given).to_string().into(), // warnings
         environment_salt.into(),
         environment_hash.into(),
@@ -75,7 +79,7 @@ pub(super) fn read_record(row: &Row<'_>) -> rusqlite::Result<Record> {
         client_may_have_given_up: row.get(16)?,
         client_saw_result_at: row.get(17)?,
         warning_period_ends_at: row.get(18)?,
-        replay_until: row.get(19)?,
+        replay_limit: row.get::<_, Option<_>>(19)?.map_or(ReplayLimit::Outdated, ReplayLimit::Until),
         warnings_given: serde_json::from_str(&row.get::<_, String>(20)?).map_err(|_| FromSqlError::InvalidType)?,
         environment: match environment_salt.zip(environment_hash) {
             Some((salt, hash)) => RecordedEnvironment::Known(EnvironmentHash { salt, hash }),

@@ -146,7 +146,7 @@ impl Proxy<'_> {
             self.questions.open.iter().map(|(id, question)| (id.clone(), question.send_in_doubt)).collect();
         for (id, send_in_doubt) in open {
             let status = self.coordinator.question_status(&mut self.journal, send_in_doubt, now());
-            if !self.is_client_open || !self.is_server_open {
+            if !self.is_client_open || !self.is_server_output_open {
                 continue;
             }
             match status {

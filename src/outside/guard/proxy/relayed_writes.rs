@@ -1,4 +1,4 @@
-//! Marks the stored results in the journal as outdated when the guard *relays* a write: passes it on unchecked, as it
+//! Records what a *relayed* write means for the calls in the journal. The guard passes such a write on unchecked, as it
 //! does for an idempotent tool.
 //!
 //! Such a write may undo a guarded call. For example, a client calls `add_label`, times out, calls the idempotent
@@ -10,6 +10,9 @@ use std::collections::VecDeque;
 use serde_json::Value;
 
 use super::Proxy;
+use crate::evidence::reader::CallInfo;
+use crate::guard::outcome::classify;
+use crate::guard::record::{SendOutcome, Timestamp};
 use crate::mcp::message::Message;
 
 /// A server need not respond to a cancelled write, so beyond this number the oldest one is forgotten.
@@ -39,12 +42,23 @@ impl Proxy<'_> {
         }
     }
 
-    /// Call this for each response from the server.
+    /// Call this for each response from the server. Even a write that reports an error may have taken effect.
     pub(super) fn outdate_results_if_relayed_write_ended(&mut self, id: &Value) {
         let ids = &mut self.relayed_writes.ids;
         if let Some(index) = ids.iter().rposition(|open| open == id) {
             ids.remove(index);
             self.coordinator.note_relayed_write(&mut self.journal);
+        }
+    }
+
+    /// If a client repeats a failed call, such as "write file", it normally gets a warning first. But a successful
+    /// write, such as "create folder", may have removed the cause of the failure. The repeat then needs no warning.
+    pub(super) fn lift_warnings_if_successful(&mut self, response: &Message, sent_at: Timestamp) {
+        let call_without_details = CallInfo::default();
+        // Only success matters here, and `--strict` only changes how errors are read.
+        let is_strict = false;
+        if classify(response, call_without_details, is_strict) == SendOutcome::Success {
+            self.coordinator.note_relayed_success(&mut self.journal, sent_at);
         }
     }
 }

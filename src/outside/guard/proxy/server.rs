@@ -1,42 +1,38 @@
-//! Handles the server's messages.
+//! Routes each of the server's messages to the client, or to the part of the guard that waits for it.
 //!
-//! A *guarded* call is a write that the guard checks for repeats, and a *send* is its message to the server, under an
-//! id that the guard chose. The response to a send goes to the coordinator, which records it and says who gets a reply.
-//! The client's other requests, including idempotent writes, were *relayed* unchanged, and so are their responses.
+//! A response is routed by its id. For example, the guard *relays* `read_file` with the client's own id, so that
+//! response goes straight to the client. But it passes on a write such as `send_email` as a *send*, with an id of its
+//! own. That response must be recorded in the journal before anyone gets a reply.
 //!
-//! A *task* here is MCP's background job. The server responds with the task's id, and the result is fetched later.
-//!
-//! The server's own requests and notifications normally go to the client too. The guard learns from some of them: after
-//! `notifications/tools/list_changed`, for example, it forgets which tools write.
+//! The server's requests and notifications normally go to the client, and the guard learns from some of them.
 
 use serde_json::Value;
 
-use super::{OpenSend, Proxy, RelayedRequest, log_problem};
-use crate::evidence::reader::CallInfo;
-use crate::guard::outcome::{classify, revise_if_sdk_may_throw};
-use crate::guard::record::{SendOutcome, Timestamp, now};
+use super::{Proxy, RelayedRequest, log_problem};
 use crate::mcp::message::Message;
 
 impl Proxy<'_> {
     pub(super) fn on_server_line(&mut self, line: String) {
         let message = Message::parse(line);
-        // Before routing the line, note which relayed writes have ended. It holds one message or a batch of messages.
+
+        // A relayed write, such as "delete file", makes the stored result of "create file" out of date. To miss that
+        // could lose a later write, so this step alone also looks inside a batch.
         let responses = message.items().filter(|item| item.get("method").is_none());
         for response in responses {
-            // After a relayed "delete file", the stored result of an earlier "create file" is out of date, and must
-            // not be replayed to a second "create file". Even a write that reports an error may have had that effect.
             self.outdate_results_if_relayed_write_ended(&response["id"]);
         }
-        // A batch goes to `on_other_message`, which forwards it whole.
-        if message.is_response() { self.on_response(message) } else { self.on_other_message(message) }
+
+        if message.is_response() { self.on_single_response(message) } else { self.on_other_message(message) }
     }
 
-    fn on_response(&mut self, response: Message) {
+    fn on_single_response(&mut self, response: Message) {
         // If the response is a list of tools, the catalog learns which of them write.
         for warning in self.tool_catalog.add_tool_list_page(&response.json["result"], self.options) {
             log_problem(&warning);
         }
 
+        // A relayed write, such as "create folder", may have fixed a failed call, whose repeat then needs no warning.
+        // Batched requests are not in `relayed_requests`, so they lift no warnings.
         if let Some(RelayedRequest::IdempotentWrite { sent_at }) = self.relayed_requests.remove(response.id()) {
             self.lift_warnings_if_successful(&response, sent_at);
         }
@@ -55,20 +51,7 @@ impl Proxy<'_> {
         }
     }
 
-    /// Lifts the warnings on failed calls once a relayed write succeeds.
-    ///
-    /// If a client repeats a guarded call that failed, such as "write file", it
-    /// normally gets a warning first. But a successful write, such as "create folder", may have removed the cause of
-    /// the failure. The repeat then needs no warning.
-    fn lift_warnings_if_successful(&mut self, response: &Message, sent_at: Timestamp) {
-        let call_without_details = CallInfo::default();
-        // Only success matters here, and `--strict` only changes how errors are read.
-        let is_strict = false;
-        if classify(response, call_without_details, is_strict) == SendOutcome::Success {
-            self.coordinator.note_relayed_success(&mut self.journal, sent_at);
-        }
-    }
-
+    /// Handles a request or a notification. A batch has no `method`, and so goes to the client whole.
     fn on_other_message(&mut self, message: Message) {
         match message.json["method"].as_str() {
             Some("notifications/tools/list_changed") => {
@@ -76,6 +59,7 @@ impl Proxy<'_> {
                 self.send_to_client(message.text);
             }
             Some("notifications/progress") => self.on_progress(message),
+            // A "task" is MCP's background job.
             Some("notifications/tasks" | "notifications/tasks/status") => self.on_task_notification(message),
             // A request from the server, such as a question to the user, suggests that a tool has started to run. The
             // request does not say which tool, so every send is marked.
@@ -88,56 +72,6 @@ impl Proxy<'_> {
             _ => {
                 self.send_to_client(message.text);
             }
-        }
-    }
-
-    /// Records the outcome of a send, and replies to the waiting requests. `None` means that no response will be read.
-    pub(super) fn finish_send(&mut self, send: &OpenSend, response: Option<&Message>) {
-        let outcome = match response {
-            Some(response) => self.read_outcome(send, response),
-            None => SendOutcome::Unknown,
-        };
-        // The tool has started a background task, whose result must be checked against the schema later.
-        if let (SendOutcome::BackgroundTask { id, .. }, Some(schema)) = (&outcome, &send.request.tool.output_schema) {
-            self.background_task_schemas.insert(id, schema);
-        }
-
-        let text = response.map(|response| response.text.as_str());
-        let actions = self.coordinator.finish_send(&mut self.journal, send.send_id, outcome, text, now());
-        self.perform(actions);
-    }
-
-    fn read_outcome(&self, send: &OpenSend, response: &Message) -> SendOutcome {
-        let request = &send.request;
-        // A running tool may ask the client something, get an error, and return that error as its own.
-        let may_echo_client_error = send.has_server_made_request && !response.json["error"].is_null();
-        let lacks_result_type = request.requires_result_type() && response.json["result"]["resultType"].is_null();
-        let outcome = match classify(response, request.tool_and_arguments(), self.options.strict) {
-            // `Rejected` means that the call had no effect, whereas `Failed` does not rule out an effect.
-            SendOutcome::Rejected if may_echo_client_error => SendOutcome::Failed,
-            // The Python SDK throws on a result without `resultType`, so the model may see an error.
-            SendOutcome::Success if lacks_result_type => SendOutcome::SuccessButSdkMayThrow,
-            outcome => outcome,
-        };
-
-        // An SDK also throws if the result's content is malformed, or does not fit the tool's output schema.
-        revise_if_sdk_may_throw(outcome, response, request.tool.output_schema.as_deref())
-    }
-
-    /// Ends every send, because the server has gone.
-    pub(super) fn abandon_sends(&mut self) {
-        for send in std::mem::take(&mut self.open_sends).into_values() {
-            self.finish_send(&send, None);
-        }
-    }
-
-    /// Gives up on the cancelled and the overdue sends, so that they no longer count towards `OPEN_CALLS_MAX`.
-    pub(super) fn abandon_overdue_sends(&mut self) {
-        let now = now();
-        let overdue: Vec<_> =
-            self.open_sends.extract_if(|_, send| send.is_cancelled || now >= send.response_overdue_at).collect();
-        for (_, send) in overdue {
-            self.finish_send(&send, None);
         }
     }
 

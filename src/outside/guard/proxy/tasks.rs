@@ -1,33 +1,25 @@
-//! Learns the outcome of a tool call that runs as a *task*, which is MCP's background job.
+//! Follows a tool call that runs as a *task*, which is MCP's background job. The guard passes the task's messages on
+//! unchanged, and records in its journal what they show. For example:
 //!
-//! The server answers such a call with the task's id, and the client polls for the result. The guard reads those
-//! messages, tells the coordinator what to record, and passes them on unchanged.
-//!
-//! `tasks/get`, `tasks/cancel` and `notifications/tasks` give a *status report*, such as
-//! `{"taskId": "t1", "status": "working"}`. In the 2026-07-28 extension, the last report includes the tool's result. In
-//! revision 2025-11-25, the client fetches the result with `tasks/result`.
-//!
-//! A response does not say which method it answers. So [`Proxy::note_task_request`] keeps a [`BackgroundTaskRequest`],
-//! until the server responds ([`Proxy::on_task_response`]) or the client cancels ([`Proxy::cancel_task_request`]).
-
-use std::collections::VecDeque;
-use std::rc::Rc;
+//! 1. The server answers `send_email` with the task id "t1".
+//! 2. The client polls with `tasks/get`, and gets a *status report*: `{"taskId": "t1", "status": "working"}`. The guard
+//!    records that the client is still waiting.
+//! 3. The client gets the result "sent", and the guard records a success. In the 2026-07-28 extension, that result is
+//!    part of the last report. In revision 2025-11-25, the client fetches it with `tasks/result`.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use super::{OPEN_CALLS_MAX, Proxy};
-use crate::evidence::reader::{CallInfo, INVALID_PARAMS};
+use crate::evidence::reader::INVALID_PARAMS;
 use crate::guard::coordinator::BackgroundTaskEnd;
-use crate::guard::outcome::{classify, may_mean_not_found, revise_if_sdk_may_throw, task_lifetime};
-use crate::guard::output_schema::OutputSchema;
+use crate::guard::outcome::{may_mean_not_found, task_lifetime};
 use crate::guard::record::{SendOutcome, Timestamp, now};
 use crate::guard::reply::Reply;
-use crate::guard::request::raw_json::{member, with_member};
+use crate::guard::request::raw_json::member;
 use crate::mcp::message::Message;
-use crate::mcp::rpc::{self, ErrorCode};
 
-/// A client's request about a task, which awaits the server's response.
+/// A client's request about a task. The guard keeps it, because the response will not say which method it answers.
 #[derive(Debug)]
 pub(super) struct BackgroundTaskRequest {
     task_id: String,
@@ -54,22 +46,6 @@ impl Method {
     }
 }
 
-/// The output schemas of the latest tasks, by task ID. They outlive the task, whose result can be fetched again.
-#[derive(Debug, Default)]
-pub(super) struct BackgroundTaskSchemas(VecDeque<(String, Rc<OutputSchema>)>);
-
-impl BackgroundTaskSchemas {
-    pub(super) fn insert(&mut self, task_id: &str, schema: &Rc<OutputSchema>) {
-        self.0.push_front((task_id.to_owned(), Rc::clone(schema)));
-        self.0.truncate(OPEN_CALLS_MAX);
-    }
-
-    fn get(&self, task_id: &str) -> Option<&OutputSchema> {
-        let (_, schema) = self.0.iter().find(|(id, _)| id == task_id)?;
-        Some(schema)
-    }
-}
-
 impl Proxy<'_> {
     pub(super) fn note_task_request(&mut self, request: &Message, arrived_at: Timestamp) {
         let Some(method) = Method::from_request(request) else { return };
@@ -92,27 +68,26 @@ impl Proxy<'_> {
         }
     }
 
-    /// The client always gets the response. The first row that matches says what the guard records:
-    ///
-    /// | Request | Response | The guard records |
-    /// |---|---|---|
-    /// | Any | "Task t1 not found" | An unknown outcome |
-    /// | `tasks/result` | Any other | The outcome that the response shows |
-    /// | `tasks/get`, `tasks/cancel` | Any other error | Nothing |
-    /// | `tasks/get`, `tasks/cancel` | A report with a result, an error, `failed` or `cancelled` | That outcome |
-    /// | `tasks/get` | Any other report | That the client is still waiting |
-    /// | `tasks/cancel` | Any other report | Nothing, as the request has already ended the call |
+    /// Records what the response shows, and passes it to the client.
     pub(super) fn on_task_response(&mut self, request: BackgroundTaskRequest, response: Message) {
-        if request.method == Method::Result {
-            let mut end = self.read_tool_response(&request.task_id, &response);
-            if server_forgot_task(&request, &response) {
-                end.outcome = SendOutcome::Unknown;
-            }
-            return self.deliver_task_end(request, end, response);
+        match request.method {
+            Method::Result => self.on_result_response(request, response),
+            Method::Get | Method::Cancel => self.on_status_response(request, response),
         }
+    }
 
+    /// Every response to `tasks/result` ends the call.
+    fn on_result_response(&mut self, request: BackgroundTaskRequest, response: Message) {
+        let mut end = self.read_tool_response(&request.task_id, &response);
+        if server_forgot_task(&request, &response) {
+            end.outcome = SendOutcome::Unknown;
+        }
+        self.deliver_task_end(request, end, response);
+    }
+
+    fn on_status_response(&mut self, request: BackgroundTaskRequest, response: Message) {
         let Some(report) = member(&response.text, "result") else {
-            // `tasks/get` or `tasks/cancel` has failed.
+            // The request itself has failed, which says nothing about the call unless the task is gone.
             if server_forgot_task(&request, &response) {
                 self.coordinator.note_server_forgot_task(&mut self.journal, request.task_id, response.text.clone());
             }
@@ -138,6 +113,7 @@ impl Proxy<'_> {
         self.write_and_record_reply(Reply::new(response.text), receipt);
     }
 
+    /// The server can also send a status report without being asked.
     pub(super) fn on_task_notification(&mut self, notification: Message) {
         let task_id = unquoted_text(&notification.json["params"]["taskId"]);
         if let Some(report) = member(&notification.text, "params")
@@ -149,55 +125,6 @@ impl Proxy<'_> {
         } else {
             self.send_to_client(notification.text);
         }
-    }
-
-    /// Builds the response that the tool call would have had without a task, and reads its outcome. `report` is JSON
-    /// text. `None` if the task is still running, or has completed with a result that the report does not include.
-    fn read_status_report(&self, task_id: &str, report: &str) -> Option<BackgroundTaskEnd> {
-        for name in ["result", "error"] {
-            if let Some(value) = member(report, name).filter(|value| *value != "null") {
-                let response = with_member(r#"{"jsonrpc":"2.0","id":null}"#, name, value)?;
-                return Some(self.read_tool_response(task_id, &Message::parse(response)));
-            }
-        }
-
-        let fields = Message::parse(report.to_owned()).json;
-        let status = fields["status"].as_str()?;
-        if !matches!(status, "failed" | "cancelled") {
-            return None;
-        }
-
-        // A task that failed or was cancelled may still have taken effect. So the response gets the code `Internal`, as
-        // if the tool had thrown an exception. It must not look like a rejection, which would mean no effect.
-        let cause = fields["statusMessage"].as_str().map(|cause| format!(": {cause}")).unwrap_or_default();
-        let response =
-            rpc::error(ErrorCode::Internal, &Value::Null, &format!("the task has the status {status}{cause}"));
-        let mut end = self.read_tool_response(task_id, &Message::parse(response.to_string()));
-        // A cancelled task normally counts as stopped by a person. But if its message gives a more specific outcome, as
-        // "timed out" gives `Unknown`, that outcome is kept.
-        if status == "cancelled" && matches!(end.outcome, SendOutcome::Failed | SendOutcome::ErrorWithoutCause) {
-            end.outcome = SendOutcome::Stopped;
-        }
-        Some(end)
-    }
-
-    /// Reads the call's outcome from the final result or error of its task.
-    fn read_tool_response(&self, task_id: &str, response: &Message) -> BackgroundTaskEnd {
-        // The tool's name and arguments are not at hand here, so the response is judged on its own.
-        let outcome = classify(response, CallInfo::default(), self.options.strict);
-
-        let error = &response.json["error"];
-        let is_protocol_error = !error.is_null();
-        let reads_like_rejection = outcome == SendOutcome::Rejected || error["code"] == INVALID_PARAMS;
-        let outcome = if is_protocol_error && reads_like_rejection {
-            // Such an error normally proves that the server refused a call without running it. But the server has
-            // already accepted this call and started its task, so the call may have taken effect.
-            SendOutcome::Unknown
-        } else {
-            // A result that breaks the tool's output schema makes the client's SDK throw.
-            revise_if_sdk_may_throw(outcome, response, self.background_task_schemas.get(task_id))
-        };
-        BackgroundTaskEnd { outcome, response: response.text.clone() }
     }
 }
 

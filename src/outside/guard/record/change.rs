@@ -1,36 +1,17 @@
 //! The guard has sent a tool call, and keeps a [`Record`] of it in the journal. This file lists the events that can
 //! follow, and applies them to that record.
 //!
-//! The record counts two things: the client's requests, and the guard's messages to the server (*sends*).
-//! A call can have several sends if the user passes `--trust-keys`, which says that the server honours idempotency
-//! keys. For example, a client asks for an email, which is request 1 and send 1:
+//! An event may be out of date. To detect that, [`Record::begin_request`] numbers the client's requests, and
+//! [`Record::begin_send`] numbers the guard's messages to the server, the *sends*. For example, a client has retried an
+//! email, and the guard has sent it again under its idempotency key. Both numbers are now 2:
 //!
-//! | Event | Change |
-//! |---|---|
-//! | The client times out. | `ClientGaveUp` for request 1 |
-//! | It retries, which is request 2. With `--trust-keys`, the guard sends the call again, which is send 2. | None |
-//! | The server returns an error for send 1. | `SendEnded`, which is ignored, as send 2 may still succeed |
-//! | The server returns a success for send 2. | `SendEnded` |
-//! | The guard passes that success to the client. | `ReplyDelivered` for request 2 |
+//! | Event | Change | Accepted? |
+//! |---|---|---|
+//! | The server returns an error for send 1. | `SendEnded` | No, as send 2 may still succeed |
+//! | The server returns a success for send 2. | `SendEnded` | Yes |
+//! | The guard passes that success to request 2. | `ReplyDelivered` | Yes |
 
-use super::{Client, DirectoryId, END_OF_TIME, GuardProcessId, Record, Resolution, SendOutcome, State, Timestamp};
-
-/// Selects one of a call's requests, or one of its sends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(in crate::guard) enum MessageNumber {
-    Exactly(u32),
-    /// For an event of a background job, of which the guard knows only the job's id.
-    Latest,
-}
-
-impl MessageNumber {
-    const fn resolve(self, latest: u32) -> u32 {
-        match self {
-            Self::Exactly(number) => number,
-            Self::Latest => latest,
-        }
-    }
-}
+use super::{Client, DirectoryId, GuardProcessId, Record, Resolution, SendOutcome, State, Timestamp};
 
 /// An event in the life of a call. Several guards share the journal, and `process` is the one that reports the event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -73,6 +54,23 @@ pub(in crate::guard) enum RecordChange {
     ServerForgotTask,
 }
 
+/// Selects one of a call's requests, or one of its sends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(in crate::guard) enum MessageNumber {
+    Exactly(u32),
+    /// For an event of a background job, of which the guard knows only the job's id.
+    Latest,
+}
+
+impl MessageNumber {
+    const fn resolve(self, latest: u32) -> u32 {
+        match self {
+            Self::Exactly(number) => number,
+            Self::Latest => latest,
+        }
+    }
+}
+
 impl Record {
     /// Returns `false`, and leaves the record as it is, if the change is out of date or does not concern this call.
     pub(in crate::guard) fn apply(&mut self, change: &RecordChange) -> bool {
@@ -94,11 +92,7 @@ impl Record {
                 self.client_may_have_given_up = true;
                 self.response_overdue_at = self.response_overdue_at.min(response_overdue_at);
             }
-            RecordChange::StopPressed { .. } => {
-                self.state = State::Stopped;
-                // No warning so far has said that the call was stopped, so the next repeat needs a new one.
-                self.forget_repeat_warnings();
-            }
+            RecordChange::StopPressed { .. } => self.stop(),
             RecordChange::ResolvedByPerson(resolution) => self.resolve(resolution),
 
             RecordChange::ClientWarned { client, is_repeat, at } => self.add_warning(client, is_repeat, at),
@@ -106,12 +100,8 @@ impl Record {
             // fixed the cause, and so ends that warning period.
             RecordChange::LaterWriteSucceeded { .. } => self.warning_period_ends_at = None,
 
-            // The guard that polls takes over the task, and its client is waiting again.
             RecordChange::BackgroundTaskPolled { process, client_deadline, lifetime_micros } => {
-                self.sending_process = process;
-                self.response_overdue_at = END_OF_TIME;
-                self.set_task_lifetime(lifetime_micros);
-                self.begin_request(process, client_deadline);
+                self.note_task_polled(process, client_deadline, lifetime_micros);
             }
             RecordChange::BackgroundTaskCancelled => self.end_background_task(State::Stopped),
             RecordChange::ServerForgotTask => self.end_background_task(State::Unknown),
@@ -121,12 +111,14 @@ impl Record {
 
     fn accepts(&self, change: &RecordChange) -> bool {
         match *change {
+            // The first success counts, whichever send it answers. Other outcomes can count only for the latest send.
             RecordChange::SendEnded { send_number, ref outcome } => {
                 self.accepts_outcome(send_number.resolve(self.latest_send_number), outcome)
             }
             RecordChange::BackgroundTaskPolled { .. }
             | RecordChange::BackgroundTaskCancelled
             | RecordChange::ServerForgotTask => self.state == State::BackgroundTask,
+            // Stop ends a running call, unless it was resent since, or the client of another guard still waits for it.
             RecordChange::StopPressed { process, send_number } => {
                 send_number == self.latest_send_number && self.is_ended_by_stop(process)
             }
@@ -134,6 +126,7 @@ impl Record {
             RecordChange::ReplyDelivered { request_number, .. } => {
                 self.is_latest_request(request_number) && self.state != State::BackgroundTask
             }
+            // The write must come from this call's directory, and have been sent after the client saw the result.
             RecordChange::LaterWriteSucceeded { directory, sent_at } => {
                 self.is_warning_period_ended_by_write(directory, sent_at)
             }

@@ -1,22 +1,12 @@
-//! Records whether a call's result has reached the client, and whether that result invites a retry.
+//! The guard's reply to a call has reached the client. This file records two facts, by which the guard later tells a
+//! retry from a new write:
 //!
-//! Suppose that a call sends an email. Until the client has *seen* the result, an identical request counts
-//! as a retry. A client that has read "sent" and calls again wants a second email.
+//! - Has the client *seen* the result? Until then, an identical request counts as a retry.
+//! - Does the reply invite a retry? If so, an identical request gets a warning for 10 minutes, the *warning period*.
 //!
-//! But a client that reads an error and calls again is retrying, although the first email may have gone out. So an
-//! error starts a *warning period* of 10 minutes, in which the guard is more suspicious:
-//!
-//! | The client reads | An identical request gets a warning | A reworded request gets a warning |
-//! |---|---|---|
-//! | "sent" | Never | Never |
-//! | "sent", but only after its timeout | During the period | Never |
-//! | A clear error: "disk full" | During the period | Never |
-//! | A vague error: "Error executing tool" | During and after the period | During the period |
-//!
-//! A vague error does not say what happened, so it never counts as seen.
-//!
-//! A later write can end the period early. If "empty trash" succeeds after "disk full", the email may be repeated
-//! without a warning.
+//! For example, a client that reads "sent" and calls again wants a second email. But a client that reads "disk full"
+//! and calls again is retrying, although the first email may have gone out. Both have seen their result, but only
+//! "disk full" starts a warning period.
 
 use super::{DirectoryId, Record, SECOND, State, Timestamp};
 
@@ -26,7 +16,6 @@ impl Record {
     /// Records that a reply, which describes `delivered_state`, reached the client. The reply `is_late` if it came
     /// after the client's presumed timeout.
     pub(super) fn note_reply_delivered(&mut self, delivered_state: State, is_late: bool, at: Timestamp) {
-        // The client's request is no longer waiting.
         self.close_request();
 
         // The state can change while the reply is on its way. For example, a person may confirm that the email went
@@ -50,7 +39,8 @@ impl Record {
                 self.warning_period_ends_at = Some(at + WARNING_PERIOD);
             }
             // These replies are vague: "Error executing tool", and an ordinary result such as "Log: request timed out".
-            // The client still does not know what happened, so the result does not count as seen.
+            // The client still does not know what happened, so the result does not count as seen, and an identical
+            // request gets a warning at any time. Here, the period says how long a reworded request gets one too.
             State::ErrorWithoutCause | State::ReadsLikeTimeout => {
                 self.warning_period_ends_at = Some(at + WARNING_PERIOD);
             }
@@ -60,10 +50,15 @@ impl Record {
         }
     }
 
+    pub(in crate::guard) const fn has_client_seen_result(&self) -> bool {
+        self.client_saw_result_at.is_some()
+    }
+
     /// Whether a success reached the client only after its presumed timeout, and is still marked as late.
-    pub(in crate::guard) fn client_saw_success_late(&self) -> bool {
+    pub(in crate::guard) const fn client_saw_success_late(&self) -> bool {
         // A success gets a warning period only if it was late, so that period serves as the mark.
-        self.state == State::Succeeded && self.has_client_seen_result() && self.warning_period_ends_at.is_some()
+        let is_success = matches!(self.state, State::Succeeded | State::Applied);
+        is_success && self.has_client_seen_result() && self.warning_period_ends_at.is_some()
     }
 
     /// Makes an identical request count as a retry again.

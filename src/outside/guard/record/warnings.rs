@@ -1,12 +1,10 @@
 //! Remembers which clients have been warned about a call.
 //!
-//! Suppose that call 7 sends an email, and a person stops it. The next request may be its retry, even if the arguments
-//! differ. So the guard does not send that request, but answers with a warning: "Call 7 may have taken effect". Call
-//! 7's record keeps a [`Warning`], so that the client gets through if it tries again.
-//!
-//! In this file, the *call* is always the earlier one, whose record holds the warnings. A *request* is a later message
-//! from a client. A *repeat* is a request with the same arguments as the call. Other requests get warnings too, because
-//! they may be reworded retries.
+//! Suppose that call 7 sends an email, and a person stops it. The next request may be a retry: either a *repeat*, with
+//! the same arguments, or a rewording. So the guard answers it with a warning: "Call 7 may have taken effect". Call 7's
+//! record keeps that [`Warning`], so that the client gets through if it tries again.
+
+mod recipient;
 
 use serde::{Deserialize, Serialize};
 
@@ -22,7 +20,7 @@ pub(in crate::guard) struct Warning {
     pub(in crate::guard) process: GuardProcessId,
     /// The guard's working directory. `None` in a journal of format version 1.
     pub(in crate::guard) directory: Option<DirectoryId>,
-    /// Whether the warned request was a repeat.
+    /// Whether the warned request had the same arguments as the call.
     pub(in crate::guard) is_repeat: bool,
     /// Whether the warned client had other environment variables than the call. Earlier releases did not store this.
     #[serde(default, rename = "is_foreign")]
@@ -31,6 +29,20 @@ pub(in crate::guard) struct Warning {
 }
 
 impl Record {
+    /// Whether `client` had been warned about this call when its new request, which may be a repeat, arrived.
+    pub(in crate::guard) fn was_client_warned(&self, client: Client, is_repeat: bool, arrived_at: Timestamp) -> bool {
+        let mut warnings = self.warnings_to(client).filter(|warning| warning.at <= arrived_at);
+        if is_repeat {
+            // A repeat needs a warning that answered a repeat. Suppose that call 7 emails Ada, and an email to Bob gets
+            // a warning. The model rightly dismisses that warning, but has not agreed to email Ada twice.
+            warnings.any(|warning| warning.is_repeat)
+        } else {
+            // For other arguments, any warning about this call counts. A warning that is older than the call comes from
+            // `inherit_repeat_warnings`, and has told the client only about an earlier call.
+            warnings.any(|warning| warning.at >= self.started_at)
+        }
+    }
+
     pub(super) fn add_warning(&mut self, client: Client, is_repeat: bool, at: Timestamp) {
         if self.warnings_given.iter().any(|given| given.process == client.process && given.is_repeat == is_repeat) {
             return;
@@ -61,24 +73,6 @@ impl Record {
             repeat_warnings.map(|warning| Warning { has_other_environment: false, ..warning }).collect();
     }
 
-    /// Only an inherited warning can be older than the call itself.
-    const fn is_inherited(&self, warning: &Warning) -> bool {
-        warning.at < self.started_at
-    }
-
-    /// Whether `client` had been warned about this call when its new request, which may be a repeat, arrived.
-    pub(in crate::guard) fn was_client_warned(&self, client: Client, is_repeat: bool, arrived_at: Timestamp) -> bool {
-        let mut warnings = self.warnings_to(client).filter(|warning| warning.at <= arrived_at);
-        if is_repeat {
-            // A repeat needs a warning that answered a repeat. Suppose that call 7 emails Ada, and an email to Bob gets
-            // a warning. The model rightly dismisses that warning, but has not agreed to email Ada twice.
-            warnings.any(|warning| warning.is_repeat)
-        } else {
-            // For a request with other arguments, any warning counts, unless it was copied from an earlier poll.
-            warnings.any(|warning| !self.is_inherited(&warning))
-        }
-    }
-
     /// Used when the call's state changes, as when a person stops it. No warning has told the client about that yet, so
     /// its next repeat needs a new one.
     pub(super) fn forget_repeat_warnings(&mut self) {
@@ -86,33 +80,6 @@ impl Record {
     }
 
     fn warnings_to(&self, client: Client) -> impl Iterator<Item = Warning> {
-        self.warnings_given.iter().copied().filter(move |warning| self.was_given_to(warning, client))
-    }
-
-    /// Guesses whether `warning` went to `client`, which is now making a request. Clients have no ID, but each client
-    /// starts its own guard process, in its own working directory and with its own environment variables.
-    fn was_given_to(&self, warning: &Warning, client: Client) -> bool {
-        // If the client still uses the guard process that handled the call, only that process can have warned it.
-        let guard_of_call = self.latest_request_process;
-        if client.process == guard_of_call {
-            return warning.process == client.process;
-        }
-
-        // The client may have restarted its guard, so the process proves nothing. But the directory must match: if the
-        // client works in `/shop`, a warning in `/blog` was someone else's.
-        if warning.directory.is_some_and(|directory| directory != client.directory) {
-            return false;
-        }
-
-        // If the client still has the call's environment, the warning must have had it too. Between two requests under
-        // `DB=staging`, a warning under `DB=production` was someone else's.
-        if self.has_environment(&client.environment) {
-            return !warning.has_other_environment;
-        }
-
-        // The client's environment differs from the call's, so accept a warning from any environment. Some clients
-        // change a variable at each start: they call with `SESSION=x`, are warned with `y`, and try again with `z`.
-        // They would otherwise never get through.
-        true
+        self.warnings_given.iter().copied().filter(move |warning| warning.was_given_to(client, self))
     }
 }

@@ -9,7 +9,7 @@ mod continued_call;
 use super::{Admission, AdmissionStep, find_call};
 use crate::guard::coordinator::{CallBinding, RequestRole};
 use crate::guard::decision::{EarlierCall, Predecessors, ResultSharing};
-use crate::guard::record::{REPLAY_PERIOD, Record, RecordedDirectory, RecordedEnvironment};
+use crate::guard::record::{REPLAY_PERIOD, Record, RecordedDirectory, RecordedEnvironment, ReplayLimit};
 use crate::guard::store::Result;
 
 impl<Message> Admission<'_, Message> {
@@ -69,7 +69,7 @@ impl<Message> Admission<'_, Message> {
             environment: RecordedEnvironment::Known(self.settings.client.environment.salted_hash()),
             is_strict: self.settings.safety.is_strict,
             started_at: self.now,
-            replay_until: Some(self.now + REPLAY_PERIOD),
+            replay_limit: ReplayLimit::Until(self.now + REPLAY_PERIOD),
             ..Record::default()
         }
     }

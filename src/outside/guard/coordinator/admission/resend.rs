@@ -7,7 +7,7 @@
 use super::{Admission, AdmissionStep};
 use crate::guard::coordinator::{CallBinding, RequestRole};
 use crate::guard::decision::{EarlierCall, ResultSharing};
-use crate::guard::record::State;
+use crate::guard::record::{ReplayLimit, State};
 use crate::guard::store::Result;
 
 impl<Message> Admission<'_, Message> {
@@ -45,7 +45,7 @@ impl<Message> Admission<'_, Message> {
     /// For example, yesterday's `backup` ended as `Unknown`. This request brings yesterday's key, and so may have
     /// yesterday's result. But a request for today's backup, which arrives during the resend, must not get it.
     fn is_too_old_for_later_requests(&self, earlier: &EarlierCall) -> bool {
-        let is_replay_period_over = earlier.record.replay_until.is_some_and(|until| until <= self.now);
+        let is_replay_period_over = matches!(earlier.record.replay_limit, ReplayLimit::Until(end) if end <= self.now);
         earlier.current_state == State::Unknown && is_replay_period_over
     }
 }

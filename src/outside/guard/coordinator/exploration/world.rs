@@ -20,7 +20,7 @@ use super::memory::{MemoryJournal, StoredCall};
 use super::observer::{Observer, PromiseResult, ResponseKind};
 use super::{Event, Setup};
 use crate::guard::coordinator::{CancellationReason, Coordinator};
-use crate::guard::record::{END_OF_TIME, SECOND, State, Timestamp};
+use crate::guard::record::{END_OF_TIME, ReplayLimit, SECOND, State, Timestamp};
 use crate::guard::store::JournalTable as _;
 
 const CLIENT_TIMEOUT: i64 = 20 * SECOND;
@@ -128,10 +128,12 @@ impl World {
 
     /// Clears what can no longer matter, so that more orders of events reach the same state.
     pub(super) fn normalise(&mut self) {
-        // A stored result may be replayed to a retry until `replay_until`. The simulated clock never gets that far, so
+        // A stored result may be replayed to a retry until a time limit. The simulated clock never gets that far, so
         // the exact time makes no difference.
         for StoredCall { record, .. } in self.journal.calls.values_mut() {
-            record.replay_until = record.replay_until.map(|_| END_OF_TIME);
+            if let ReplayLimit::Until(end) = &mut record.replay_limit {
+                *end = END_OF_TIME;
+            }
         }
         // A guard remembers an ended request only in case the client cancels it afterwards.
         for (index, request) in self.observer.requests.iter().enumerate() {
