@@ -1,12 +1,18 @@
 //! One task as a log shows it: its calls, and what the service did for each. Times are nanoseconds.
 
 mod call;
+mod delivery;
+mod key;
+mod outcome;
 
 use std::sync::Arc;
 
 use retryscope_core::trace::Report;
 
-pub(super) use self::call::{Call, CallOutcome, Delivery, LoggedKey, TimedOutcome, excerpt, is_success};
+pub(super) use self::call::{Call, excerpt};
+pub(super) use self::delivery::Delivery;
+pub(super) use self::key::LoggedKey;
+pub(super) use self::outcome::{CallOutcome, TimedOutcome, is_success};
 use super::access::Access;
 use super::format::LogFormat;
 use super::tool_kind::ToolKind;

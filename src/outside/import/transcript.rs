@@ -4,7 +4,7 @@
 //! turns it into [`Entry`] values, and a [`Conversation`] turns those into tasks. For example, the record
 //! `{"role": "tool", "tool_call_id": "a", "content": "OK"}` becomes an `Entry::Result`, which ends the call `a`.
 //!
-//! A *conversation* is one agent's messages in one file. In a session with subagents, each has its own.
+//! A *conversation* is one agent's messages in one chat or session. A file may hold many conversations.
 //!
 //! The platforms Langfuse and `LangSmith` export each action of an agent as a *traced step*. An export may show one
 //! tool call twice: as a traced step, and in the model's messages. The import then ignores the messages.
@@ -12,9 +12,11 @@
 //! The importer passes each record to [`Transcripts::add_message`] or [`Transcripts::add_traced_step`], and finally
 //! calls [`Transcripts::analyze`].
 
+pub(super) mod call_search;
 mod codex;
 pub(super) mod content;
 mod conversation;
+mod conversation_list;
 mod copies;
 mod copilot;
 mod entry;
@@ -24,13 +26,14 @@ mod orphans;
 mod responses;
 mod runs;
 mod sessions;
-pub(super) mod unread;
+mod unread;
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 
 use serde_json::{Map, Value};
 
 use self::conversation::Conversation;
+use self::conversation_list::ConversationList;
 pub(super) use self::copies::CallOwners;
 use self::copies::ConversationId;
 use self::entry::{Entry, EntryOrigin, LoggedAs, ParsedRecord, RANDOM_ID_BYTES_MIN, ToolCall, ToolResult};
@@ -38,7 +41,6 @@ pub(super) use self::orphans::OrphanCallCounts;
 use self::runs::TracedSteps;
 pub(super) use self::sessions::join_retries;
 use self::unread::UnreadCalls;
-use super::input::time;
 use super::input::walk::RecordLocation;
 use super::limit::LimitHit;
 use super::memory::MemoryUsage;
@@ -49,14 +51,9 @@ use crate::evidence::Fingerprint;
 /// The conversations in one file.
 #[derive(Debug, Default)]
 pub(super) struct Transcripts {
-    conversations: Vec<Conversation>,
-    /// The index in `conversations` for each agent of each session.
-    conversation_by_agent: HashMap<Fingerprint, usize>,
-    /// A hash of each line's `uuid` and message. Claude Code logs earlier lines again when it resumes a session, and
-    /// those copies must be skipped.
+    conversations: ConversationList,
+    /// Claude Code logs earlier lines again when it resumes a session. These hashes let the import skip those copies.
     seen_lines: HashSet<Fingerprint>,
-    /// The index in `conversations` for each line's `uuid`. A resumed session names the line from which it continues.
-    conversation_by_line: HashMap<Fingerprint, usize>,
     /// The session of a log that names it only on its first line.
     declared_session_id: Option<String>,
     /// Whether the agent has replaced earlier messages with a summary, and has made no call since. A result may then
@@ -91,7 +88,26 @@ impl Transcripts {
         }
 
         let is_new_line = self.insert_line(&record);
-        if is_new_line { self.add_to_conversation(parsed, &record, location, options) } else { MemoryUsage::default() }
+        if !is_new_line {
+            return MemoryUsage::default();
+        }
+
+        let named_session_id = record["sessionId"].as_str().or(record["session_id"].as_str());
+        let session_id = named_session_id.or(self.declared_session_id.as_deref());
+        let origin = EntryOrigin {
+            has_session_id: session_id.is_some(),
+            follows_summary: self.follows_summary,
+            ..EntryOrigin::of_line(&record, location.line)
+        };
+        if parsed.entries.iter().any(|entry| matches!(entry, Entry::Call(_))) {
+            self.follows_summary = false;
+        }
+
+        self.conversations.update(&record, session_id, location, |conversation| {
+            for entry in parsed.entries {
+                conversation.add(entry, origin, parsed.format, options);
+            }
+        })
     }
 
     /// Reads a traced step. Returns the memory that it adds.
@@ -112,12 +128,13 @@ impl Transcripts {
         self.unread.add_non_record(member);
     }
 
-    /// Takes the session id of a JSON container that has just ended, such as `{"messages": [...], "session_id": "s1"}`.
-    /// If the latest conversation came from that container, the id becomes its name.
+    /// Takes a session id that is logged beside the messages, as in `{"messages": [...], "session_id": "s1"}`.
+    /// `container_id` identifies that JSON object, which has just ended.
     pub(super) fn name_conversation(&mut self, container_id: usize, session_id: &str) {
-        if let Some(conversation) = self.conversations.last_mut().filter(|last| last.container_id == Some(container_id))
+        if let Some(latest) = self.conversations.all.last_mut()
+            && latest.container_id == Some(container_id)
         {
-            conversation.session_name = session_id.into();
+            latest.session_name = session_id.into();
         }
     }
 
@@ -133,7 +150,7 @@ impl Transcripts {
         limit_hits: &mut Vec<LimitHit>,
         emit: &mut dyn FnMut(Task),
     ) -> usize {
-        let mut conversations = self.conversations;
+        let mut conversations = self.conversations.all;
         let has_traced_tools = self.traced_steps.has_tools();
         conversations.retain(|conversation| !is_copy_of_traced_steps(conversation, has_traced_tools));
         if has_traced_tools {
@@ -154,100 +171,22 @@ impl Transcripts {
 
     pub(super) fn has_calls(&self) -> bool {
         self.traced_steps.has_tools()
-            || self.conversations.iter().any(|conversation| !conversation.call_identities.is_empty())
+            || self.conversations.all.iter().any(|conversation| !conversation.call_identities.is_empty())
     }
 
     /// The conversations in which the import looks for duplicates.
     fn conversations_except_trace_copies(&self) -> impl Iterator<Item = &Conversation> {
         let has_traced_tools = self.traced_steps.has_tools();
-        self.conversations.iter().filter(move |conversation| !is_copy_of_traced_steps(conversation, has_traced_tools))
+        self.conversations
+            .all
+            .iter()
+            .filter(move |conversation| !is_copy_of_traced_steps(conversation, has_traced_tools))
     }
 
     /// Remembers a line. Returns false for a copy of an earlier line, which has the same `uuid` and the same message.
     fn insert_line(&mut self, record: &Value) -> bool {
         let Some(uuid) = record["uuid"].as_str() else { return true };
         self.seen_lines.insert(Fingerprint::of((uuid, &record["message"])))
-    }
-
-    fn add_to_conversation(
-        &mut self,
-        parsed: ParsedRecord,
-        record: &Value,
-        location: RecordLocation<'_>,
-        options: &TrackedOptions,
-    ) -> MemoryUsage {
-        /// The memory that one line takes in `seen_lines` and `conversation_by_line`.
-        const LINE_INDEX_BYTES: usize = 64;
-
-        let origin = self.entry_origin(record, location.line);
-        if parsed.entries.iter().any(|entry| matches!(entry, Entry::Call(_))) {
-            self.follows_summary = false;
-        }
-
-        let known_conversations = self.conversations.len();
-        let position = self.find_or_add_conversation(record, location);
-        let conversation = &mut self.conversations[position];
-        // An empty conversation already takes memory. If this record created the conversation, that memory counts too.
-        let before = if position >= known_conversations { MemoryUsage::default() } else { conversation.memory_usage };
-        for entry in parsed.entries {
-            conversation.add(entry, origin, parsed.format, options);
-        }
-
-        let mut added = conversation.memory_usage.since(before);
-        if let Some(uuid) = record["uuid"].as_str() {
-            self.conversation_by_line.insert(Fingerprint::of(uuid), position);
-            added.text_bytes += LINE_INDEX_BYTES;
-        }
-        added
-    }
-
-    /// Returns the index of the record's conversation.
-    fn find_or_add_conversation(&mut self, record: &Value, location: RecordLocation<'_>) -> usize {
-        let session = self.session_id(record);
-        // A *sidechain* is Claude Code's name for a subagent's messages.
-        let is_sidechain = record["isSidechain"] == true;
-        let key = Fingerprint::of((
-            location.container_id,
-            session,
-            &record["agentId"],
-            &record["parent_tool_use_id"],
-            is_sidechain,
-        ));
-        if let Some(position) = self.conversation_by_agent.get(&key) {
-            return *position;
-        }
-
-        // A resumed session gets a new id, but the `parentUuid` of its first line names a line of the old session.
-        // A subagent starts its own conversation, whatever its parent is.
-        let previous_line = if is_sidechain { None } else { record["parentUuid"].as_str() };
-        let resumed = previous_line.and_then(|uuid| self.conversation_by_line.get(&Fingerprint::of(uuid)).copied());
-        let position = if let Some(position) = resumed {
-            position
-        } else {
-            let conversation =
-                Conversation::new(session.unwrap_or(location.container_path), Some(location.container_id));
-            self.conversations.push(conversation);
-            self.conversations.len() - 1
-        };
-        self.conversation_by_agent.insert(key, position);
-        position
-    }
-
-    fn entry_origin(&self, record: &Value, line: usize) -> EntryOrigin {
-        let time_ns = time::parse_any_timestamp(&record["timestamp"]);
-        EntryOrigin {
-            line,
-            time_ns,
-            // `seen_lines` finds copies only within this file. This id finds a copied call in any file. It includes the
-            // time, because unrelated lines can share a `uuid`.
-            line_id: record["uuid"].as_str().map(|uuid| Fingerprint::of((uuid, time_ns))),
-            has_session_id: self.session_id(record).is_some(),
-            follows_summary: self.follows_summary,
-        }
-    }
-
-    fn session_id<'a>(&'a self, record: &'a Value) -> Option<&'a str> {
-        record["sessionId"].as_str().or(record["session_id"].as_str()).or(self.declared_session_id.as_deref())
     }
 }
 

@@ -8,22 +8,22 @@ use std::collections::BTreeMap;
 
 use crate::import::task::Task;
 
-/// A call and its exact retries share a `certain_part` number, and a reworded retry starts a new part. Only the part
+/// A call and its exact retries share a `certain_part_id`, and a reworded retry starts a new part. Only the part
 /// with the most effects is counted.
 pub(super) fn doubt_effects_of_reworded_retries(task: &mut Task) {
-    if task.calls.iter().all(|call| call.certain_part == task.calls[0].certain_part) {
+    if task.calls.iter().all(|call| call.certain_part_id == task.calls[0].certain_part_id) {
         return;
     }
 
     let mut effects_by_part: BTreeMap<usize, usize> = BTreeMap::new();
     for call in &task.calls {
-        *effects_by_part.entry(call.certain_part).or_default() += call.effect_count();
+        *effects_by_part.entry(call.certain_part_id).or_default() += call.effect_count();
     }
     // In a tie, the earliest part is counted.
     let counted_part =
         effects_by_part.into_iter().max_by_key(|&(part, effects)| (effects, Reverse(part))).map(|(part, _)| part);
 
-    let other_calls = task.calls.iter_mut().filter(|call| Some(call.certain_part) != counted_part);
+    let other_calls = task.calls.iter_mut().filter(|call| Some(call.certain_part_id) != counted_part);
     for delivery in other_calls.flat_map(|call| &mut call.deliveries) {
         let doubted_effects = std::mem::take(&mut delivery.effect_times).len();
         delivery.uncertain_effects += doubted_effects;

@@ -4,7 +4,7 @@
 //! A *container* only holds records, as `{"spans": [...]}` does.
 
 use crate::evidence::words;
-use crate::import::transcript::unread::{CALL_LIST_KEYS, has_tool_and_argument_keys};
+use crate::import::transcript::call_search::{CALL_LIST_KEYS, has_tool_and_argument_keys};
 
 /// The JSON keys that hold OTLP resources and scopes.
 const GROUP_KEYS: &str = "resourceSpans resource_spans batches scopeSpans scope_spans instrumentationLibrarySpans \

@@ -25,7 +25,7 @@ pub(in crate::import) use self::problems::FormatProblems;
 use super::kind::{ExpectedContent, RecordKind, record_kind};
 use super::stream::{JsonStream, Position, StreamError, fatal_error_at};
 use crate::import::ImportError;
-use crate::import::transcript::unread;
+use crate::import::transcript::call_search;
 
 /// How deeply containers may be nested.
 const DEPTH_MAX: usize = 32;
@@ -267,7 +267,7 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
     }
 
     fn skip_member(&mut self, key: String) -> Result<(), StreamError> {
-        if let Some(value) = self.stream.read_value_if(unread::may_have_call)? {
+        if let Some(value) = self.stream.read_value_if(call_search::may_have_call)? {
             self.sink.on_skipped_member(&Value::Object(Map::from_iter([(key, value)])));
         }
         Ok(())

@@ -149,6 +149,10 @@ impl Span {
         if let Activity::Client(request) | Activity::Handler(request) = &self.activity { Some(request) } else { None }
     }
 
+    pub(super) fn is_queue_message(&self) -> bool {
+        self.request().is_some_and(|request| request.protocol == Protocol::Message)
+    }
+
     /// Identifies what was called, such as `POST /charges` or the tool `pay`.
     pub(super) fn logged_route(&self) -> Option<Fingerprint> {
         self.request().map(|request| request.route)

@@ -20,8 +20,10 @@ mod deletions;
 mod grouping;
 mod levels;
 mod lookups;
+mod redeliveries;
 mod report;
 mod reruns;
+mod retry_location;
 
 use std::collections::HashMap;
 

@@ -10,6 +10,7 @@ use crate::evidence::Fingerprint;
 use crate::import::failure;
 use crate::import::failure::command::ShellOutput;
 use crate::import::format::LogFormat;
+use crate::import::input::time;
 use crate::import::task::CallOutcome;
 
 /// A call id of at least this length is taken to be random, and so unique. A counter such as `call_1` is shorter.
@@ -120,9 +121,19 @@ pub(super) struct ParsedRecord {
 pub(super) struct EntryOrigin {
     pub line: usize,
     pub time_ns: Option<u64>,
-    /// A hash of the line's `uuid` field and its time.
+    /// Recognises a copy of the line in any file. `None` if the line has no `uuid`.
     pub line_id: Option<Fingerprint>,
     pub has_session_id: bool,
     /// Whether a summary has replaced earlier messages, and no call has been logged since.
     pub follows_summary: bool,
+}
+
+impl EntryOrigin {
+    /// Fills in the line's number, time and id.
+    pub(super) fn of_line(record: &Value, line: usize) -> Self {
+        let time_ns = time::parse_any_timestamp(&record["timestamp"]);
+        // The id includes the time, because unrelated lines can share a `uuid`.
+        let line_id = record["uuid"].as_str().map(|uuid| Fingerprint::of((uuid, time_ns)));
+        Self { line, time_ns, line_id, ..Self::default() }
+    }
 }

@@ -21,7 +21,7 @@ impl Transcripts {
         }
 
         // For example, a message has `{"type": "tool_use", "id": "a"}`, which names no tool.
-        let nameless_calls = self.conversations.iter().map(|conversation| conversation.nameless_call_count).sum();
+        let nameless_calls = self.conversations.all.iter().map(|conversation| conversation.nameless_call_count).sum();
         // For example, a message has `{"tool": "pay", "args": {}}`, which looks like a call.
         let calls_in_unknown_format = self.unread.count();
         // The three counts may include the same calls, so they are not added up.
@@ -50,7 +50,7 @@ impl Transcripts {
     /// How many results lack their call in the conversations that have no session id. No other file can continue such
     /// a conversation, so the call cannot be elsewhere. [`Self::orphan_result_lines`] may list the same results.
     pub(in crate::import) fn sessionless_results_without_call(&self) -> usize {
-        let sessionless = self.conversations.iter().filter(|conversation| !conversation.has_session_id);
+        let sessionless = self.conversations.all.iter().filter(|conversation| !conversation.has_session_id);
         sessionless.map(|conversation| conversation.orphans_to_report().count()).sum()
     }
 
@@ -59,7 +59,7 @@ impl Transcripts {
     pub(in crate::import) fn rerun_command_count(&self, options: &TrackedOptions) -> usize {
         // Traced steps have no count of reruns. So every conversation is used here, even a copy of the steps.
         let selected =
-            self.conversations.iter().filter(|conversation| options.selects_trace(&conversation.session_name));
+            self.conversations.all.iter().filter(|conversation| options.selects_trace(&conversation.session_name));
         selected.map(|conversation| conversation.rerun_command_count).sum()
     }
 }

@@ -40,7 +40,7 @@ pub(in crate::import) struct OrphanCallCounts(HashMap<Fingerprint, usize>);
 
 impl OrphanCallCounts {
     pub(in crate::import) fn new<'a>(files: impl Iterator<Item = &'a Transcripts> + Clone) -> Self {
-        let conversations = files.flat_map(|file| &file.conversations);
+        let conversations = files.flat_map(|file| &file.conversations.all);
 
         // Only the ids of orphans get an entry, so other ids take no memory.
         let mut counts = HashMap::new();
@@ -53,8 +53,7 @@ impl OrphanCallCounts {
             return Self(counts);
         }
 
-        // A short id such as `call_1` is sought only in its own session, but a random id may be sought in all sessions.
-        // So each call counts under both scoped ids.
+        // An orphan looks either in its own session or in all sessions, so each call counts under both scoped ids.
         for conversation in conversations {
             let scoped_ids = conversation
                 .call_ids()
@@ -78,22 +77,19 @@ impl OrphanCallCounts {
 
 /// The scoped id under which to look for an orphan's call. `None` if the import must warn in any case.
 fn scoped_call_id(conversation: &Conversation, orphan: &OrphanResult) -> Option<Fingerprint> {
-    // A long id is random, so no other session uses it for a different call.
-    let has_random_id = orphan.call_id.len() >= RANDOM_ID_BYTES_MIN;
-    if has_random_id && !orphan.is_ambiguous {
-        return Some(id_in_any_session(&orphan.call_id));
+    let in_own_session =
+        || conversation.has_session_id.then(|| id_in_session(&orphan.call_id, &conversation.session_name));
+
+    // After a result such as a timeout, the agent may retry. The import can join that retry to a call in another
+    // conversation only by their session and times. Without those, it could miss a duplicate even if the call exists.
+    if orphan.is_ambiguous {
+        return if orphan.has_time { in_own_session() } else { None };
     }
 
-    // Any other call must be in the same session. A short id, such as `call_1`, identifies a call only there. And after
-    // an ambiguous result, a retry may follow, which the import matches to the call by session id and time.
-    if !conversation.has_session_id {
-        return None;
-    }
-    // Without a time, the import could miss that retry, so it must warn even if the call exists.
-    if orphan.is_ambiguous && !orphan.has_time {
-        return None;
-    }
-    Some(id_in_session(&orphan.call_id, &conversation.session_name))
+    // After any other result, it is enough that the call exists. A long, random id identifies the call in any session,
+    // but a short id such as `call_1` does so only in its own.
+    let has_random_id = orphan.call_id.len() >= RANDOM_ID_BYTES_MIN;
+    if has_random_id { Some(id_in_any_session(&orphan.call_id)) } else { in_own_session() }
 }
 
 fn id_in_session(call_id: &str, session_name: &str) -> Fingerprint {

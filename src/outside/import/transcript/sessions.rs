@@ -58,9 +58,9 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
     earlier.lookups.append(&mut later.lookups);
 
     // The same payload after a failure counts as a certain retry, so all the calls are certainly one operation.
-    let certain_part = earlier.calls[0].certain_part;
+    let certain_part_id = earlier.calls[0].certain_part_id;
     for call in &mut earlier.calls {
-        call.certain_part = certain_part;
+        call.certain_part_id = certain_part_id;
         // Deliveries were only inferred from the responses, and the new count infers them again.
         call.deliveries.clear();
     }

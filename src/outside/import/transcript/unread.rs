@@ -3,77 +3,24 @@
 //! A *record* is one JSON line or message, and a *reader* is the parser for one log format. This module searches each
 //! record for objects that look like a tool call. If it finds three, and the reader returned two, one call is *unread*.
 //!
-//! An object looks like a call in one of two ways:
+//! The evidence for a call varies in strength. A *weak sign* counts only if the readers find no call in the whole file.
 //!
-//! - It is *declared* as one, by a type such as `"type": "tool_use"` or by a parent key such as `tool_calls`.
-//! - It is a *lookalike*, which only has a tool and arguments, such as `{"tool": "pay", "args": {}}`. It need not be
-//!   a call, because a benchmark lists its expected calls in the same way.
+//! | Evidence | Example | In a record | Elsewhere in the file |
+//! |---|---|---|---|
+//! | A *declared* call | `{"type": "tool_use"}` | Counts | Counts |
+//! | A *lookalike* | `{"tool": "pay", "args": {}}` | Counts, unless the record has a known format or a result | Is a weak sign |
+//! | A tag in the model's text | `<tool_call>` | Is a weak sign | Is ignored |
 
 use std::collections::HashSet;
 
-use serde_json::{Map, Value};
+use serde_json::Value;
 
+use super::call_search::{Search, call_id, find_calls};
 use super::{Entry, ParsedRecord};
 use crate::evidence::Fingerprint;
 
-/// Endings of the `type` of a tool call, without punctuation.
-const CALL_TYPES: [&str; 5] = ["tooluse", "toolcall", "functioncall", "toolinvocation", "dynamictool"];
-/// JSON keys whose value is a tool call or a list of them.
-pub(in crate::import) const CALL_LIST_KEYS: [&str; 8] =
-    ["toolUse", "toolCall", "tool_call", "tool_calls", "toolCalls", "functionCall", "function_call", "toolInvocations"];
-/// JSON keys whose values are normally not searched for calls. They hold a call's arguments or result, the definitions
-/// of tools, or copies of messages.
-const SKIPPED_KEYS: [&str; 14] = [
-    "input",
-    "args",
-    "arguments",
-    "action",
-    "output",
-    "result",
-    "response",
-    "toolUseResult",
-    "tool_use_result",
-    "tools",
-    "normalizedMessages",
-    "replacement_history",
-    "additional_kwargs",
-    "attachment",
-];
-const ID_KEYS: [&str; 8] =
-    ["call_id", "toolCallId", "tool_call_id", "toolUseId", "tool_use_id", "callID", "callId", "id"];
-/// A lookalike has one of these keys, and one of the `ARGUMENT_KEYS`. The key `action` names the tool in some formats,
-/// and holds the arguments in others.
-const TOOL_KEYS: [&str; 5] = ["tool", "toolName", "tool_name", "function_name", "action"];
-const ARGUMENT_KEYS: [&str; 10] = [
-    "args",
-    "arguments",
-    "input",
-    "params",
-    "parameters",
-    "toolInput",
-    "tool_input",
-    "tool_args",
-    "action_input",
-    // Some logs have the result in place of separate arguments: `{"action": "curl URL", "observation": "ok"}`.
-    "observation",
-];
 /// How models write a call as text.
 const CALL_TAGS: [&str; 5] = ["<tool_call>", "<function_calls>", "<function=", "<use_mcp_tool>", "<execute_command>"];
-
-/// The rules of one search for calls.
-#[derive(Clone, Copy)]
-struct Search {
-    includes_lookalikes: bool,
-    /// The JSON keys whose values are not searched.
-    skipped_keys: &'static [&'static str],
-}
-
-impl Search {
-    const DECLARED: Self = Self { includes_lookalikes: false, skipped_keys: &SKIPPED_KEYS };
-    const WITH_LOOKALIKES: Self = Self { includes_lookalikes: true, skipped_keys: &SKIPPED_KEYS };
-    /// Also searches inside arguments and results. Skips only the definitions of tools.
-    const WIDEST: Self = Self { includes_lookalikes: true, skipped_keys: &["tools"] };
-}
 
 #[derive(Debug, Default)]
 pub(super) struct UnreadCalls {
@@ -82,8 +29,6 @@ pub(super) struct UnreadCalls {
     /// The ids of the calls that may be unread.
     candidate_ids: HashSet<Fingerprint>,
     unread_without_id: usize,
-    /// The number of weak signs of a call, such as a `<tool_call>` tag in the model's text. These signs count only if
-    /// the readers return no call from the whole file.
     weak_signs: usize,
 }
 
@@ -140,89 +85,4 @@ impl UnreadCalls {
         // An unread call may also have counted as a weak sign, so the two numbers are not added up.
         if self.read_ids.is_empty() { unread.max(self.weak_signs) } else { unread }
     }
-}
-
-/// Whether an object has a key such as `tool`, and also a key such as `args`.
-pub(in crate::import) fn has_tool_and_argument_keys<'a>(mut keys: impl Iterator<Item = &'a String> + Clone) -> bool {
-    keys.clone().any(|key| TOOL_KEYS.contains(&key.as_str())) && keys.any(|key| ARGUMENT_KEYS.contains(&key.as_str()))
-}
-
-/// Whether JSON text may have a tool call in it. This is much cheaper than parsing it.
-pub(in crate::import) fn may_have_call(json: &[u8]) -> bool {
-    // Without their first letters, `ool` and `unction` match both `tool` and `Tool`, `function` and `Function`.
-    ["ool", "TOOL", "unction", "action", "arguments"]
-        .iter()
-        .any(|part| memchr::memmem::find(json, part.as_bytes()).is_some())
-}
-
-/// The tool's name and the id of each call in a model's output, which may be JSON in a string. The reader of Langfuse
-/// and `LangSmith` logs uses this to notice calls that were requested, but never traced.
-pub(super) fn requested_calls(output: &Value) -> Vec<(String, String)> {
-    let parsed = output.as_str().and_then(crate::evidence::json_size::parse_within_limits);
-    let output = parsed.as_ref().unwrap_or(output);
-    // LangChain keeps the provider's own form of the calls in `additional_kwargs`, which `find_calls` would skip.
-    [output, &output["additional_kwargs"]]
-        .into_iter()
-        .flat_map(|part| find_calls(part, Search::DECLARED))
-        .filter_map(name_and_id)
-        .collect()
-}
-
-/// If the call has no id, its whole JSON text serves as one.
-fn name_and_id(call: &Value) -> Option<(String, String)> {
-    let name = [&call["function"]["name"], &call["name"], &call["toolName"]].into_iter().find_map(Value::as_str)?;
-    let id = call_id(call).map_or_else(|| call.to_string(), str::to_owned);
-    Some((name.to_owned(), id))
-}
-
-fn call_id(call: &Value) -> Option<&str> {
-    ID_KEYS.iter().find_map(|key| call[key].as_str())
-}
-
-fn find_calls(value: &Value, search: Search) -> Vec<&Value> {
-    let mut calls = Vec::new();
-    let is_under_call_key = false;
-    collect_calls(value, is_under_call_key, search, &mut calls);
-    calls
-}
-
-fn collect_calls<'a>(value: &'a Value, is_under_call_key: bool, search: Search, calls: &mut Vec<&'a Value>) {
-    match value {
-        Value::Array(items) => {
-            for item in items {
-                collect_calls(item, is_under_call_key, search, calls);
-            }
-        }
-        Value::Object(members) => {
-            let is_declared = (is_under_call_key && !members.is_empty()) || has_call_type(value);
-            if is_declared || (search.includes_lookalikes && is_lookalike(members)) {
-                calls.push(value);
-                return;
-            }
-            for (key, member) in members {
-                if (member.is_array() || member.is_object()) && !search.skipped_keys.contains(&key.as_str()) {
-                    collect_calls(member, CALL_LIST_KEYS.contains(&key.as_str()), search, calls);
-                }
-            }
-        }
-        _ => {}
-    }
-}
-
-fn is_lookalike(members: &Map<String, Value>) -> bool {
-    let is_string = |key: &str| members.get(key).is_some_and(Value::is_string);
-    // If `arguments` is a list, the object is the definition of an MCP prompt, and not a call.
-    let is_function = is_string("name") && members.get("arguments").is_some_and(|arguments| !arguments.is_array());
-    let has_tool_name = || TOOL_KEYS.into_iter().any(is_string);
-    is_function || (has_tool_and_argument_keys(members.keys()) && has_tool_name())
-}
-
-fn has_call_type(object: &Value) -> bool {
-    let Some(kind) = object["type"].as_str().or(object["part_kind"].as_str()) else { return false };
-    // A call of `pay` has the type `tool-pay` in Vercel's AI SDK, and `tool` in opencode. Both formats add a `state`.
-    if kind.starts_with("tool") && object.get("state").is_some() {
-        return true;
-    }
-    let letters = kind.to_ascii_lowercase().replace(['_', '-', '.'], "");
-    CALL_TYPES.iter().any(|ending| letters.ends_with(ending))
 }

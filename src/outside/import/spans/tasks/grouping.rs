@@ -1,4 +1,4 @@
-//! Decides which calls at one nesting level are attempts at the same task.
+//! Collects the facts by which [`history::group_into_tasks`] groups the calls at one nesting level into tasks.
 //!
 //! An agent sends an order twice. Each time, the shop sends a charge while it handles the order:
 //!
@@ -9,16 +9,10 @@
 //!
 //! The two orders are one task, because the second follows a failure. The two charges are another task, because the
 //! shop handled the same order twice.
-//!
-//! [`history::group_into_tasks`] first links the calls that share an operation ID, rerun work or a key. It then links
-//! the others by their payloads and order. This file collects the facts for that from the tree, including two scopes:
-//!
-//! - A *failed* call's retry is first sought in its *retry scope*, which `LoggedCall` names `scope`.
-//! - A *successful* call is linked to an equal one only within its *repeat scope*.
 
-use super::{Level, TaskBuilder, TopTaskId};
+use super::{Level, TaskBuilder, TopTaskId, retry_location};
 use crate::evidence::Fingerprint;
-use crate::evidence::history::{self, LoggedCall, RetryLocation, TaskMembership};
+use crate::evidence::history::{self, LoggedCall, TaskMembership};
 use crate::import::access::Access;
 use crate::import::format::LogFormat;
 use crate::import::input::time::SECOND_NS;
@@ -55,8 +49,6 @@ impl TaskBuilder<'_> {
         let trace = Fingerprint::of(&self.tree.spans[node.outermost_span].trace_id);
         // An agent's spans may name their chat, as in `gen_ai.conversation.id`. One chat can cover several traces.
         let conversation = self.annotations.conversation(node.span);
-        // This is the part of the log in which a failed call's retry is expected.
-        let retry_scope = conversation.unwrap_or(trace);
         // The grouping route says what was called, such as `POST /charges` inside the tool `pay`.
         let call_facts = node.call.grouping_facts(node.grouping_route);
 
@@ -67,14 +59,20 @@ impl TaskBuilder<'_> {
             host: if node.call.is_logged_by_client { request.and_then(|request| request.host) } else { None },
             client: node.call.is_logged_by_client.then(|| Fingerprint::of(&span.service_name)),
             server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service_name)),
+
             // A value that all attempts at one task share, such as an order number.
             operation_id: node.task_field_hash.or_else(|| self.operation_id_from_attributes(node)),
             // `group` sets this afterwards, to link the calls of work that ran twice, such as the two charges.
             rerun_fingerprint: None,
-            scope: retry_scope,
+
+            // After a failure, the retry is first sought in this scope, and then wherever else it is expected.
+            scope: conversation.unwrap_or(trace),
+            expected_retry_location: retry_location::expected(self.tree, node, conversation),
+
+            // After a success, an equal call joins the task only within both this scope and this time.
             repeat_scope: self.repeat_scope(node, trace),
             repeat_window: if span.format == LogFormat::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
-            expected_retry_location: self.retry_location(node, conversation),
+
             // Once its tool has failed, the agent may retry, even if the request goes on and succeeds.
             ended_at: node.tool_failed_at.map_or(call_facts.ended_at, |failed_at| failed_at.min(call_facts.ended_at)),
             succeeded: call_facts.succeeded && node.tool_failed_at.is_none(),
@@ -82,8 +80,7 @@ impl TaskBuilder<'_> {
         }
     }
 
-    /// Two equal, successful calls are taken for one task if they have the same *repeat scope*, which is a stretch of
-    /// the log. Returns a hash that identifies this call's scope, or `None` if a repeat is presumed to be intended.
+    /// Identifies the stretch of the log within which two equal, successful calls are taken for one task.
     fn repeat_scope(&self, node: &CallNode, trace: Fingerprint) -> Option<Fingerprint> {
         if is_presumably_repeated_on_purpose(node) {
             return None;
@@ -95,36 +92,6 @@ impl TaskBuilder<'_> {
     fn operation_id_from_attributes(&self, node: &CallNode) -> Option<Fingerprint> {
         // The server's span may be the only one with the attribute.
         self.annotations.operation_id_hash(node.span).or_else(|| self.annotations.operation_id_hash(node.server_span?))
-    }
-
-    /// Says whether a retry of this call may appear outside its retry scope: its conversation, or else its trace.
-    fn retry_location(&self, node: &CallNode, conversation: Option<Fingerprint>) -> RetryLocation {
-        let span = &self.tree.spans[node.outermost_span];
-        // An agent retries within its conversation, and a browser within its HAR file.
-        if conversation.is_some() || span.format == LogFormat::Har {
-            return RetryLocation::SameScope;
-        }
-        // The shop retries a charge while it handles the order. A charge in another trace is probably for a new order.
-        let is_made_while_handling_request = node.enclosing_delivery.is_some();
-        if is_made_while_handling_request {
-            return RetryLocation::SameScope;
-        }
-        // The log has only the server's span, which does not show what made the call.
-        if !node.call.is_logged_by_client {
-            return RetryLocation::Unknown;
-        }
-        let Some(parent) = self.tree.parent(node.outermost_span) else {
-            // If the span is a root, the client starts a trace for each call, so a retry would have its own trace.
-            // If it is not a root, its parent is missing from the log.
-            return if span.is_root() { RetryLocation::NewTrace } else { RetryLocation::Unknown };
-        };
-
-        // The parent is the *job* that made the call, such as `nightly-billing`. A failed job is expected to run again,
-        // and to retry the call in a new trace. But if the parent is a server's or a queue consumer's span, its name
-        // cannot identify a rerun, because the next such span may handle somebody else's request.
-        let job = &self.tree.spans[parent];
-        let is_expected_to_run_again = job.failure.is_some() && !job.kind.is_server_or_consumer();
-        RetryLocation::Job { name: job.name_hash, is_expected_to_run_again }
     }
 }
 

@@ -1,10 +1,4 @@
-//! Recognises the calls in an imported trace that are repeats because a service did the same work twice.
-//!
-//! Calls with the same route and `rerun_fingerprint` later become one task, unless an operation ID decides their task.
-//! This file sets that fingerprint in two cases. `nodes` and `calls` are parallel lists of the calls at one depth, and
-//! a node says where its call is in the trace.
-//!
-//! # The service's caller retries
+//! Recognises the calls that a service repeats because its own caller retried.
 //!
 //! An agent's `POST /orders` times out, so it sends the order again. Each time, the shop charges for two equal items:
 //!
@@ -15,20 +9,7 @@
 //! ```
 //!
 //! All four charges look alike, and none failed. Only their places in the trace show that C repeats A, and D repeats B.
-//!
-//! A charge's *handler* is the nearest server or consumer span above it. Here, that is the shop's span for the order.
-//! If the shop passes the order on through a queue, each consumer's span is a further handler for that incoming call.
-//!
-//! # A queue delivers a message twice
-//!
-//! ```text
-//! (span 5, not in the log)    the sender
-//! ├ process orders  (E)       the consumer's span, which names span 5 as its parent
-//! └ process orders  (F)       the same consumer again
-//! ```
-//!
-//! A consumer's span is normally a delivery of the sender's call. If the log lacks that call, the span counts as a call
-//! itself. F repeats E if both have the same message ID or, without such an ID, name the same parent.
+//! Each pair gets its own `rerun_fingerprint`, and so later becomes a task, unless an operation ID decides otherwise.
 
 use std::collections::BTreeMap;
 
@@ -36,16 +17,16 @@ use super::TaskBuilder;
 use crate::evidence::Fingerprint;
 use crate::evidence::history::{LoggedCall, TaskMembership};
 use crate::import::spans::calls::{CallNode, NodeIndex};
-use crate::import::spans::request::Protocol;
 use crate::import::spans::span::Span;
 use crate::import::spans::tree::SpanIndex;
 
 /// Two outgoing calls repeat each other if all of this is equal.
 #[derive(Hash)]
 struct RerunId {
-    /// Equal for all four charges, because the two orders are certainly repeats. See [`incoming_certain_part`].
-    incoming_certain_part: Option<usize>,
-    /// If two consumers each process a message once, their calls are not repeats. `None` if no message is involved.
+    /// The first order, for all four charges.
+    original_incoming_call: Option<NodeIndex>,
+    /// The shop may pass the order on through a queue. If two consumers then each process it once, their calls are not
+    /// repeats. `None` if no queue is involved.
     consumer_and_message: Option<Fingerprint>,
     route_and_payload: Fingerprint,
     /// 0 for A and C, and 1 for B and D.
@@ -55,14 +36,15 @@ struct RerunId {
 }
 
 impl TaskBuilder<'_> {
-    /// Gives A and C one fingerprint, and B and D another. `incoming` says how the two orders were grouped into tasks.
+    /// `calls` are the outgoing calls at one depth below the top, and `nodes` says where each is in the trace.
+    /// `incoming` says how the calls one level up, such as the two orders, were grouped into tasks.
     pub(super) fn mark_nested_reruns(
         &self,
         nodes: &[CallNode],
         calls: &mut [LoggedCall<'_>],
         incoming: &[TaskMembership],
     ) {
-        // Collect the equal calls below each handler: [A, B] and [C, D].
+        // Collect the equal calls below each *handler*, the nearest server or consumer span: [A, B] and [C, D].
         let mut groups: BTreeMap<(Option<SpanIndex>, Fingerprint), Vec<NodeIndex>> = BTreeMap::new();
         for (index, (node, call)) in nodes.iter().zip(&*calls).enumerate() {
             // `outermost_span` is the tool or SDK span around the call, or else the call's own `span`.
@@ -74,12 +56,12 @@ impl TaskBuilder<'_> {
         }
 
         for ((handler, route_and_payload), equal_calls) in groups {
-            let consumer = handler.map(|handler| &self.tree.spans[handler]).filter(|span| handles_message(span));
+            let consumer = handler.map(|handler| &self.tree.spans[handler]).filter(|span| span.is_queue_message());
             // This hashes the consumer with its input: the message's ID, or else the ID of the parent span.
             let consumer_and_message = consumer.map(Span::handler_and_input_id);
             for (position, &index) in equal_calls.iter().enumerate() {
                 calls[index].rerun_fingerprint = Some(Fingerprint::of(RerunId {
-                    incoming_certain_part: incoming_certain_part(&nodes[index], incoming),
+                    original_incoming_call: original_incoming_call(&nodes[index], incoming),
                     consumer_and_message,
                     route_and_payload,
                     position,
@@ -88,35 +70,13 @@ impl TaskBuilder<'_> {
             }
         }
     }
-
-    /// Gives E and F the same fingerprint.
-    pub(super) fn mark_redelivered_messages(&self, nodes: &[CallNode], calls: &mut [LoggedCall<'_>]) {
-        for (node, call) in nodes.iter().zip(calls) {
-            // If the sender logged the call, both deliveries already belong to that one call.
-            if node.call.is_logged_by_client {
-                continue;
-            }
-
-            let span = &self.tree.spans[node.span];
-            let has_message_id = span.request().is_some_and(|request| request.message_id.is_some());
-            let names_parent = span.parent.is_some();
-            if handles_message(span) && (has_message_id || names_parent) {
-                call.rerun_fingerprint = Some(span.handler_and_input_id());
-            }
-        }
-    }
 }
 
-/// The *certain part* of the incoming call during which `outgoing` was sent, or `None` if there was no such call.
-///
-/// Calls have the same certain part if they certainly repeat each other, as the two orders do. Their task may also
-/// include a reworded order. That has another part, because it could be a second purchase with its own charges.
-fn incoming_certain_part(outgoing: &CallNode, incoming: &[TaskMembership]) -> Option<usize> {
-    // A charge's `enclosing_delivery` is the arrival of its order at the shop.
-    let incoming_index = outgoing.enclosing_delivery?.node;
-    Some(incoming[incoming_index].certain_part)
-}
-
-fn handles_message(handler: &Span) -> bool {
-    handler.request().is_some_and(|request| request.protocol == Protocol::Message)
+/// Finds the incoming call during which `outgoing` was sent, and returns the first call that it certainly repeats, or
+/// else that call itself. A reworded order is no certain repeat, because it could be a second purchase.
+fn original_incoming_call(outgoing: &CallNode, incoming: &[TaskMembership]) -> Option<NodeIndex> {
+    // Every call below the top level has an enclosing delivery. For a charge, it is the order's arrival at the shop.
+    let incoming_call = outgoing.enclosing_delivery?.node;
+    let first_of_certain_repeats = incoming[incoming_call].certain_part;
+    Some(first_of_certain_repeats)
 }

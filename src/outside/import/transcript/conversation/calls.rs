@@ -10,7 +10,7 @@
 
 use serde_json::{Map, Value};
 
-use super::{Conversation, WaitingCall};
+use super::{Conversation, WriteRange};
 use crate::evidence::{Fingerprint, spelling, words};
 use crate::import::access::{self, Access};
 use crate::import::format::LogFormat;
@@ -21,6 +21,19 @@ use crate::import::transcript::{EntryOrigin, LoggedAs, ToolCall};
 /// Words in the names of tools with which an agent only keeps notes.
 const NOTE_WORDS: &str = "todo todos plan intent memory";
 
+/// A tool call that has no result yet. The numbers are indices into the conversation's `writes` or `reads`.
+#[derive(Clone, Debug)]
+pub(super) enum WaitingCall {
+    Writes(WriteRange),
+    /// A call that asks for the result of a running command, which has these writes.
+    Poll(WriteRange),
+    Read(usize),
+    /// A local edit, or a write that the user's `--match` filter excludes from the check.
+    OtherChange,
+    /// A call with which the agent only keeps notes, such as `TodoWrite`.
+    NoteTaking,
+}
+
 impl Conversation {
     pub(super) fn add_call(
         &mut self,
@@ -29,6 +42,7 @@ impl Conversation {
         format: LogFormat,
         options: &TrackedOptions,
     ) {
+        // A log may show one call twice, for example after a session is resumed.
         if !self.register_if_new(&call, origin) {
             return;
         }
@@ -47,34 +61,14 @@ impl Conversation {
         }
 
         let waiting = self.classify_and_store(&name, parse_named_arguments(input), origin, format, options);
-        // The import guesses a payment from the source of a script such as `exec "tools.pay(...)"`. The harness also
-        // logs the script's real call of `pay`, as an event. Without a link, the payment would be reported twice.
+        // A harness event may show a write that a script made. For example, it shows the real call of `pay` in
+        // `exec "tools.pay(...)"`. That write takes precedence over the one that was guessed from the script's source.
         if logged_as == LoggedAs::HarnessEvent
             && let WaitingCall::Writes(writes) = &waiting
         {
-            self.link_to_running_script(writes.clone());
+            self.supersede_guesses_of_running_script(writes.clone());
         }
         self.waiting_calls_by_id.entry(id).or_default().push(waiting);
-    }
-
-    /// Returns false if the conversation already has this call.
-    fn register_if_new(&mut self, call: &ToolCall, origin: EntryOrigin) -> bool {
-        // Some formats log a call twice: for example, when the model asks for it, and again when the tool runs.
-        if self.is_already_logged(call) {
-            return false;
-        }
-        // A resumed session may start with copies of earlier calls. A call and its copy have the same *identity*, which
-        // is a hash. The identity is `None` if neither the call nor its log line has a unique id.
-        let identity = call.identity(origin);
-        let is_copy_in_resumed_session = identity.is_some_and(|identity| !self.seen_identities.insert(identity));
-        if is_copy_in_resumed_session {
-            return false;
-        }
-
-        self.remember_as_logged(call);
-        // Even `None` is stored, so that the list can be indexed by call number.
-        self.call_identities.push(identity);
-        true
     }
 
     fn classify_and_store(

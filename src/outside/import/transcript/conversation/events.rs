@@ -15,13 +15,14 @@ use std::collections::{HashMap, HashSet};
 
 use super::Conversation;
 use crate::evidence::Fingerprint;
-use crate::import::transcript::{LoggedAs, ToolCall};
+use crate::import::transcript::{EntryOrigin, LoggedAs, ToolCall};
 
 type IdAndTurnHash = Fingerprint;
 type ToolNameHash = Fingerprint;
 
 #[derive(Debug, Default)]
-pub(super) struct HarnessEvents {
+pub(super) struct SeenCalls {
+    identities: HashSet<Fingerprint>,
     /// The ids of the calls whose first entry was an event.
     ids_first_seen_in_event: HashSet<Fingerprint>,
     /// An event is *recent* until the model requests a new call, or the user speaks and so starts a new turn.
@@ -31,29 +32,46 @@ pub(super) struct HarnessEvents {
 }
 
 impl Conversation {
-    /// Remembers the first entry of a call.
-    pub(super) fn remember_as_logged(&mut self, call: &ToolCall) {
+    /// Returns false if the conversation already has this call.
+    pub(super) fn register_if_new(&mut self, call: &ToolCall, origin: EntryOrigin) -> bool {
+        if self.pairs_with_earlier_entry(call) {
+            return false;
+        }
+        // Apart from those pairs, a resumed session may start with exact copies of earlier calls. A call and its copy
+        // have the same *identity*, a hash. It is `None` if neither the call nor its log line has a unique id.
+        let identity = call.identity(origin);
+        let is_copy = identity.is_some_and(|identity| !self.seen_calls.identities.insert(identity));
+        if is_copy {
+            return false;
+        }
+
+        self.remember_first_entry(call);
+        // Even `None` is stored, so that the list can be indexed by call number.
+        self.call_identities.push(identity);
+        true
+    }
+
+    fn remember_first_entry(&mut self, call: &ToolCall) {
         match call.logged_as {
             LoggedAs::HarnessEvent => {
-                self.events.ids_first_seen_in_event.insert(Fingerprint::of(&call.id));
-                self.events.recent.insert(self.id_and_turn(call), Fingerprint::of(&call.name));
+                self.seen_calls.ids_first_seen_in_event.insert(Fingerprint::of(&call.id));
+                self.seen_calls.recent.insert(self.id_and_turn(call), Fingerprint::of(&call.name));
             }
             // Some formats log a request again after each change to its message. Each such entry is a *snapshot*.
             LoggedAs::Request | LoggedAs::RequestSnapshot => {
-                self.events.recent = HashMap::new();
-                self.events.latest_request_id.clone_from(&call.id);
+                self.seen_calls.recent = HashMap::new();
+                self.seen_calls.latest_request_id.clone_from(&call.id);
             }
         }
     }
 
-    /// Whether an earlier entry has logged the same call.
-    pub(super) fn is_already_logged(&self, call: &ToolCall) -> bool {
+    fn pairs_with_earlier_entry(&self, call: &ToolCall) -> bool {
         let is_new_id = !self.has_call(&call.id);
         if is_new_id {
             return false;
         }
 
-        let tool_of_recent_event = self.events.recent.get(&self.id_and_turn(call));
+        let tool_of_recent_event = self.seen_calls.recent.get(&self.id_and_turn(call));
         match call.logged_as {
             // A further snapshot of a known request.
             LoggedAs::RequestSnapshot => true,
@@ -61,7 +79,7 @@ impl Conversation {
             LoggedAs::Request => tool_of_recent_event == Some(&Fingerprint::of(&call.name)),
             LoggedAs::HarnessEvent => {
                 // `request a, event a` is assumed to be one call, because the harness runs what the model requested.
-                let began_with_request = !self.events.ids_first_seen_in_event.contains(&Fingerprint::of(&call.id));
+                let began_with_request = !self.seen_calls.ids_first_seen_in_event.contains(&Fingerprint::of(&call.id));
                 if began_with_request {
                     return true;
                 }

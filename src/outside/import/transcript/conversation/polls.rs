@@ -4,29 +4,42 @@
 //! *poll* is a later call that asks about that handle, such as `BashOutput {"bash_id": "bash_1"}`. Its result may
 //! replace the provisional outcome.
 
+use std::collections::HashMap;
+use std::sync::Arc;
+
 use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
 
-use super::{Conversation, WriteRange};
+use super::{Conversation, ToolCallIndex, WriteRange};
 use crate::import::transcript::{EntryOrigin, ToolResult};
 
 /// The arguments with which an agent polls a running command.
 const HANDLE_FIELDS: [&str; 5] = ["session_id", "cell_id", "bash_id", "shell_id", "task_id"];
 
+#[derive(Debug, Default)]
+pub(super) struct BackgroundCommands {
+    writes_by_handle: HashMap<String, WriteRange>,
+    /// The latest call that wrote under each name. For a command, the name includes the program, as in `Bash: curl`.
+    pub latest_call_by_tool_name: HashMap<Arc<str>, ToolCallIndex>,
+}
+
 impl Conversation {
     pub(super) fn remember_if_still_running(&mut self, writes: WriteRange, result: &ToolResult) {
         if let Some(handle) = result.as_command_output().running_handle() {
-            self.running_commands.insert(handle.to_owned(), writes);
+            self.background.writes_by_handle.insert(handle.to_owned(), writes);
         }
     }
 
     /// The writes of the running command that a tool's input names.
     pub(super) fn polled_writes(&self, input: &Map<String, Value>) -> Option<WriteRange> {
         // An input with a command starts something new, even if it names a running session.
-        if self.running_commands.is_empty() || input.contains_key("command") || input.contains_key("cmd") {
+        if self.background.writes_by_handle.is_empty() || input.contains_key("command") || input.contains_key("cmd") {
             return None;
         }
-        HANDLE_FIELDS.iter().find_map(|name| self.running_commands.get(&unquoted_text(input.get(*name)?))).cloned()
+        HANDLE_FIELDS
+            .iter()
+            .find_map(|name| self.background.writes_by_handle.get(&unquoted_text(input.get(*name)?)))
+            .cloned()
     }
 
     /// Applies a poll's result to the command's writes.
@@ -42,7 +55,6 @@ impl Conversation {
     /// Whether a later call ran the same program through the same tool, such as `curl` through `Bash`.
     fn was_called_again(&self, first_write: usize) -> bool {
         let write = &self.writes[first_write];
-        // For a command, `tool_name` includes the program, as in `Bash: curl`.
-        self.latest_call_by_tool_name[&write.tool_name] > write.tool_call_index
+        self.background.latest_call_by_tool_name[&write.tool_name] > write.tool_call_index
     }
 }

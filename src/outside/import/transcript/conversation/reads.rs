@@ -8,7 +8,7 @@
 //!
 //! Many transcripts have no timestamps. So `at`, `sent_at` and `ended_at` hold a *step*: a position in the transcript.
 
-use super::{Conversation, Read, Write};
+use super::{Conversation, Write};
 use crate::evidence::Fingerprint;
 use crate::import::task::{CallOutcome, Found, Lookup};
 use crate::import::tool::ToolUse;
@@ -17,6 +17,18 @@ use crate::import::{access, memory};
 
 /// How many reads between the calls of a task are kept.
 const LOOKUPS_MAX: usize = 100;
+
+#[derive(Debug)]
+pub(super) struct Read {
+    /// Its time is a step.
+    pub lookup: Lookup,
+    /// A hash of the command, if the read is an unrecognised command. `None` also if the user has declared with
+    /// `--read-tool` that the command only reads.
+    unrecognised_command: Option<Fingerprint>,
+    /// A hash of the tool's prefix, such as `mcp__shop` in `mcp__shop__search`.
+    server: Fingerprint,
+    pub start_timestamp: Option<u64>,
+}
 
 impl Conversation {
     /// Stores a read when it is called. Returns the index to pass to [`Self::end_read`] with its result.

@@ -4,15 +4,7 @@
 //! For example, `create_ticket` returns `{}`, so the agent calls it again and gets `{"id": 7}`. The agent evidently did
 //! not take `{}` for a success, so the first call becomes `Unconfirmed`, and the second is its retry.
 //!
-//! The rules are heuristics. They look at each result's [`ResultConfirmation`]:
-//!
-//! | First result | Example | Becomes |
-//! |---|---|---|
-//! | `Confirmed` | `Done`, or `{"id": 7}` | (It stays a success.) |
-//! | `UnrelatedContent` | A long text, such as a web page | (It stays a success.) |
-//! | `Running` | `{"status": "pending"}` | `TimedOut`, if it is repeated before the user speaks again |
-//! | `Unclear` | A short message that confirms nothing | `Unconfirmed`, if the repeat shows that a success looks different |
-//! | `Empty` | `{}` | `Unconfirmed`, in the same case, or if a tool that creates things is repeated before the user speaks again |
+//! All the rules are heuristics.
 
 use serde_json::Value;
 
@@ -32,21 +24,24 @@ pub(super) fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) 
         return None;
     }
 
-    // A shell command may succeed silently, but a tool such as `create_ticket` is expected to say what it created.
-    let should_name_object = first.access == Access::Create && !first.is_shell_or_code();
     match first.confirmation.as_ref()? {
-        // The agent stopped waiting for the work, as after a timeout.
-        ResultConfirmation::Running if is_same_turn(first, repeat) => Some(CallOutcome::TimedOut),
-        ResultConfirmation::Empty if should_name_object && is_same_turn(first, repeat) => {
+        // The result is like `Done` or `{"id": 7}`, or is a long text such as a web page.
+        ResultConfirmation::Confirmed | ResultConfirmation::UnrelatedContent => None,
+        // After `{"status": "pending"}`, the agent stopped waiting for the work, as after a timeout.
+        ResultConfirmation::Running => is_same_turn(first, repeat).then_some(CallOutcome::TimedOut),
+        ResultConfirmation::Empty if should_name_created_object(first) && is_same_turn(first, repeat) => {
             Some(CallOutcome::Unconfirmed)
         }
-        ResultConfirmation::Empty | ResultConfirmation::Unclear(_)
-            if success_looks_different(first, repeat, changes) =>
-        {
-            Some(CallOutcome::Unconfirmed)
+        // Any other `{}`, or a short message that confirms nothing, could be how this tool reports a success.
+        ResultConfirmation::Empty | ResultConfirmation::Unclear(_) => {
+            success_looks_different(first, repeat, changes).then_some(CallOutcome::Unconfirmed)
         }
-        _ => None,
     }
+}
+
+/// A shell command may succeed silently, but a tool such as `create_ticket` is expected to say what it created.
+fn should_name_created_object(write: &Write) -> bool {
+    write.access == Access::Create && !write.is_shell_or_code()
 }
 
 /// A turn ends when the user speaks. A repeat in a later turn may be something that the user asked for.
@@ -54,13 +49,18 @@ const fn is_same_turn(first: &Write, repeat: &Write) -> bool {
     first.turn == repeat.turn
 }
 
-/// Whether the ids in the two results show that the first call took effect. If both name ticket 7, the first call
-/// already had the result. If they name tickets 7 and 8, and the tool creates things, each call made one.
+/// Whether the ids in the two results show that the first call took effect.
 fn object_ids_show_effects(first: &Write, repeat: &Write) -> bool {
     let (Some(response), Some(repeat_response)) = (&first.call.response, &repeat.call.response) else { return false };
-    // `same_object` is `None` if either result lacks an id.
-    let created_two = first.access == Access::Create && response.same_object(repeat_response) == Some(false);
-    created_two || response.is_surely_same_object(repeat_response)
+    match response.same_object(repeat_response) {
+        // Both name ticket 7, so the first call already had the result. An equal `authorId` does not show that, if a
+        // further id such as `commentId` differs.
+        Some(true) => !response.differs_only_in_further_id(repeat_response),
+        // They name tickets 7 and 8. If the tool creates things, each call made one.
+        Some(false) => first.access == Access::Create,
+        // A result has no id.
+        None => false,
+    }
 }
 
 /// Whether the repeat shows that a real success looks different from the empty or unclear result of `first`.
@@ -76,20 +76,20 @@ fn success_looks_different(first: &Write, repeat: &Write, changes: &Changes) -> 
     // Neither result is a confirmation. That leaves a weaker sign: the same call got different results in one turn. For
     // example, `send_email` first returns `{}`, and then a short message. Two `Unclear` results differ if their
     // wording differs.
-    is_same_turn(first, repeat) && first.confirmation != repeat.confirmation && expects_equal_results(first, repeat)
+    is_same_turn(first, repeat)
+        && first.confirmation != repeat.confirmation
+        && is_different_result_suspicious(first, repeat)
 }
 
-/// Whether two successes of this call would be expected to have the same result.
-fn expects_equal_results(first: &Write, repeat: &Write) -> bool {
-    if first.is_shell_or_code() {
-        // `curl -d a=1 URL` and `curl -d a=1 URL | tail -1` make the same write, but print different text. So a message
-        // is compared only if the command lines are equal. As a heuristic, an empty output is suspect even if the lines
-        // differ.
-        first.confirmation == Some(ResultConfirmation::Empty) || command_line(first) == command_line(repeat)
-    } else {
+fn is_different_result_suspicious(first: &Write, repeat: &Write) -> bool {
+    if !first.is_shell_or_code() {
         // `send_email` should answer alike each time, whereas `browser_click` describes whichever page it leads to.
-        access::tool_name_writes(&first.tool_name)
+        return access::tool_name_writes(&first.tool_name);
     }
+    let printed_nothing = first.confirmation == Some(ResultConfirmation::Empty);
+    // Printed text is compared only between equal command lines, because `curl -d a=1 URL` and
+    // `curl -d a=1 URL | tail -1` make the same write with different output.
+    printed_nothing || command_line(first) == command_line(repeat)
 }
 
 fn command_line(write: &Write) -> Option<Value> {

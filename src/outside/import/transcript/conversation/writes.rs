@@ -3,21 +3,58 @@
 //! Most tool calls make one write. A command such as `curl -d a=1 URL; curl -d b=2 URL` makes several writes, which
 //! share one result. Each write is a separate request to a service, and is described by a [`Call`] of its own.
 //!
-//! A tool may also run a script, such as `exec "tools.pay(...)"`. Its writes are *guessed* from its source code.
-//!
 //! Many logs have no timestamps, so the position in the conversation, the *step*, serves as a write's time.
 //! Timestamps are stored too, and later replace the steps of a task if all its calls have them.
 
 use std::sync::Arc;
 
-use super::{Conversation, Write, WriteRange};
+use super::{Conversation, ToolCallIndex, WriteRange};
+use crate::evidence::Fingerprint;
 use crate::import::access::Access;
-use crate::import::failure::ResultConfirmation;
+use crate::import::failure::{ResultConfirmation, command};
 use crate::import::format::LogFormat;
 use crate::import::limit::Limit;
 use crate::import::task::{Call, TimedOutcome, excerpt};
 use crate::import::tool::{ToolUse, response_with_object_id};
+use crate::import::tool_kind::ToolKind;
 use crate::import::transcript::{EntryOrigin, ToolResult};
+
+/// A tool call that may write, or one of the writes in a command.
+#[derive(Debug)]
+pub(super) struct Write {
+    /// Its times are steps.
+    pub call: Call,
+    /// The tool call that made this write.
+    pub tool_call_index: ToolCallIndex,
+    /// Such as `create_issue`. For a command, the name includes the program, as in `Bash: curl`.
+    pub tool_name: Arc<str>,
+    /// `Create` for a tool such as `create_issue`, or `MayWrite` if the harm of a repeat is less certain.
+    pub access: Access,
+    /// How the tool reaches its service, such as by HTTP or SQL. This decides which fix the import recommends.
+    pub tool_kind: ToolKind,
+    /// `None` unless the write is part of a command.
+    pub place_in_command: Option<command::PlaceInCommand>,
+    /// How clearly a successful result confirms the work. `{"id": 7}` confirms it, and `{"status": "pending"}` does
+    /// not. `None` until the write succeeds.
+    pub confirmation: Option<ResultConfirmation>,
+    /// A hash of the argument that identifies the task, such as an order id. The user names it with `--task-field`.
+    pub task_field_hash: Option<Fingerprint>,
+    pub format: LogFormat,
+    /// How often the user had spoken.
+    pub turn: usize,
+    /// How often other tools had undone something. In "charge, refund, charge", the charges have the counts 0 and 1,
+    /// which shows that the second is intended.
+    pub earlier_undo_count: usize,
+    pub start_timestamp: Option<u64>,
+    pub end_timestamp: Option<u64>,
+
+    // The import can read one payment twice from a Codex script such as `exec "tools.pay(...)"`. It guesses the payment
+    // from the script's source code, and Codex may also log the real call of `pay`.
+    /// Set on the guess, once the log shows any real write of its script.
+    pub is_superseded_guess: bool,
+    /// Set on the real write. It names the script that made the write.
+    pub parent_script: Option<ToolCallIndex>,
+}
 
 impl Conversation {
     /// Stores the writes that were found in the latest tool call, each of which is one `ToolUse`. Returns their range
@@ -43,11 +80,8 @@ impl Conversation {
     fn add_write(&mut self, parsed: ToolUse, origin: EntryOrigin, format: LogFormat) {
         let tool_call_index = self.tool_call_count() - 1;
         let tool_name: Arc<str> = parsed.tool_name.into();
-        self.latest_call_by_tool_name.insert(Arc::clone(&tool_name), tool_call_index);
+        self.background.latest_call_by_tool_name.insert(Arc::clone(&tool_name), tool_call_index);
 
-        // Count the calls so far that undid something, such as refunds. In "charge, refund, charge", the count rises
-        // between the charges, which shows that the second is intended. Calls of this write's own tool are not counted,
-        // because "refund, refund" is still a duplicate.
         let earlier_undo_count = self.undos.count_except(&tool_name);
         self.writes.push(Write {
             call: Call {
@@ -123,6 +157,10 @@ impl Conversation {
 }
 
 impl Write {
+    pub(super) const fn is_shell_or_code(&self) -> bool {
+        self.place_in_command.is_some()
+    }
+
     fn set_timestamps(&mut self, ended_at: Option<u64>, duration_ns: Option<u64>) {
         self.end_timestamp = ended_at;
         // Some logs record a call only when it ends, so the call has the same timestamp as its result. The duration

@@ -1,62 +1,15 @@
 //! Decides which steps of an agent, as traced by Langfuse or `LangSmith`, are tool calls.
 //!
 //! Most exports *mark* a tool's step with the type `tool`. Others log it as a general `SPAN`, like the framework's own
-//! steps. [`StepKind::of`] classifies each step as it is read, and [`TracedSteps::tool_names`] decides at the end.
+//! steps. Whether such a span is a tool call depends on the rest of the export.
 //!
 //! For example, a span named `create_order` is a `WriteSpan`. In an export without marked steps, it is a tool call.
 //! A span whose name suggests no write, such as `sync_ledger`, is a `FunctionSpan`, and needs more evidence.
 
 use std::collections::HashSet;
 
-use serde_json::Value;
-
 use super::{StepKind, TracedStep, TracedSteps};
-use crate::evidence::words;
-use crate::import::access::{self, Access};
-use crate::import::options::TrackedOptions;
 use crate::import::tool::parse_named_arguments;
-
-impl StepKind {
-    /// `run_type` is in lower case in `LangSmith`, and in upper case in Langfuse.
-    pub(super) fn of(run_type: &str, record: &Value, options: &TrackedOptions) -> Self {
-        match run_type {
-            "tool" | "TOOL" => return Self::MarkedTool,
-            "llm" | "GENERATION" => return Self::Model,
-            _ => {}
-        }
-        // `--match` makes any other step a tool.
-        if let Some(name) = record["name"].as_str()
-            && options.any_match_pattern(|pattern| pattern.matches_tool(name, &Value::Null))
-        {
-            return Self::MarkedTool;
-        }
-        match run_type {
-            "SPAN" if is_write_span(record) => Self::WriteSpan,
-            // A span that gets the whole conversation is a step of the framework, not a tool.
-            "SPAN" if !parse_named_arguments(record["input"].clone()).contains_key("messages") => Self::FunctionSpan,
-            _ => Self::Other,
-        }
-    }
-}
-
-/// Whether a general span looks like a tool that writes, and not like one of the framework's own steps, such as
-/// `ChannelWrite<...>` or `agent.update-13`.
-fn is_write_span(span: &Value) -> bool {
-    let full_name = span["name"].as_str().unwrap_or_default();
-    let name = full_name.rsplit(['.', ':']).next().unwrap_or_default();
-    if full_name.contains(['<', '>']) || !Access::name_suggests_write(name) {
-        return false;
-    }
-
-    let mut words = words::split(name);
-    words.retain(|word| word.starts_with(char::is_alphabetic));
-    let arguments = parse_named_arguments(span["input"].clone());
-    if arguments.is_empty() {
-        // The name alone must convince: `send_report` does, and `update-13` does not.
-        return words.len() > 1 && access::starts_with_write(&words);
-    }
-    !arguments.contains_key("messages")
-}
 
 impl TracedSteps {
     /// The names of the steps that count as tool calls. If one span counts, so do all others with its name.
@@ -94,7 +47,19 @@ impl TracedSteps {
         names
     }
 
-    pub(super) fn marked_tool_names(&self) -> HashSet<&str> {
+    /// A tool may be logged both as a marked step and as a general span. To count its calls only once, its general
+    /// spans are kept only if it has no marked steps.
+    pub(super) fn drop_spans_that_are_not_tool_calls(&mut self) {
+        let marked_tools = self.marked_tool_names();
+        let tools_without_marked_steps: HashSet<String> =
+            self.tool_names().difference(&marked_tools).map(|name| (*name).to_owned()).collect();
+        self.all.retain(|step| {
+            matches!(step.kind, StepKind::MarkedTool | StepKind::Model)
+                || tools_without_marked_steps.contains(step.name())
+        });
+    }
+
+    fn marked_tool_names(&self) -> HashSet<&str> {
         self.all.iter().filter(|step| step.kind == StepKind::MarkedTool).map(TracedStep::name).collect()
     }
 }

@@ -1,0 +1,101 @@
+//! Arranges the steps that Langfuse or `LangSmith` traced as conversations.
+//!
+//! A tool's step gives two *entries*, and a model's step gives one. For example, if `pay` runs from 1 s to 3 s, and the
+//! model from 3 s to 4 s, the conversation has a call at 1 s, its result at 3 s, and the model's reply at 4 s.
+
+use std::collections::BTreeMap;
+
+use super::kind::StepKind;
+use super::step::TracedStep;
+use crate::import::format::LogFormat;
+use crate::import::options::TrackedOptions;
+use crate::import::transcript::content::{self, message_text};
+use crate::import::transcript::conversation::Conversation;
+use crate::import::transcript::{Entry, EntryOrigin};
+
+/// Every span in `steps` is taken for a tool call, so the caller must first drop the other spans.
+pub(super) fn one_per_trace(steps: &[TracedStep], options: &TrackedOptions) -> Vec<Conversation> {
+    let mut traces: BTreeMap<String, Vec<EntrySlot>> = BTreeMap::new();
+    for (index, step) in steps.iter().enumerate() {
+        traces.entry(content::identifier(&step.trace)).or_default().extend(step.slots(index));
+    }
+    traces.into_iter().map(|(trace, slots)| conversation(steps, &trace, slots, options)).collect()
+}
+
+fn conversation(
+    steps: &[TracedStep],
+    trace: &str,
+    mut slots: Vec<EntrySlot>,
+    options: &TrackedOptions,
+) -> Conversation {
+    // Exports list the newest step first, so the order in the file cannot be used.
+    slots.sort_by_key(|slot| (slot.time, slot.step_start));
+    // No single JSON array holds this conversation, as one would hold the messages of a chat.
+    let container_id = None;
+    let mut conversation = Conversation::new(trace, container_id);
+    for slot in slots {
+        let step = &steps[slot.step_index];
+        let time_ns = if slot.kind == EntryKind::Call { step.start } else { step.end };
+        let origin = EntryOrigin { line: step.line, time_ns, ..EntryOrigin::default() };
+        conversation.add(step.entry(&slot), origin, Some(step.format), options);
+    }
+    conversation
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum EntryKind {
+    Call,
+    Result,
+    Reply,
+}
+
+/// Stands for a call, a result or a model's reply while they are sorted by time. The [`Entry`] is built afterwards.
+struct EntrySlot {
+    /// The step's start for a call, and its end otherwise. If the end is missing or too early, the start is used.
+    time: Option<u64>,
+    /// Orders the entries that have the same time.
+    step_start: Option<u64>,
+    step_index: usize,
+    kind: EntryKind,
+}
+
+impl TracedStep {
+    fn slots(&self, step_index: usize) -> Vec<EntrySlot> {
+        let slot = |time: Option<u64>, kind| EntrySlot {
+            time: time.max(self.start),
+            step_start: self.start,
+            step_index,
+            kind,
+        };
+        match self.kind {
+            StepKind::Model => vec![slot(self.end, EntryKind::Reply)],
+            StepKind::MarkedTool | StepKind::WriteSpan | StepKind::FunctionSpan => {
+                let has_ended = self.end.is_some() || self.is_error() || !self.output.is_empty();
+                let call = slot(self.start, EntryKind::Call);
+                if has_ended { vec![call, slot(self.end, EntryKind::Result)] } else { vec![call] }
+            }
+            StepKind::Other | StepKind::Unknown => Vec::new(),
+        }
+    }
+
+    fn entry(&self, slot: &EntrySlot) -> Entry {
+        // The step's index serves as the id that pairs its call with its result.
+        let id = slot.step_index.into();
+        match slot.kind {
+            EntryKind::Reply => Entry::AssistantMessage(message_text(&self.output.value())),
+            EntryKind::Call => {
+                let input = self.input.value();
+                // LangSmith wraps a single input in an object: `{"input": ...}`.
+                let is_wrapped =
+                    self.format == LogFormat::LangSmith && input.as_object().is_some_and(|input| input.len() == 1);
+                Entry::call(&id, &self.name, if is_wrapped { input.get("input").unwrap_or(&input) } else { &input })
+            }
+            EntryKind::Result => {
+                // The status message serves as the result if the step failed, or has no output.
+                let uses_message = self.has_status_message() && (self.is_error() || self.output.is_empty());
+                let output = if uses_message { self.status_message.clone() } else { self.output.value() };
+                Entry::result(&id, &output, self.is_error())
+            }
+        }
+    }
+}
