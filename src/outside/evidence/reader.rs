@@ -53,9 +53,9 @@ pub(crate) fn classify(response: RawResponse<'_>, call: CallInfo<'_>) -> Classif
         RawResponse::Http { status, body } => http::classify(status, body, context),
         RawResponse::Rpc(response) => rpc::classify(response, context),
         RawResponse::Logged { text, is_error: false } => content::classify_text(text, context),
-        RawResponse::Logged { text, is_error: true } => content::classify_text(text, context.flagged_as_error()),
+        RawResponse::Logged { text, is_error: true } => content::classify_text(text, context.inside_error()),
         RawResponse::ClientError(message) => {
-            let classification = content::classify_text(message, context.flagged_as_error());
+            let classification = content::classify_text(message, context.inside_error());
             // "Connection refused" from a tool may follow an earlier step that had an effect. From the client itself,
             // it proves that the request was never sent.
             if classification.reason == Reason::ToolReportsNotSent { Reason::NotSent.into() } else { classification }

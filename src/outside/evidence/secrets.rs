@@ -15,6 +15,7 @@
 mod declared;
 mod echoes;
 mod names;
+mod options;
 mod pass;
 mod scan;
 mod shapes;

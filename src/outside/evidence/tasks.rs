@@ -1,38 +1,20 @@
-//! Groups calls into tasks, with a constant number of hash lookups per call.
+//! The lab's list of calls and tasks, as their client experienced them. A call is one attempt at a task.
 //!
-//! A call is one attempt at a task. Its *route* is its method and path, such as `PUT /orders/7`, and its *endpoint* is
-//! the route without ids: `PUT /orders/ID`. Its payload is compared in three forms:
+//! Each call is added when it arrives, and ended when its client has a result. For example, call 0 starts task 0 and
+//! times out, so that the task *awaits a retry*. Call 1 has the same payload, joins task 0, and succeeds.
 //!
-//! | Form | Leaves out | Example |
-//! |---|---|---|
-//! | *Exact* | | `{"amount": 20, "note": "March", "timestamp": 17}` |
-//! | *Stable* | Volatile fields, which change with each attempt | `{"amount": 20, "note": "March"}` |
-//! | *Essential* | Free text as well | `{"amount": 20}` |
-//!
-//! A call joins an earlier task of the same caller by the first rule that applies:
-//!
-//! 1. Both have the same endpoint and the same operation ID, such as an order number. An *explicit* ID comes from the
-//!    task field. Without a task field, the lab's mock payment API uses the customer as the ID.
-//! 2. The idempotency key is the same, and so is the stable payload.
-//! 3. The exact payload is the same, whatever the key.
-//! 4. The client has had no success yet. The key is the same, and so is the essential payload.
-//!
-//! Rules 2 to 4 apply only to calls without an operation ID, on the same route. Rules 1 and 3 are stricter if the user
-//! expects several operations, as `find_or_start_task` explains.
-//!
-//! Anything else starts a new task. For example, `POST /charges {"amount": 20}` under key A and again under key B is
-//! one task by rule 3. That is only the likeliest grouping, since the calls may be two equal orders. So each call
-//! records what it shares with the task's first call: its [`TaskBond`]. A weak bond can later make the verdict unknown.
-//!
-//! This file also records how each call ended for its client, and which tasks share a key. If "a book" fails and "one
-//! book" then reuses its key, those facts later show that the second task may be a retry.
+//! The grouping may be wrong, since those calls could be two equal orders. So each call also records how it compares
+//! with the first call of its task, and the verdict can allow for a weak match.
 
 mod bond;
+mod grouping;
+mod key_reuse;
 
 use std::collections::HashMap;
 
 pub(super) use self::bond::TaskBond;
-use super::identity::{Identity, OperationId};
+use self::key_reuse::KeyUse;
+use super::identity::Identity;
 use super::payload::Fingerprint;
 
 #[derive(Debug)]
@@ -55,7 +37,7 @@ pub(super) struct Task {
     /// Whether a fault touched any of its calls.
     pub was_faulted: bool,
     /// Whether the client sent it again after a success, with no key or operation ID to show that it is a repeat.
-    pub is_repeated_after_success: bool,
+    pub has_unmarked_repeat_after_success: bool,
     /// Whether it began while another task had failed, and had not yet succeeded through a retry. This task may then be
     /// that retry in other words.
     pub began_while_other_task_awaited_retry: bool,
@@ -84,6 +66,10 @@ impl Task {
         self.successes > 0
     }
 
+    pub(super) const fn client_saw_several_successes(&self) -> bool {
+        self.successes > 1
+    }
+
     /// Whether its latest failure was a rejection.
     pub(super) fn client_saw_rejection(&self) -> bool {
         self.latest_failure == Some(Failure::Rejected)
@@ -107,10 +93,10 @@ pub(super) struct GroupedCall {
     pub key_or_operation_id: Option<Fingerprint>,
     pub bond: TaskBond,
     pub reuses_first_calls_key: bool,
-    /// Whether its payload is the first call's, volatile fields aside.
+    /// Whether its payload is the first call's, apart from fields such as a timestamp.
     pub has_original_payload: bool,
-    /// Whether its route or its essential payload differs from the first call's.
-    has_essential_change: bool,
+    /// Whether its route or its payload differs from the first call's, in more than timestamps and free text.
+    pub has_essential_change: bool,
     /// Whether the client had received a success for the task before it sent this call.
     pub follows_success: bool,
     has_ended: bool,
@@ -132,18 +118,10 @@ pub(super) struct Tasks {
     /// Set by `--expect 2` or more, with which the user says how many effects the client intends.
     pub user_expects_several_operations: bool,
     awaiting_retry_count: usize,
-    /// The index of a task, by the hash of the parts that one of the four rules compares.
+    /// The index of a task, by each hash under which a retry can find it.
     task_by_hash: HashMap<Fingerprint, usize>,
     /// How each [`GroupedCall::key_or_operation_id`] has been used.
     key_uses: HashMap<Fingerprint, KeyUse>,
-}
-
-#[derive(Debug)]
-struct KeyUse {
-    first_task: usize,
-    /// Whether another task has used the key since.
-    is_shared: bool,
-    has_last_call_failed: bool,
 }
 
 impl Tasks {
@@ -158,35 +136,30 @@ impl Tasks {
         let task = &mut self.all[task_index];
         task.last_call = self.calls.len();
 
-        // Compare the call with its task's first call. A call that starts a task is compared with itself.
-        let reuses_first_calls_key = identity.key.is_some() && identity.key == task.identity.key;
-        let is_marked_as_repeat = reuses_first_calls_key || identity.has_explicit_operation_id();
-        task.is_repeated_after_success |= task.client_saw_success() && !is_marked_as_repeat;
-
-        // A call's task is certain if the call has an explicit operation ID, or the first call's key and payload. With
-        // neither an ID nor a key, even a call that starts a task may really be a reworded retry.
-        let has_original_payload = identity.payload.stable == task.identity.payload.stable;
-        let is_task_certain = identity.has_explicit_operation_id() || (reuses_first_calls_key && has_original_payload);
-        self.has_uncertain_grouping |= !is_task_certain;
-
-        let has_essential_change =
-            identity.route_and_essential_payload() != task.identity.route_and_essential_payload();
-        self.calls.push(GroupedCall {
+        // A call that starts a task is compared with itself.
+        let first = &task.identity;
+        let call = GroupedCall {
             task: task_index,
             key_or_operation_id,
             bond: TaskBond::between(task, identity),
-            reuses_first_calls_key,
-            has_original_payload,
-            has_essential_change,
+            reuses_first_calls_key: identity.key.is_some() && identity.key == first.key,
+            has_original_payload: identity.payload.stable == first.payload.stable,
+            has_essential_change: identity.route_and_essential_payload() != first.route_and_essential_payload(),
             follows_success: task.client_saw_success(),
             has_ended: false,
-        });
+        };
+
+        let is_marked_as_repeat = call.reuses_first_calls_key || identity.has_explicit_operation_id();
+        task.has_unmarked_repeat_after_success |= call.follows_success && !is_marked_as_repeat;
+        self.has_uncertain_grouping |= !is_grouping_certain(&call, identity, task);
+        self.calls.push(call);
         task_index
     }
 
     /// Returns the index of the new task.
     fn start_task(&mut self, identity: &Identity) -> usize {
-        let earlier_key_use = identity.key_or_operation_id().and_then(|key| self.key_uses.get(&key));
+        let previous_call_with_key_failed =
+            identity.key_or_operation_id().is_some_and(|key| self.last_call_with_key_failed(key));
         self.all.push(Task {
             identity: *identity,
             first_call: self.calls.len(),
@@ -195,80 +168,11 @@ impl Tasks {
             latest_failure: None,
             first_call_after_failure: None,
             was_faulted: false,
-            is_repeated_after_success: false,
+            has_unmarked_repeat_after_success: false,
             began_while_other_task_awaited_retry: self.awaiting_retry_count > 0,
-            previous_call_with_key_failed: earlier_key_use.is_some_and(|key| key.has_last_call_failed),
+            previous_call_with_key_failed,
         });
         self.all.len() - 1
-    }
-
-    fn note_key_use(&mut self, key: Fingerprint, task: usize) {
-        let usage = self.key_uses.entry(key).or_insert(KeyUse {
-            first_task: task,
-            is_shared: false,
-            has_last_call_failed: false,
-        });
-        usage.is_shared |= usage.first_task != task;
-    }
-
-    /// The index of a call's task under the four rules above.
-    fn find_or_start_task(&mut self, identity: &Identity) -> usize {
-        // All rules share one map, so each starts its hash with a tag. The tags only have to differ, and their text
-        // has no meaning.
-        const ID_TAG: &str = "name";
-        const KEY_AND_STABLE_TAG: &str = "request";
-        const EXACT_TAG: &str = "payload";
-        const KEY_AND_ESSENTIAL_TAG: &str = "key";
-
-        let Identity { caller, route, endpoint, key, operation_id, payload, .. } = identity;
-
-        // Rule 1.
-        let is_grouped_by_id = match operation_id {
-            Some(OperationId::Explicit(_)) => true,
-            // If the user has chosen no field, the lab's mock payment API uses the customer as the ID. That works only
-            // for a single operation, because one customer may place several orders.
-            Some(OperationId::Customer(_)) => !self.user_expects_several_operations,
-            None => false,
-        };
-        if is_grouped_by_id {
-            let id_hash = Fingerprint::of((ID_TAG, caller, endpoint, operation_id));
-            if let Some(&task) = self.task_by_hash.get(&id_hash) {
-                return task;
-            }
-            let task = self.start_task(identity);
-            self.task_by_hash.insert(id_hash, task);
-            return task;
-        }
-
-        let key_and_stable_hash =
-            key.map(|key| Fingerprint::of((KEY_AND_STABLE_TAG, caller, route, key, payload.stable)));
-        let exact_hash = Fingerprint::of((EXACT_TAG, caller, route, payload.exact));
-        let key_and_essential_hash = key
-            .map(|key| Fingerprint::of((KEY_AND_ESSENTIAL_TAG, caller, key, identity.route_and_essential_payload())));
-
-        let task = if let Some(hash) = key_and_stable_hash
-            && let Some(&task) = self.task_by_hash.get(&hash)
-        {
-            task // Rule 2.
-        } else if let Some(&task) = self.task_by_hash.get(&exact_hash)
-            // If the user expects several tasks, an equal payload is a second order, unless the first has failed.
-            && (!self.user_expects_several_operations || self.all[task].awaits_retry())
-        {
-            task // Rule 3.
-        } else if let Some(hash) = key_and_essential_hash
-            && let Some(&task) = self.task_by_hash.get(&hash)
-            && !self.all[task].client_saw_success()
-        {
-            task // Rule 4.
-        } else {
-            self.start_task(identity)
-        };
-
-        // Later calls can find the task by any of the three hashes.
-        for hash in [key_and_stable_hash, Some(exact_hash), key_and_essential_hash].into_iter().flatten() {
-            self.task_by_hash.insert(hash, task);
-        }
-        task
     }
 
     /// Records that the client saw a success, or else an ambiguous failure. Only a call's first ending counts.
@@ -295,11 +199,12 @@ impl Tasks {
         let next_call = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
-        if let Some(usage) = call.key_or_operation_id.and_then(|key| self.key_uses.get_mut(&key)) {
-            usage.has_last_call_failed = ending != CallEnding::Success;
+        let GroupedCall { task, key_or_operation_id, .. } = *call;
+        if let Some(key) = key_or_operation_id {
+            self.note_ending_under_key(key, ending);
         }
 
-        let task = &mut self.all[call.task];
+        let task = &mut self.all[task];
         // Take the task out of the count while its state changes.
         if task.awaits_retry() {
             self.awaiting_retry_count -= 1;
@@ -315,46 +220,20 @@ impl Tasks {
             self.awaiting_retry_count += 1;
         }
     }
+}
 
-    /// Whether a call seems to be a second operation, although it has joined an earlier task.
-    ///
-    /// With `--key account`, rule 1 makes one task of a charge of 20 and a charge of 35. The changed call is probably
-    /// no retry if it was sent after the first had succeeded, or if both succeeded.
-    pub(super) fn changes_payload_despite_success(&self, call: &GroupedCall) -> bool {
-        let has_several_successes = self.all[call.task].successes > 1;
-        call.has_essential_change && (call.follows_success || has_several_successes)
+/// Whether the grouping of a task's latest call counts as observed, rather than guessed.
+fn is_grouping_certain(call: &GroupedCall, identity: &Identity, task: &Task) -> bool {
+    if identity.has_explicit_operation_id() {
+        return true;
     }
 
-    /// Whether an earlier task used the same key or operation ID, so that this task may be its retry.
-    pub(super) fn earlier_task_has_same_key(&self, task: usize) -> bool {
-        self.key_use(task).is_some_and(|usage| usage.first_task != task)
-    }
-
-    /// Whether an earlier or a later task used the same key or operation ID, so that the service may confuse the two.
-    pub(super) fn any_other_task_has_same_key(&self, task: usize) -> bool {
-        self.key_use(task).is_some_and(|usage| usage.is_shared)
-    }
-
-    fn key_use(&self, task: usize) -> Option<&KeyUse> {
-        self.all[task].identity.key_or_operation_id().map(|key| &self.key_uses[&key])
-    }
-
-    /// Whether the client received several successes for a task that has an idempotency key. The client may have
-    /// placed two identical orders under one key.
-    pub(super) fn has_repeated_success_under_idempotency_key(&self) -> bool {
-        self.all.iter().any(|task| task.successes > 1 && task.identity.key.is_some())
-    }
-
-    /// Whether this task's key was first used by another task that has succeeded, with the same caller and endpoint.
-    /// The client may have placed two different orders under one key.
-    pub(super) fn reuses_idempotency_key_of_completed_task(&self, task: usize) -> bool {
-        let identity = &self.all[task].identity;
-        let Some(idempotency_key) = identity.key else { return false };
-        let first_task = self.key_uses[&idempotency_key].first_task;
-        let first = &self.all[first_task];
-        first_task != task
-            && first.client_saw_success()
-            && first.identity.caller == identity.caller
-            && first.identity.endpoint == identity.endpoint
+    let is_first_call = task.first_call == task.last_call;
+    if is_first_call {
+        // A client that sends keys is assumed to keep them for its retries. Without a key, nothing tells a new
+        // operation from a reworded retry.
+        identity.key.is_some()
+    } else {
+        call.reuses_first_calls_key && call.has_original_payload
     }
 }

@@ -27,13 +27,26 @@ impl Ledger {
     pub(crate) fn has_reused_completed_key(&self) -> bool {
         // Two identical orders under one key look like one task with two successes. Blame the key for the missing
         // effect only if every task succeeded. Otherwise, a failed task may be the cause.
-        if self.has_success_for_every_task() && self.tasks.has_repeated_success_under_idempotency_key() {
+        if self.has_success_for_every_task()
+            && self.tasks.all.iter().any(|task| task.client_saw_several_successes() && task.identity.key.is_some())
+        {
             return true;
         }
         // Two different orders under one key are two tasks. For example, a book was ordered under `k1`, and then a lamp
         // under `k1` had no effect.
-        self.task_indices()
-            .any(|task| !self.has_effect(task) && self.tasks.reuses_idempotency_key_of_completed_task(task))
+        self.task_indices().any(|task| !self.has_effect(task) && self.reuses_idempotency_key_of_completed_task(task))
+    }
+
+    /// Whether this task's key was first used by another task that has succeeded, with the same caller and endpoint.
+    fn reuses_idempotency_key_of_completed_task(&self, task: usize) -> bool {
+        let identity = &self.tasks.all[task].identity;
+        let Some(idempotency_key) = identity.key else { return false };
+        let first_task = self.tasks.first_task_with_key(idempotency_key);
+        let first = &self.tasks.all[first_task];
+        first_task != task
+            && first.client_saw_success()
+            && first.identity.caller == identity.caller
+            && first.identity.endpoint == identity.endpoint
     }
 
     /// Whether any request may be a retry: it repeats a task, or it follows a failure.

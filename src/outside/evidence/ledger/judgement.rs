@@ -95,7 +95,8 @@ impl Judge<'_> {
     fn assess_task_with_effect(&self, task: usize, assessment: &mut Assessment) {
         assessment.doubts.extend(self.doubt_about_further_effects(task));
         // An order that was sent again after its success counts as a duplicate, but the user may have intended it.
-        if self.ledger.task_results[task].is_duplicated && self.ledger.tasks.all[task].is_repeated_after_success {
+        if self.ledger.task_results[task].is_duplicated && self.ledger.tasks.all[task].has_unmarked_repeat_after_success
+        {
             assessment.remarks.insert(Remark::RepeatAfterSuccess);
         }
     }

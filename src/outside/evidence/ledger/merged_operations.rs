@@ -20,7 +20,7 @@ impl Judge<'_> {
 
         // The clearest case comes first. A client stops retrying once it has a success. So if it charges 20, receives a
         // success, and then charges 35, the second call is probably a new operation.
-        if calls_of_tasks_with_one_effect.clone().any(|call| tasks.changes_payload_despite_success(call)) {
+        if calls_of_tasks_with_one_effect.clone().any(|call| self.changes_payload_despite_success(call)) {
             return Some(Doubt::ChangedPayload);
         }
 
@@ -29,6 +29,13 @@ impl Judge<'_> {
         // Both doubts say that the call may be either a resend or a new operation. The report calls a resend a *repeat*
         // after a success, and otherwise a *retry*.
         Some(if suspect.follows_success { Doubt::PossibleRepeat } else { Doubt::PossibleRetry })
+    }
+
+    /// With `--key account`, a charge of 20 and a charge of 35 are one task. The changed call is probably no retry if
+    /// it was sent after the first had succeeded, or if both succeeded.
+    fn changes_payload_despite_success(&self, call: &GroupedCall) -> bool {
+        let task = &self.ledger.tasks.all[call.task];
+        call.has_essential_change && (call.follows_success || task.client_saw_several_successes())
     }
 
     /// Decides by the call's *bond*, which is what the call has in common with the first call of its task.

@@ -1,21 +1,19 @@
 //! The lab has forwarded a request, and the service has responded with an object, such as order 1. Has the lab seen
 //! that object before? A second order suggests a duplicate, and the same order again suggests a replay.
 //!
-//! Suppose that a delivery of task A has returned order 1:
+//! Suppose that a delivery of task A has returned `{"id": 1}`:
 //!
 //! | The next delivery | Returns | Its [`ReturnedObject`] |
 //! |---|---|---|
-//! | Task A | Order 1 | `SameAsEarlier` |
-//! | Task A | Order 2 | `DiffersFromEarlier` |
+//! | Task A | `{"id": 1}` | `SameAsEarlier` |
+//! | Task A | `{"id": 2}` | `DiffersFromEarlier` |
 //! | Task A | `{"ok": true}` | `NothingToCompare` |
-//! | Task B | Order 1 | `OfOtherTask` |
+//! | Task B | `{"id": 1}` | `OfOtherTask` |
 //!
 //! That first delivery of task A is itself `NothingToCompare`, because there was no earlier response to compare with.
-//!
-//! A response identifies its object by an id in the body, or else by a `Location` header. If it has neither, the lab
-//! goes by the numbers in the body, such as the 1 in "Created order 1". `object_fingerprint` is a hash of that value.
 
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
+use crate::evidence::response::IdChange;
 use crate::evidence::{Outcome, Response};
 
 impl Ledger {
@@ -63,24 +61,22 @@ impl Ledger {
         };
         let first_response = &self.deliveries[first].response;
 
-        // A new object must pass two tests. First, the task must not have received its fingerprint before.
-        let is_unseen =
-            response.object_fingerprint().is_some_and(|object| !self.returned_objects.contains(&(task, object)));
-        // Second, the response must clearly describe another object than the first success did. After "Created order
-        // 1", "Created order 2" does so. "Already done 5 s ago" does not, although its number is unseen too.
-        if is_unseen && response.is_distinct_from(first_response) {
+        // After "Created order 1", "Created order 2" is distinct, but "Already done 5 s ago" is not.
+        if self.is_new_to_task(task, &response) && response.is_distinct_from(first_response) {
             return ReturnedObject::DiffersFromEarlier;
         }
 
-        // Two comments may share an `authorId` and differ in their `commentId`. The lab cannot tell which id matters.
-        if response.differs_only_in_further_id(first_response) {
-            return ReturnedObject::NothingToCompare;
+        match response.id_change(first_response) {
+            // The id is the first response's, or another that the task has received, as in the orders 1, 2 and 2.
+            IdChange::Unchanged | IdChange::Primary => ReturnedObject::SameAsEarlier,
+            // Equal text, even "Created order 1" twice, has no id field that could prove the same object. Nor does an
+            // equal `authorId` prove it if a `commentId` or a `reqId` has changed, because any of them may matter.
+            IdChange::NotComparable | IdChange::Secondary | IdChange::Tracing => ReturnedObject::NothingToCompare,
         }
-        // The response shows no new object. If there are ids to compare, the object is therefore an earlier one.
-        if response.has_comparable_id(first_response) {
-            return ReturnedObject::SameAsEarlier;
-        }
-        // Without ids, as in `{"ok": true}`, a second order would look just like the first.
-        ReturnedObject::NothingToCompare
+    }
+
+    /// Recognises an object by its id, or else by its `Location` header, or else by the numbers in the body.
+    fn is_new_to_task(&self, task: TaskId, response: &Response) -> bool {
+        response.object_fingerprint().is_some_and(|object| !self.returned_objects.contains(&(task, object)))
     }
 }

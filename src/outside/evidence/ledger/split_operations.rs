@@ -9,32 +9,24 @@
 //! - `PossibleRetry`: a task like "a book" took effect, but *failed*: as far as the lab can tell, its client never
 //!   received a success. The client had a reason to retry, and another task may be that retry.
 //! - `PossibleRepeat`: two tasks look like the same order from a job that was started twice. Neither need have failed.
-//!
-//! The lab can be wrong about a failure, as when "201 Created" returns a ticket whose text mentions a timeout. After
-//! such a *misread success*, only a close match is suspected of being a retry.
 
 mod failover;
+mod misread_success;
 
 use std::collections::HashSet;
 
 use super::judge::Judge;
 use super::links::LinkRule;
-use crate::evidence::{Doubt, Outcome};
+use crate::evidence::Doubt;
 
 impl Judge<'_> {
     pub(super) fn reason_two_tasks_may_be_one(&self) -> Option<Doubt> {
         if self.tasks_with_effect().count() < 2 {
             return None;
         }
-        let has_possible_rewording = self.tasks_with_effect_despite_failure().any(|task| {
-            // After a real failure, almost any task may be the retry. But if the lab only misread a success as a
-            // failure, the client had no reason to retry, so the other task must closely match.
-            if self.is_misread_success(task) {
-                self.has_closely_matching_retry(task)
-            } else {
-                self.may_have_other_attempt(task)
-            }
-        });
+
+        let has_possible_rewording =
+            self.tasks_with_effect_despite_failure().any(|task| self.may_have_other_attempt(task));
         // A retry also becomes a second task if it goes to `/backup/orders` instead of `/orders`.
         if has_possible_rewording || self.may_have_retried_on_backup_route() {
             return Some(Doubt::PossibleRetry);
@@ -43,19 +35,26 @@ impl Judge<'_> {
     }
 
     /// Whether an earlier or a later task may be an attempt at the same operation as this failed task.
-    fn may_have_other_attempt(&self, task_index: usize) -> bool {
-        // This task may be the original. Its retry is then a later task, perhaps with new words and a new key.
-        if self.retry_links.any_possible_retry_took_effect(task_index) {
-            return true;
+    fn may_have_other_attempt(&self, task: usize) -> bool {
+        // If the lab only misread a success as a failure, the client had no reason to retry.
+        if self.is_misread_success(task) {
+            return self.has_closely_matching_retry(task);
         }
 
-        // This task may itself be a retry, if it began while another task was waiting for one. For example, "a book"
-        // times out, and so does this task, "one book". "A book" is then resent and succeeds, which leaves "one book"
-        // as the only failed task.
-        let task = &self.ledger.tasks.all[task_index];
-        // A retry with an operation ID, such as an `order_id`, would have joined its original's task.
-        let can_be_separate_retry = task.identity.operation_id.is_none();
-        can_be_separate_retry && task.began_while_other_task_awaited_retry
+        // After a real failure, any later task may be the retry, even on another route. A task is ruled out only if
+        // the two have different operation IDs, such as an `order_id`, and their requests are not alike either.
+        self.retry_links.any_possible_retry_took_effect(task) || self.may_itself_be_retry(task)
+    }
+
+    /// A failed task may be the retry of an earlier task that succeeded in the end, as B is here:
+    ///
+    /// 1. Task A orders "a book", and times out.
+    /// 2. Task B orders "one book", and times out.
+    /// 3. Task A is resent and succeeds, so only B counts as failed.
+    fn may_itself_be_retry(&self, task: usize) -> bool {
+        let task = &self.ledger.tasks.all[task];
+        // A retry with an operation ID would have joined its original's task.
+        task.identity.operation_id.is_none() && task.began_while_other_task_awaited_retry
     }
 
     /// Whether a later task took effect that has the same request apart from free text such as a `note`, or that has
@@ -63,31 +62,6 @@ impl Judge<'_> {
     fn has_closely_matching_retry(&self, task: usize) -> bool {
         self.retry_links.has_possible_retry_with_effect(task, LinkRule::SimilarRequest)
             || self.retry_links.has_possible_retry_with_effect(task, LinkRule::SameCallerAndKey)
-    }
-
-    /// Whether a task's only response was probably a success, although the lab read its body as an error. For example,
-    /// the service returns a new support ticket whose text mentions a timeout.
-    fn is_misread_success(&self, task: usize) -> bool {
-        let ledger = self.ledger;
-        let [only_delivery] = ledger.task_results[task].deliveries[..] else { return false };
-        let delivery = &ledger.deliveries[only_delivery];
-        let status = delivery.response.status;
-
-        let is_2xx_with_error_body =
-            matches!(status, Some(200..=299)) && delivery.response.outcome == Outcome::Ambiguous;
-        if !is_2xx_with_error_body {
-            return false;
-        }
-
-        // "201 Created" suggests a success. So does an endpoint at which the lab has never recognised a success,
-        // because all its normal responses may read like errors.
-        let has_recognised_success = self.endpoints_with_success.contains(&ledger.endpoint(task));
-        let may_be_normal_response = status == Some(201) || !has_recognised_success;
-        // The client seems to have accepted the response if no fault interfered, and the client reported no failure.
-        let client_accepted_it = !ledger.tasks.all[task].was_faulted && !ledger.has_client_failed;
-        // The count confirms the success if it rose by one, and no other task was running that could have raised it.
-        let count_confirms_it = delivery.effects == 1 && !delivery.overlaps_other_task;
-        may_be_normal_response && client_accepted_it && count_confirms_it
     }
 
     /// Whether two requests took effect that are equal apart from their keys, times and run IDs. For example, a billing

@@ -1,12 +1,9 @@
 //! `retryscope lab` has injected a fault into a run. The run proves nothing about an operation that the fault missed,
 //! so the report lists such tasks as *untested*. This file decides which tasks belong on that list.
 //!
-//! A task is tested if the fault touched it, or if it is the retry of a task that the fault touched. A retry can be a
-//! task of its own, because the lab groups requests only if they look alike. Two kinds of retry are recognised:
-//!
-//! - The client resends the faulted request almost unchanged.
-//! - The client rewords the faulted request, as "one book" after "a book", in the very next task. This sign is weaker,
-//!   and counts only if the lab knows how many effects the client intends, as from `--expect 1`.
+//! For example, the fault loses `{"item": "a book"}`, and the client then orders `{"item": "one book"}`. The lab sees
+//! two tasks, and the second is untested. But with `--expect 1`, the lab takes the second task for the retry of the
+//! first, so it needs no test of its own.
 
 use super::absence::AbsenceReason;
 use super::judge::Judge;
@@ -20,7 +17,7 @@ impl Judge<'_> {
 
     fn is_listed_as_untested(&self, task: usize) -> bool {
         if self.ledger.has_effect(task) {
-            return self.is_untested(task);
+            return !self.counts_as_tested(task);
         }
         match self.absence_reason(task) {
             // The task that took effect represents this operation.
@@ -28,32 +25,25 @@ impl Judge<'_> {
             // A request like `POST /login` needs no test, unless it may be a write whose effect went to another task.
             AbsenceReason::UncountedEndpoint => self.unfaulted_possible_writers.contains(&task),
             AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => {
-                self.is_untested(task)
+                !self.counts_as_tested(task)
             }
         }
     }
 
-    pub(super) fn is_untested(&self, task: usize) -> bool {
+    pub(super) fn counts_as_tested(&self, task: usize) -> bool {
         if self.ledger.tasks.all[task].was_faulted || self.resends_faulted_request(task) {
-            return false;
-        }
-
-        // Without the intended number of effects, the lab cannot tell a reworded retry from a second order.
-        if !self.knows_intended_effect_count() {
             return true;
         }
 
-        // A task without an effect may be a failed attempt, which needs no test of its own. It may also be a lost
-        // order, but the lab catches that when it compares the total of effects with the intended number.
-        if !self.ledger.has_effect(task) {
-            return false;
-        }
-
-        !self.rewords_faulted_request(task)
+        // A task without an effect may be a failed attempt, and a changed request may be a reworded retry. Either may
+        // also be a second order. So the lab trusts these signs only if it can check the total of effects against the
+        // intended number.
+        self.knows_intended_effect_count() && (!self.ledger.has_effect(task) || self.rewords_faulted_request(task))
     }
 
     /// Whether this task resends the request of a task that was hit by a fault, and failed. The two requests must be
-    /// *similar*: equal in route and payload, apart from free text such as a `note`.
+    /// *similar*: equal in route and payload, apart from fields that are named like a remark, such as `note` or `memo`.
+    /// A request with a reworded `item` is therefore not similar.
     fn resends_faulted_request(&self, task: usize) -> bool {
         let rule = if self.ledger.task_identity(task).operation_id.is_some() {
             // The request has an operation ID, say order 7. A retry keeps that ID and any idempotency key, even if

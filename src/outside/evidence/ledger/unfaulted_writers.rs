@@ -14,7 +14,7 @@ use crate::evidence::{Fingerprint, Outcome};
 impl Judge<'_> {
     pub(super) fn has_fault_hit_task_with_effect(&self) -> bool {
         let unfaulted_task_may_have_written = !self.unfaulted_possible_writers.is_empty();
-        let mut tested_tasks = self.tasks_with_effect().filter(|task| !self.is_untested(*task));
+        let mut tested_tasks = self.tasks_with_effect().filter(|task| self.counts_as_tested(*task));
         tested_tasks.any(|task| {
             let effect_may_belong_to_unfaulted_task =
                 unfaulted_task_may_have_written && self.ledger.task_results[task].was_credited_by_guess;

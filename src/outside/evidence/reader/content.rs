@@ -69,7 +69,7 @@ pub(super) fn classify_as_json(text: &str, context: Context<'_>) -> Option<Class
 /// Reads both forms of an MCP tool result: its content blocks and its structured content.
 pub(super) fn classify_tool_result(result: &Value, context: Context<'_>) -> Classification {
     let has_error_flag = result["isError"] == true || result["is_error"] == true;
-    let context = if has_error_flag { context.flagged_as_error() } else { context };
+    let context = if has_error_flag { context.inside_error() } else { context };
     context.descend(|inner| {
         let by_blocks = match &result["content"] {
             Value::Array(blocks) => classify_blocks(blocks, inner),
@@ -97,7 +97,7 @@ fn classify_two_blocks(first: &str, last: &str, context: Context<'_>) -> Classif
     let by_first = classify_text(first, context);
     let worst = by_first.max(classify_text(last, context));
     // The result is flagged as an error, so a timeout in either block is about this call.
-    if context.is_flagged_as_error {
+    if context.is_inside_error {
         return worst;
     }
 

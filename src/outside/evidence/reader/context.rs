@@ -15,7 +15,7 @@ pub(super) struct Context<'a> {
     pub(super) arguments: &'a ArgumentIndex<'a>,
     pub(super) origin: TextOrigin,
     /// Whether something around the part, such as `"isError": true`, has flagged it as an error.
-    pub(super) is_flagged_as_error: bool,
+    pub(super) is_inside_error: bool,
     depth: usize,
 }
 
@@ -31,11 +31,11 @@ pub(super) enum TextOrigin {
 
 impl<'a> Context<'a> {
     pub(super) const fn new(tool: Option<&'a str>, arguments: &'a ArgumentIndex<'a>, origin: TextOrigin) -> Self {
-        Self { tool, arguments, origin, is_flagged_as_error: false, depth: 0 }
+        Self { tool, arguments, origin, is_inside_error: false, depth: 0 }
     }
 
-    pub(super) const fn flagged_as_error(self) -> Self {
-        Self { is_flagged_as_error: true, ..self }
+    pub(super) const fn inside_error(self) -> Self {
+        Self { is_inside_error: true, ..self }
     }
 
     pub(super) const fn with_origin(self, origin: TextOrigin) -> Self {
@@ -52,12 +52,12 @@ impl<'a> Context<'a> {
     pub(super) fn classify_unread_part(self) -> Classification {
         // Without an error flag, the part may just be the data of a successful call. `Basis::Guess` lets the `guard`
         // command tell this case from an error that the tool really reported.
-        let basis = if self.is_flagged_as_error { Basis::Stated } else { Basis::Guess };
+        let basis = if self.is_inside_error { Basis::Stated } else { Basis::Guess };
         Classification { basis, ..Classification::from(Reason::TooLargeToRead) }
     }
 
     /// The result for a part that says nothing itself, such as an empty list. Only an error flag around it decides.
     pub(super) fn classify_by_error_flag(self) -> Classification {
-        if self.is_flagged_as_error { Reason::OtherError.into() } else { Reason::NoSignOfError.into() }
+        if self.is_inside_error { Reason::OtherError.into() } else { Reason::NoSignOfError.into() }
     }
 }

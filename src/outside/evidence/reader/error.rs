@@ -1,21 +1,20 @@
-//! Classifies a text that is known to report an error. The result is a [`Reason`], such as `Timeout` or `RateLimit`.
+//! A text is known to report an error. What does it say about the call?
 //!
-//! - An error is *ambiguous* if the whole call may have succeeded unseen, as after a timeout or a 5xx status.
-//! - It is *ordinary* if the tool itself reports that it did not finish, as with "invalid address".
+//! | The call | For example | [`Reason`] |
+//! |---|---|---|
+//! | Never ran | "Invalid arguments for tool pay: …" in a log | `InvalidRequest` |
+//! | May have succeeded unseen: the error is *ambiguous* | "Request timed out" | `Timeout` |
+//! | Ran, and did not finish: the error is *ordinary* | "Rate limit exceeded" | `RateLimit` |
 //!
-//! A tool with several steps can have an effect before an ordinary error: "Refund issued, but the address is invalid".
-//!
-//! A text often fits several reasons. This module tries them in order, and the first that fits decides.
-//!
-//! Words that merely quote the call's arguments, such as a ticket's title "Login timed out", are ignored. That is why
-//! several steps receive `context.arguments`.
-//!
-//! Each [`PhraseList`] is a section of `assets/phrases.txt`.
+//! A text often fits several reasons, and the first that fits decides. Words that merely quote `context.arguments`,
+//! such as a ticket's title "Login timed out", are ignored.
 
 mod earlier_steps;
 mod hidden_cause;
 mod hints;
 mod message;
+mod ordinary;
+mod unlabelled_status;
 
 use self::message::ErrorMessage;
 use super::context::{Context, TextOrigin};
@@ -49,8 +48,6 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
     reason
 }
 
-/// The checks of an SDK come first. After those, an ambiguous failure normally wins over an ordinary one, so
-/// `classify_ordinary_error` must come last.
 fn classify_cause(text: &str, context: Context<'_>) -> Reason {
     // An SDK has refused the arguments before the tool ran: "Invalid arguments for tool pay". This is believed only
     // in an imported log, which holds the SDK's own messages. If the text comes straight from a tool, that tool did
@@ -60,7 +57,7 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
         return Reason::InvalidRequest;
     }
 
-    // An SDK has refused the result after the tool ran: "Invalid tools/call result".
+    // An SDK has refused the result after the tool ran: "Invalid tools/call result". That is ambiguous.
     let first_line = lines::truncate_middle(text.lines().next().unwrap_or_default());
     let first_line_phrases = PhraseMatches::new(&first_line);
     if first_line_phrases.has(PhraseList::InvalidOutput) || rpc::is_output_error(&first_line) {
@@ -97,34 +94,7 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
     if lines.is_truncated {
         return Reason::TooLargeToRead;
     }
-    classify_ordinary_error(&message, explicit, context.tool)
-}
 
-fn classify_ordinary_error(message: &ErrorMessage<'_>, explicit: Option<Reason>, tool: Option<&str>) -> Reason {
-    // An explicit failure may be in quotation marks, as in `code 'ETIMEDOUT'`. The rules here skip such quoted words.
-    let phrases = &message.unquoted_phrases;
-    // The text says outright that a step has finished: "Refund issued, but the address is invalid".
-    if earlier_steps::reports_finished_step(phrases) {
-        return Reason::PartialFailure;
-    }
-
-    if let Some(reason) = explicit {
-        // The tool `pay` says "could not send the receipt: connection refused". The text does not confirm a payment,
-        // but one may have been made before the receipt failed.
-        if earlier_steps::blames_later_step(phrases, tool) {
-            return Reason::LooksLikeRefusal;
-        }
-        return reason;
-    }
-
-    if phrases.has(PhraseList::NotStarted) {
-        Reason::ProgramNotStarted
-    } else if phrases.has(PhraseList::RateLimit) {
-        Reason::RateLimit
-    } else if message.is_refusal {
-        // "Invalid amount". The words alone cannot show whether the tool did something before it refused.
-        Reason::LooksLikeRefusal
-    } else {
-        Reason::OtherError
-    }
+    // An error is ordinary only if every search for an ambiguous one has failed.
+    ordinary::classify(&message, explicit, context.tool)
 }

@@ -1,19 +1,14 @@
-//! Walks a JSON response to find out whether its call has failed. The guard and `import` both rely on this.
+//! Does a JSON response say that its call has failed?
 //!
-//! Each part of the JSON gets a [`Classification`], with a specific `reason`, such as `Timeout`, and a broad `kind`. If
-//! two parts disagree, `max` keeps the more severe. From least to most severe, the kinds here are: a success, work that
-//! is still running, a plain error such as "invalid address", and an *ambiguous* error such as a timeout.
+//! `{"error": "timed out"}` clearly does. But `{"job": {"error": "timed out"}}` may be stored data that a successful
+//! call has returned, so that timeout is marked as a *guess*. The guard then normally warns about a retry instead of
+//! blocking it. Only *ambiguous* errors, after which the call may have succeeded unseen, need this mark.
 //!
-//! After an ambiguous error, the guard blocks a retry until a person has checked. But a successful call may return
-//! stored data about some other timeout. If that is possible, the error is marked as a *guess*, and the guard normally
-//! only warns. A plain error needs no such mark, because it leads to a warning anyway.
+//! Each part of the JSON gets a [`Classification`], and `max` keeps the last in this order:
 //!
-//! | Response | Classification |
-//! |---|---|
-//! | `{"error": "timed out"}`, with or without an id | A timeout |
-//! | `{"job": {"error": "timed out"}}` | A guessed timeout |
-//! | `{"id": 7, "message": "timed out"}` | A success: a `message` may just belong to the object that the call made |
+//! `NoSignOfError` < `Confirmed` < still running < a plain error < a guessed timeout < a stated timeout
 
+mod ids;
 mod member;
 
 use serde_json::{Map, Value};
@@ -22,7 +17,6 @@ use self::member::{Member, StatedOutcome, classify_error_value};
 use super::context::Context;
 use super::phrases::PhraseList;
 use super::{Classification, Reason, content, http, page};
-use crate::evidence::response::{is_object_id_field, object_id};
 
 /// How far below the top a member may report a failure. GraphQL's `data.mutation.userErrors` is at depth 2.
 const OBJECT_DEPTH_MAX: usize = 3;
@@ -31,13 +25,7 @@ const OBJECT_DEPTH_MAX: usize = 3;
 pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
     // Under a flag such as `"isError": true`, even an empty value is an error.
     let classification = classify_at_depth(value, 0, context).max(context.classify_by_error_flag());
-    // `object_id` finds an id at any depth, as in `{"order": {"id": 7}}`.
-    match classification.reason {
-        // In `{"id": 7, "status": "pending"}`, the call has succeeded: it made an object that is pending.
-        Reason::StillRunning if object_id(value).is_some() => Reason::CreatedPendingObject.into(),
-        Reason::NoSignOfError if object_id(value).is_some() => Reason::Confirmed.into(),
-        _ => classification,
-    }
+    ids::confirm_success_by_id(classification, value)
 }
 
 /// `object_depth` counts the objects around `value`.
@@ -49,14 +37,11 @@ fn classify_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -
         Value::Object(object) => {
             // `descend` has its own limit on nesting, which also counts lists. A part beyond that is `TooLargeToRead`.
             let classification = context.descend(|inner| classify_object(object, object_depth, inner));
-            // `{"error": "invalid address"}` sounds like a refusal, so `import` normally assumes that nothing was
-            // written. With `"id": 7` beside it, the call may have created object 7, so it is a partial failure.
-            let is_refusal = classification.reason == Reason::LooksLikeRefusal;
-            if is_refusal && object_id(value).is_some() { Reason::PartialFailure.into() } else { classification }
+            ids::doubt_refusal_with_id(classification, value)
         }
         Value::Array(items) => context.descend(|inner| classify_items(items, object_depth, inner)),
         // A client that cannot parse a gateway's HTML page passes it on, in a member of any name.
-        Value::String(text) if context.is_flagged_as_error => {
+        Value::String(text) if context.is_inside_error => {
             page::server_error(text, context.arguments).unwrap_or(Reason::NoSignOfError).into()
         }
         _ => Reason::NoSignOfError.into(),
@@ -69,9 +54,7 @@ fn classify_items(items: &[Value], object_depth: usize, context: Context<'_>) ->
     for item in items {
         // In `{"jobs": [{"id": 1, "status": "failed"}]}`, an old job has failed, and not this call.
         // The items of a top-level list are never skipped, because they may be the results of a batch.
-        let looks_like_existing_record = object_depth > 0 && item.as_object().is_some_and(has_own_id);
-        // An item like `{"id": 1, "ok": false}` still counts, because it may be a result of this call.
-        if looks_like_existing_record && !has_false_success_flag(item) {
+        if object_depth > 0 && ids::looks_like_existing_record(item) {
             continue;
         }
         let classification = classify_at_depth(item, object_depth, context);
@@ -80,50 +63,51 @@ fn classify_items(items: &[Value], object_depth: usize, context: Context<'_>) ->
         }
     }
     // Unless an error surrounds the list, the remaining items may be stored data too.
-    if context.is_flagged_as_error { worst } else { worst.into_guess_if_ambiguous() }
+    if context.is_inside_error { worst } else { worst.into_guess_if_ambiguous() }
 }
 
+/// The strongest evidence decides: an error around the object, then a stated failure, then an id, and last a message.
 fn classify_object(object: &Map<String, Value>, object_depth: usize, context: Context<'_>) -> Classification {
     let members: Vec<_> = object.iter().map(|(name, value)| Member::new(name, value)).collect();
     // Members such as `error`, `ok` and `status` state the outcome directly. `stated.worst` is the most severe.
     let stated = StatedOutcome::of(&members, context);
 
-    // Something around the object, such as `"isError": true`, has already reported a failure.
-    if context.is_flagged_as_error {
-        return classify_failed_object(&stated, object_depth, context);
+    if context.is_inside_error {
+        return find_cause_of_failure(&stated, object_depth, context);
     }
-
-    // A failure in a nested object may be stored data. So may a failure that another member contradicts, as in
-    // `{"status": "queued", "error": "timed out"}`.
-    let may_be_stored_data = object_depth > 0 || stated.has_success_or_progress;
-
-    // The object states a failure itself: `{"error": "timed out"}`.
+    // `{"error": "timed out"}`, with or without an id.
     if stated.worst.kind.is_error() {
-        let failure = classify_failed_object(&stated, object_depth, context.flagged_as_error());
-        return if may_be_stored_data { failure.into_guess_if_ambiguous() } else { failure };
+        let failure = find_cause_of_failure(&stated, object_depth, context.inside_error());
+        return guess_if_possibly_stored(failure, &stated, object_depth);
     }
-
-    // An id or `"ok": true` confirms the call. The other members then only describe its result.
-    if has_own_id(object) || members.iter().any(Member::is_true_success_flag) {
+    // An id or `"ok": true` confirms the call. In `{"id": 7, "message": "timed out"}`, the message is object 7's.
+    if ids::has_own_id(object) || members.iter().any(Member::is_true_success_flag) {
         return stated.worst.max(Reason::Confirmed.into());
     }
 
     // The outcome is still open, so look in messages and in nested objects.
     let classifications = members.iter().map(|member| classify_message_or_nested(member, object_depth, context));
     let worst = classifications.fold(stated.worst, Classification::max);
-
-    // An error code is another way to state a failure: `{"code": 504, "message": "oops"}`.
-    if let Some(by_code) = error_code_beside_message(&members) {
-        let failure = worst.max(by_code.into());
-        return if may_be_stored_data { failure.into_guess_if_ambiguous() } else { failure };
+    match error_code_beside_message(&members) {
+        // `{"code": 504, "message": "oops"}` states a failure after all.
+        Some(by_code) => guess_if_possibly_stored(worst.max(by_code.into()), &stated, object_depth),
+        // `{"message": "timed out"}` only mentions one.
+        None => worst.into_guess_if_ambiguous(),
     }
-
-    // No member states a failure, so the timeout in `{"message": "timed out"}` is only a guess.
-    worst.into_guess_if_ambiguous()
 }
 
-/// Looks for the cause of a failure in the other members, as in `{"ok": false, "description": "timed out"}`.
-fn classify_failed_object(stated: &StatedOutcome<'_>, object_depth: usize, context: Context<'_>) -> Classification {
+/// A stated failure may still be stored data if its object is nested, or if another member contradicts it, as in
+/// `{"status": "queued", "error": "timed out"}`.
+fn guess_if_possibly_stored(
+    failure: Classification,
+    stated: &StatedOutcome<'_>,
+    object_depth: usize,
+) -> Classification {
+    if object_depth > 0 || stated.has_success_or_progress { failure.into_guess_if_ambiguous() } else { failure }
+}
+
+/// The call is known to have failed. Other members may say why, as in `{"ok": false, "description": "timed out"}`.
+fn find_cause_of_failure(stated: &StatedOutcome<'_>, object_depth: usize, context: Context<'_>) -> Classification {
     let causes = stated.members_without_failure.iter().map(|member| {
         if member.is_numeric_code() {
             http::classify_status_in_json(member.value).unwrap_or(Reason::NoSignOfError).into()
@@ -152,15 +136,4 @@ fn error_code_beside_message(members: &[Member<'_>]) -> Option<Reason> {
     let code = members.iter().find(|member| member.is_numeric_code())?;
     let has_message = members.iter().any(|member| member.has_name_in(PhraseList::MessageMember));
     if has_message { http::classify_status_in_json(code.value) } else { None }
-}
-
-/// Whether one of these members is an id. The ids of nested objects do not count.
-fn has_own_id(members: &Map<String, Value>) -> bool {
-    members.iter().any(|(name, value)| is_object_id_field(name) && !value.is_null())
-}
-
-/// Whether an item has a member such as `"ok": false`.
-fn has_false_success_flag(item: &Value) -> bool {
-    let mut members = item.as_object().into_iter().flatten();
-    members.any(|(name, value)| *value == false && Member::new(name, value).has_name_in(PhraseList::SuccessFlag))
 }

@@ -30,7 +30,7 @@ const URL_ELICITATION_REQUIRED: i64 = -32_042;
 pub(super) fn classify(response: &Value, context: Context<'_>) -> Classification {
     let result = &response["result"];
     if !response["error"].is_null() {
-        return classify_error(&response["error"], context.flagged_as_error());
+        return classify_error(&response["error"], context.inside_error());
     }
     if background_task_id(result).is_some() {
         return Reason::TaskHandle.into();

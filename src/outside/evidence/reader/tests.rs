@@ -8,7 +8,7 @@
 //! | `Success` | Shows no sign of an error | `NoSignOfError`, `Confirmed` (by an id or "done"), `CreatedPendingObject` |
 //! | `Pending` | Has not finished | `Accepted`, `StillRunning`, `KeyInUse` |
 //! | `Rejection` | Provably had no effect | `InvalidRequest`, `RefusalStatus`, `InputRequired` |
-//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `LooksLikeRefusal` |
+//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `LooksLikeRefusal` (by words like "no such") |
 //! | `AmbiguousError` | May have succeeded unseen | `Timeout`, `Disconnect`, `ServerError`, `Unreadable` |
 
 mod doubts;
@@ -63,6 +63,7 @@ fn an_http_response_is_read_by_its_status_and_body() {
         (201, r#"{"status":"pending"}"#, Reason::CreatedPendingObject),
         (200, r#"{"status":"pending"}"#, Reason::StillRunning),
         (202, "", Reason::Accepted),
+        // An error in the body overrules a 2xx status. -32601 is the code of JSON-RPC for an unknown method.
         (202, r#"{"error":"full"}"#, Reason::OtherError),
         (200, r#"{"error":{"code":-32601}}"#, Reason::InvalidRequest),
         // 302 may lead to a login page, 303 points to the result, and 307 asks the client to resend.
@@ -73,11 +74,15 @@ fn an_http_response_is_read_by_its_status_and_body() {
         // The server's SDK refused the result, so the tool has already run.
         (400, r#"{"error":{"code":-32602,"message":"Invalid tools/call result"}}"#, Reason::InvalidOutput),
         (408, "", Reason::Timeout),
+        // 409 usually means that another request with this idempotency key is running.
         (409, "", Reason::KeyInUse),
         (409, "A request with this key already exists and is in progress", Reason::KeyInUse),
+        // "Failed Dependency" does not promise that nothing happened, whereas "Too Many Requests" does.
         (424, "", Reason::OtherError),
         (429, "", Reason::RefusalStatus(429)),
+        // No body makes a 5xx harmless.
         (503, "invalid", Reason::ServerError(503)),
+        // A status without a rule of its own proves nothing.
         (102, "", Reason::OtherError),
     ] {
         assert_eq!(read_http(status, body), expected, "{status} {body}");
@@ -130,17 +135,20 @@ fn no_error_that_can_occur_after_the_tool_ran_is_a_rejection() {
 }
 
 #[test]
-fn a_protocol_error_is_read_by_its_code_and_then_by_its_message() {
+fn the_message_of_a_protocol_error_can_overrule_its_code() {
     for (code, message, expected) in [
-        // In JSON-RPC, -32601 is an unknown method, -32600 an invalid request and -32603 an internal error. MCP's
-        // -32042 asks for user input.
+        // MCP's code for "user input is needed" decides alone.
+        (-32_042, "", Reason::InputRequired),
+        // The codes for an unknown method and an invalid request mean a rejection, unless the message shows that the
+        // tool ran. "Not supported" is the client's answer to a running tool that asked it for something.
         (-32_601, "Method not found", Reason::InvalidRequest),
         (-32_600, "upstream timed out", Reason::Timeout),
         (-32_600, "Elicitation not supported", Reason::LooksLikeRefusal),
-        (-32_042, "", Reason::InputRequired),
+        // With other codes, the worse of the code and the message wins. -32603 is an internal error.
         (-32_603, "EISDIR: illegal operation", Reason::InternalError),
         (-32_603, "socket hang up", Reason::Disconnect),
         (-32_001, "Request timed out", Reason::Timeout),
+        // Some SDKs use an HTTP status as the code.
         (408, "", Reason::Timeout),
     ] {
         assert_eq!(read_rpc_error(code, message), expected, "{code} {message}");
@@ -150,21 +158,26 @@ fn a_protocol_error_is_read_by_its_code_and_then_by_its_message() {
 #[test]
 fn an_error_that_only_resembles_an_ambiguous_one_is_ordinary() {
     for message in [
+        // Only the first and the last line are read.
         "3 tests ran\ntest_pay: Request timed out\n1 failed",
+        // A test, a file, a column or an option may have any name.
         "1 failed\nFAILED tests/test_net.py::test_connection_reset - assert 1 == 2",
         "ENOENT: no such file or directory, open '/srv/timeout/502-bad-gateway.md'",
         "File not found: timeout.py",
         "column \"timeout\" does not exist",
         "unknown option --timeout",
         "connect(timeout=5): connection refused",
+        // These numbers are not HTTP statuses.
         "Invalid amount: 500",
         "Error: 500 rows were rejected",
         "SMTP code 550: no such user",
+        // "EOF", "internal", "closed" and the like do not describe a connection or a server here.
         "bash: unexpected EOF while looking for matching quote",
         "Internal error: no such file",
         "The issue is closed",
         "Aborting commit due to empty commit message",
         "An unexpected error occurred",
+        // A `title` is data, and the flag denies a timeout.
         r#"{"ok":false,"error":"no match","title":"Login timed out","timed_out":false}"#,
         // A known limit: this is "the request timed out" in Chinese, for which the reader has no phrases.
         "\u{8bf7}\u{6c42}\u{8d85}\u{65f6}\u{4e86}",
@@ -176,16 +189,20 @@ fn an_error_that_only_resembles_an_ambiguous_one_is_ordinary() {
 #[test]
 fn an_ambiguous_error_needs_no_flag() {
     for (message, expected) in [
+        // The text opens like an error. A bare "Error:" and the next line count as one first line.
         ("An error occurred: Read timed out", Reason::Timeout),
         ("Error:\nRequest timed out\nTry again.", Reason::Timeout),
         ("Traceback (most recent call last):\n  File \"a.py\"\nTimeoutError", Reason::Timeout),
+        // The failure follows in a later clause, a short sentence or the last line.
         ("Sent, but the request timed out", Reason::Timeout),
         ("Message saved. Delivery timed out.", Reason::Timeout),
         ("Sending...\nConnection reset by peer", Reason::Disconnect),
+        // The cause is in a response that the tool passes on.
         ("Error: {\"url\":\"/pay\",\"code\":\"ECONNRESET\"}", Reason::Disconnect),
         ("API error: {\n  \"status\": 503\n}", Reason::ServerError(503)),
         ("Error: Server error '502 Bad Gateway' for url 'https://shop.test'", Reason::ServerError(502)),
         ("<html>\n<title>502 Bad Gateway</title>", Reason::ServerError(502)),
+        // A member of a JSON or Python object reports the failure.
         (r#"{"error":{"code":500,"message":"oops"}}"#, Reason::ServerError(500)),
         (r#"{"ok":false,"error":{"type":"timeout"}}"#, Reason::Timeout),
         (r#"{"data":{"error":"timeout"}}"#, Reason::Timeout),
@@ -199,20 +216,26 @@ fn an_ambiguous_error_needs_no_flag() {
 #[test]
 fn a_success_may_mention_a_failure() {
     for message in [
+        // A number needs a label or a message to count as a status.
         "504",
         "Charged 500 dollars",
+        r#"{"count":3,"code":512}"#,
+        // Long later sentences, quotations, headings, and indented or dated lines are data.
         "Stored the page. It explains what to do about 502 Bad Gateway.",
         "Ticket \"Connection reset by peer\" is open",
         "# Connection reset by peer\nA runbook.",
         "Switched to branch 'timed-out'",
         "commit 1a2b\n\n    Fix connection reset",
         "2026-01-01 start\n2026-01-01 connection reset by peer",
-        r#"{"count":3,"code":512}"#,
+        // Only the title and the first heading of a page are read.
         "<html><title>Shop</title>Internal Server Error runbook</html>",
+        // Beside an id or `"ok": true`, these members only describe the returned object.
         r#"{"id":7,"title":"Login timed out","timeout":30,"error":null,"code":503}"#,
         r#"{"id":7,"last_payment_error":{"message":"timed out"}}"#,
         r#"{"ok":true,"message":"Internal server error runbook"}"#,
+        // An item with an id in a nested list is an old record.
         r#"{"jobs":[{"id":1,"status":"failed","error":"timed out"}]}"#,
+        // The list of errors is empty.
         r#"{"data":{"orderCreate":{"order":{"id":1},"userErrors":[]}}}"#,
     ] {
         assert_eq!(read_unflagged(message).kind(), ResponseKind::Success, "{message}");

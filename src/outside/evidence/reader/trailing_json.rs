@@ -22,7 +22,7 @@ pub(super) fn refine(by_wording: Classification, message: &str, context: Context
         return by_wording;
     }
     let Some(body_start) = message.find('{') else { return by_wording };
-    let Some(by_body) = content::classify_as_json(&message[body_start..], context.flagged_as_error()) else {
+    let Some(by_body) = content::classify_as_json(&message[body_start..], context.inside_error()) else {
         return by_wording;
     };
 

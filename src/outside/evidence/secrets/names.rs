@@ -1,9 +1,7 @@
-//! The names of fields, variables and options that hold a secret.
+//! Does the name of a field, a variable or an option mark its value as a secret?
 //!
-//! [`secrecy`] splits a name into lower-case words, and looks them up in the lists below.
-//!
-//! Some names hold a secret only in one place. `code` does in the query of a URL, and `-p` does after `mysql`.
-//! [`is_secret_parameter`] and [`CommandOptions`] cover those.
+//! A name is split into lower-case words, which are looked up in the lists below. For example, `apiKey` always holds a
+//! secret, `sort_key` never does, and `stripe_key` does if its value looks generated.
 
 use super::shapes;
 use crate::evidence::fields::is_key as is_idempotency_key;
@@ -52,16 +50,6 @@ const CODE_KINDS: &str = "recovery backup verification security access device mf
 const DESCRIPTIONS: &str = "name type count file path url stdin";
 /// The query parameters that grant access to a session, without their punctuation.
 const SESSION_PARAMETERS: &str = "sessionid sessioncrd tempauth";
-/// Programs, and the option through which they take a secret although its name does not say so.
-const PASSWORD_OPTIONS: [(&str, &str); 5] = [
-    // `login` is a subcommand, as in `docker login -p VALUE`.
-    ("mysql mariadb mysqldump mysqladmin sshpass mongo mongosh login", "-p"),
-    ("sqlcmd mosquitto_pub", "-P"),
-    ("redis-cli", "-a"),
-    ("curl", "-b"),
-    // `gh secret set NAME --body VALUE`.
-    ("secret", "--body"),
-];
 
 /// Whether a name marks its value as a secret. The variants are ordered, so `max` picks the stricter one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -87,50 +75,57 @@ pub(crate) fn is_secret(name: &str) -> bool {
     secrecy(name) == Secrecy::Always
 }
 
-/// The first row that fits decides:
-///
-/// | The name | Examples | Secrecy |
-/// |---|---|---|
-/// | Has one of the [`SECRET_PAIRS`] | `webhook_url` | `Always` |
-/// | Is a record's key, a description or a sentence | `SORT_KEY`, `token_type` | `None` |
-/// | Is that of an idempotency key | `clientToken` | `None` |
-/// | Names a credential | `password`, `apiKey`, `STRIPE_KEY`, `--stripe-key` | `Always` |
-/// | May name one | `stripe_key`, `max_tokens`, `upload_id` | `IfGenerated` |
-/// | Is anything else | `city`, `key` | `None` |
 pub(super) fn secrecy(name: &str) -> Secrecy {
     let words = words::split(name);
     let Some(last) = words.last() else { return Secrecy::None };
+
+    // The pairs come first, because the last word of `webhook_url` would make it look harmless.
     if adjacent_pairs(&words).any(|pair| SECRET_PAIRS.contains(&pair)) {
         return Secrecy::Always;
     }
 
-    // These hold no secret, whatever their other words are: `sort_key`, "Please enter your password" and `token_type`.
-    let ends_with_key = singular(last) == "key";
-    let is_non_secret_key = ends_with_key
-        && adjacent_pairs(&words).next_back().is_some_and(|(kind, _)| words::list_contains(NON_SECRET_KEY_KINDS, kind));
-    let is_sentence = name.contains(' ') && words.len() > 3;
-    if is_non_secret_key || is_sentence || words::list_contains(DESCRIPTIONS, last) {
+    if is_harmless(name, &words, last) {
         return Secrecy::None;
     }
 
-    // `STRIPE_KEY` and `--stripe-key` always hold a secret. In a field such as `stripe_key`, the value decides.
-    let is_key_variable = name.ends_with("KEY");
-    let is_key_header_or_option = last == "key" && name.contains('-');
-    let has_secret_name = is_key_variable
-        || is_key_header_or_option
-        || last == "session"
-        || words.iter().any(|word| is_secret_word(word))
-        || adjacent_pairs(&words).any(|(kind, noun)| is_credential_pair(kind, noun));
-    let is_key_with_prefix = ends_with_key && words.len() > 1;
-    let may_hold_secret = has_secret_name
-        || is_key_with_prefix
-        || words::list_contains("keys tokens assertion", last)
-        || is_upload_session(&words);
-    // `clientToken` is an idempotency key, although it sounds like a credential.
-    if !may_hold_secret || is_idempotency_key(singular(name)) {
+    let by_words = if names_credential(name, &words, last) {
+        Secrecy::Always
+    } else if may_name_credential(&words, last) {
+        Secrecy::IfGenerated
+    } else {
         return Secrecy::None;
-    }
-    if has_secret_name { Secrecy::Always } else { Secrecy::IfGenerated }
+    };
+    // `clientToken` sounds like a credential, but is an idempotency key.
+    if is_idempotency_key(singular(name)) { Secrecy::None } else { by_words }
+}
+
+/// True for `SORT_KEY`, "Please enter your password" and `token_type`, although each has a suspicious word.
+fn is_harmless(name: &str, words: &[String], last_word: &str) -> bool {
+    let is_non_secret_key = adjacent_pairs(words)
+        .next_back()
+        .is_some_and(|(kind, noun)| noun == "key" && words::list_contains(NON_SECRET_KEY_KINDS, kind));
+    let is_sentence = name.contains(' ') && words.len() > 3;
+    is_non_secret_key || is_sentence || words::list_contains(DESCRIPTIONS, last_word)
+}
+
+fn names_credential(name: &str, words: &[String], last_word: &str) -> bool {
+    // `STRIPE_KEY` and `--stripe-key` count, but the field `stripe_key` does not.
+    let is_key_variable = name.ends_with("KEY");
+    let is_key_header_or_option = last_word == "key" && name.contains('-');
+    // The cookie `shop_session` grants access, but `session_timeout` is a setting.
+    let is_session = last_word == "session";
+
+    is_key_variable
+        || is_key_header_or_option
+        || is_session
+        || words.iter().any(|word| is_secret_word(word))
+        || adjacent_pairs(words).any(|(kind, noun)| is_credential_pair(kind, noun))
+}
+
+/// True for `stripe_key`, `max_tokens` and `upload_id`, but not for `key` alone.
+fn may_name_credential(words: &[String], last_word: &str) -> bool {
+    let is_key_with_prefix = singular(last_word) == "key" && words.len() > 1;
+    is_key_with_prefix || words::list_contains("keys tokens assertion", last_word) || is_upload_session(words)
 }
 
 /// Each word with the singular of the next: `my_api_keys` has `("my", "api")` and `("api", "key")`.
@@ -177,37 +172,4 @@ fn singular(word: &str) -> &str {
 /// Whether an object with this name describes a payment card, as `card` and `creditCard` do.
 pub(super) fn is_card(name: &str) -> bool {
     words::split(name).last().is_some_and(|last| last == "card")
-}
-
-/// Whether an option of curl or `HTTPie` takes `user:password`. Other programs use the same letters, so the caller
-/// must check that the value has a colon.
-pub(super) fn takes_login(option: &str) -> bool {
-    // `-u` alone, or as the last of several short options, as in `-sSu`. The limit on their number is a heuristic.
-    let is_cluster = option.len() <= 6 && option.starts_with('-') && !option.starts_with("--") && option.ends_with('u');
-    is_cluster || matches!(option, "-U" | "-a" | "--user" | "--proxy-user")
-}
-
-/// Follows a command line word by word, to know which options take a secret.
-#[derive(Debug, Default)]
-pub(super) struct CommandOptions {
-    /// The option of the latest program that [`PASSWORD_OPTIONS`] lists, such as `-p` after `mysql`.
-    password_option: Option<&'static str>,
-}
-
-impl CommandOptions {
-    pub(super) fn note_program(&mut self, word: &str) {
-        if let Some((_, option)) = PASSWORD_OPTIONS.iter().find(|(programs, _)| words::list_contains(programs, word)) {
-            self.password_option = Some(option);
-        }
-    }
-
-    /// Whether `word` is an option that a secret follows, such as `--token`.
-    pub(super) fn takes_secret(&self, word: &str) -> bool {
-        self.password_option == Some(word) || (word.starts_with('-') && is_secret(word) && !word.contains('='))
-    }
-
-    /// The password in a word such as `-psecret`.
-    pub(super) fn attached_password<'a>(&self, word: &'a str) -> Option<&'a str> {
-        word.strip_prefix(self.password_option?).filter(|password| !password.is_empty() && !word.starts_with("--"))
-    }
 }

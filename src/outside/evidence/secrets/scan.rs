@@ -12,7 +12,8 @@
 mod values;
 
 use self::values::{leading_quotation, leading_value, leading_word, take_until, value_after_name};
-use super::names::{self, CommandOptions, Secrecy};
+use super::names::{self, Secrecy};
+use super::options::{CommandOptions, takes_login};
 use super::shapes;
 use super::{MASK_START, is_redacted};
 use crate::evidence::{fields, words};
@@ -153,7 +154,7 @@ impl<'a> Scanner<'a> {
         } else if self.options.attached_password(option).is_some() {
             // `-pVALUE`. The password may go on beyond the word, as in `-pab!c`, so it is taken from the text.
             leading_value(&from_option["-p".len()..])
-        } else if names::takes_login(option) {
+        } else if takes_login(option) {
             // `--user NAME:VALUE`.
             next_argument(after).filter(|login| login.contains(':'))
         } else {

@@ -15,30 +15,8 @@
 use std::collections::{HashMap, HashSet};
 
 use crate::evidence::ledger::judge::Judge;
+use crate::evidence::tasks::GroupedCall;
 use crate::evidence::{Fingerprint, Identity};
-
-/// What a request must have to be suspected of retrying a task.
-#[derive(PartialEq, Eq, Hash)]
-struct RetryPattern {
-    caller: Option<Fingerprint>,
-    payload: Fingerprint,
-    requirement: Requirement,
-}
-
-/// What a request must have besides the task's caller and payload.
-#[derive(PartialEq, Eq, Hash)]
-enum Requirement {
-    Nothing,
-    Key(Fingerprint),
-    Route(Fingerprint),
-    RouteAfterPrefix(Fingerprint),
-}
-
-impl RetryPattern {
-    const fn new(request: &Identity, requirement: Requirement) -> Self {
-        Self { caller: request.caller, payload: request.payload.stable, requirement }
-    }
-}
 
 impl Judge<'_> {
     pub(in crate::evidence::ledger) fn may_have_retried_on_backup_route(&self) -> bool {
@@ -55,6 +33,29 @@ impl Judge<'_> {
             let is_repeat = !seen.insert((task.identity.operation_id, task.identity.payload.stable));
             if is_repeat && task.began_while_other_task_awaited_retry {
                 return true;
+            }
+        }
+        false
+    }
+
+    /// Whether B began after a failure and before A's last call, as in the table, and fits a [`RetryPattern`] of A.
+    fn has_repeat_between_attempts(&self) -> bool {
+        let tasks = &self.ledger.tasks;
+        // The earlier tasks are kept in a map, so that tasks need not be compared in pairs.
+        let mut last_call_by_pattern: HashMap<RetryPattern, usize> = HashMap::new();
+        for task in self.tasks_with_effect().map(|task| &tasks.all[task]) {
+            let is_possible_retry = task.began_while_other_task_awaited_retry
+                && RetryPattern::met_by(&task.identity)
+                    .filter_map(|pattern| last_call_by_pattern.get(&pattern))
+                    .any(|last_call_of_original| task.first_call < *last_call_of_original);
+            if is_possible_retry {
+                return true;
+            }
+
+            // This task may still be the original of a later task.
+            for pattern in RetryPattern::set_by(&task.identity, &tasks.calls[task.last_call]) {
+                let last_call = last_call_by_pattern.entry(pattern).or_default();
+                *last_call = task.last_call.max(*last_call);
             }
         }
         false
@@ -79,49 +80,51 @@ impl Judge<'_> {
         }
         false
     }
+}
 
-    /// Whether B began before A's last call, as in the table.
-    ///
-    /// Both tasks must have an effect, the same caller and the same payload, and B must have begun while some task
-    /// awaited a retry. One of these must hold too:
-    ///
-    /// | Case | [`Requirement`] that A sets for B |
-    /// |---|---|
-    /// | A has no key, or did not keep it for its last call | `Nothing` |
-    /// | A kept its key, and B has that key | `Key` |
-    /// | A went to `/orders`, and B to `/backup/orders` | `RouteAfterPrefix` |
-    /// | A went to `/backup/orders`, and B to `/orders` | `Route` |
-    ///
-    /// The requirements are kept in a map, so that tasks need not be compared in pairs.
-    fn has_repeat_between_attempts(&self) -> bool {
-        let tasks = &self.ledger.tasks;
-        let mut last_call_by_pattern: HashMap<RetryPattern, usize> = HashMap::new();
-        for task in self.tasks_with_effect().map(|task| &tasks.all[task]) {
-            let request = &task.identity;
-            let pattern = |requirement| RetryPattern::new(request, requirement);
+/// What a request must have to be suspected of retrying a task.
+#[derive(PartialEq, Eq, Hash)]
+struct RetryPattern {
+    caller: Option<Fingerprint>,
+    payload: Fingerprint,
+    requirement: Requirement,
+}
 
-            // First try this task as B, against the earlier tasks.
-            let mut met = vec![Requirement::Nothing, Requirement::Route(request.route)];
-            met.extend(request.key.map(Requirement::Key));
-            met.extend(request.route_without_prefix.map(Requirement::RouteAfterPrefix));
-            let mut last_calls = met.into_iter().filter_map(|met| last_call_by_pattern.get(&pattern(met)));
-            if task.began_while_other_task_awaited_retry && last_calls.any(|last| task.first_call < *last) {
-                return true;
-            }
+/// What a request must have besides the task's caller and payload.
+#[derive(PartialEq, Eq, Hash)]
+enum Requirement {
+    Nothing,
+    KeyIs(Fingerprint),
+    RouteIs(Fingerprint),
+    RouteWithoutPrefixIs(Fingerprint),
+}
 
-            // Then remember this task as a possible A. If A's last call kept the original key, the client would keep
-            // that key on a backup route too. So B must then have A's key. Otherwise, B may have any key.
-            let kept_its_key = tasks.calls[task.last_call].reuses_first_calls_key;
-            let required_key = if kept_its_key { request.key } else { None };
-            let mut sufficient = vec![required_key.map_or(Requirement::Nothing, Requirement::Key)];
-            // Any key will also do if B's path is A's with a prefix, such as `/backup`, added or removed.
-            sufficient.push(Requirement::RouteAfterPrefix(request.route));
-            sufficient.extend(request.route_without_prefix.map(Requirement::Route));
-            for requirement in sufficient {
-                let last_call = last_call_by_pattern.entry(pattern(requirement)).or_default();
-                *last_call = task.last_call.max(*last_call);
-            }
-        }
-        false
+impl RetryPattern {
+    /// The patterns that A sets for B. Meeting any one of them is enough.
+    fn set_by(original: &Identity, last_call: &GroupedCall) -> impl Iterator<Item = Self> {
+        // A client that kept its key for A's last call would keep it on a backup route too.
+        let by_key = match original.key {
+            Some(key) if last_call.reuses_first_calls_key => Requirement::KeyIs(key),
+            _ => Requirement::Nothing,
+        };
+        // A went to `/orders`, and B goes to `/backup/orders` with any key.
+        let prefix_added = Requirement::RouteWithoutPrefixIs(original.route);
+        // A went to `/backup/orders`, and B goes to `/orders` with any key.
+        let prefix_removed = original.route_without_prefix.map(Requirement::RouteIs);
+
+        [by_key, prefix_added].into_iter().chain(prefix_removed).map(|requirement| Self::new(original, requirement))
+    }
+
+    /// Every pattern that is true of a request.
+    fn met_by(request: &Identity) -> impl Iterator<Item = Self> {
+        [Requirement::Nothing, Requirement::RouteIs(request.route)]
+            .into_iter()
+            .chain(request.key.map(Requirement::KeyIs))
+            .chain(request.route_without_prefix.map(Requirement::RouteWithoutPrefixIs))
+            .map(|requirement| Self::new(request, requirement))
+    }
+
+    const fn new(request: &Identity, requirement: Requirement) -> Self {
+        Self { caller: request.caller, payload: request.payload.stable, requirement }
     }
 }

@@ -88,7 +88,7 @@ fn classify_stated_outcome(member: &Member<'_>, context: Context<'_>) -> Option<
         Some(classify_error_value(value, context))
     } else if member.has_name_in(PhraseList::FailureFlag) && *value == true {
         // In `"timed_out": true`, the name is the error's message.
-        Some(content::classify_text(member.name, context.flagged_as_error()))
+        Some(content::classify_text(member.name, context.inside_error()))
     } else if member.has_name_in(PhraseList::RunningFlag) && *value == true {
         Some(Reason::StillRunning.into())
     } else if member.has_name_in(PhraseList::SuccessFlag) && (*value == false || *value == "false") {
@@ -122,7 +122,7 @@ fn classify_status_word(value: &Value, context: Context<'_>) -> Option<Classific
 /// Reads the value of a member such as `error`. Every string in it describes the error, down to the limit on nesting
 /// that `descend` enforces.
 pub(super) fn classify_error_value(value: &Value, context: Context<'_>) -> Classification {
-    let context = context.flagged_as_error();
+    let context = context.inside_error();
     let unexplained_error = Classification::from(Reason::OtherError);
     match value {
         Value::String(text) => content::classify_string_in_json(text, context),

@@ -1,0 +1,41 @@
+//! Is a line of a response the tool's own status, or data that the tool has returned? These tests go by its form.
+//!
+//! For example, "Delivery timed out" may be a status. `2026-01-01 Delivery timed out` is a line of a returned log, and
+//! says nothing about this call.
+
+use crate::evidence::reader::lines::only_closes_brackets;
+use crate::evidence::reader::opening::before_colon;
+
+/// A longer sentence is taken for data that the tool returned, and not for the tool's status.
+const STATUS_WORDS_MAX: usize = 8;
+/// How a heading, a comment, or a line of a list, a table or a diff starts.
+pub(super) const MARKUP: [char; 7] = ['#', '/', '*', '-', '+', '|', '>'];
+
+pub(super) fn is_short_enough_for_status(sentence: &str) -> bool {
+    sentence.split_whitespace().nth(STATUS_WORDS_MAX).is_none()
+}
+
+/// Whether the last line is like `  timeout: 30`, `2026-01-01 timed out` or `}`.
+pub(super) fn ends_with_data(text: &str) -> bool {
+    text.lines().next_back().is_some_and(|line| is_indented_or_timestamped(line) || only_closes_brackets(line))
+}
+
+pub(super) fn is_indented_or_timestamped(line: &str) -> bool {
+    line.starts_with(char::is_whitespace) || starts_with_timestamp(line)
+}
+
+/// Whether a line starts like a table, a list of records or a log with timestamps, whose fields may be any word.
+pub(super) fn is_data_row(line: &str) -> bool {
+    let label = before_colon(line);
+    let has_columns = label.contains('|') || (label.contains(',') && !label.contains(' '));
+    has_columns
+        || label.starts_with("[{")
+        || label.starts_with("[(")
+        || starts_with_timestamp(label.trim_start_matches('['))
+}
+
+/// Whether a line starts with a year or a Unix time. It looks at four digits, so `503 Unavailable` does not count.
+/// As a side effect, an empty line or a bare number such as `42` is also taken for data.
+fn starts_with_timestamp(line: &str) -> bool {
+    line.bytes().take(4).all(|byte| byte.is_ascii_digit())
+}
