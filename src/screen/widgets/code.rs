@@ -8,28 +8,32 @@
 //! ```
 //!
 //! `▸` points at the line that is executing, or that the speaker has marked. `+` and `-` appear if the listing is a
-//! diff. A *flaw* is a short note beside a line that has duplicated or lost an effect. If the area has too few rows,
-//! the least important lines are left out before the listing scrolls. A line with `▸` or a flaw is kept.
+//! diff. A *flaw* is a short note beside a line that has duplicated or lost an effect.
+
+mod syntax;
+mod visible;
 
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
-use ratatui::style::Modifier;
 use ratatui::text::Line;
 use retryscope_core::internal::lesson::fold_statement;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::width;
+use syntax::{with_highlighted_code, without_comment};
+use visible::visible_lines;
 
 use super::geometry::split_at_column;
 use super::lines::{LineBuilder, capped_u16, skip_rows, write_line};
-use super::{list, pane};
+use super::pane;
 use crate::explain::code::{Change, CodeLine, CodeView};
 use crate::theme::{Appearance, Glyph, StyleRole};
 
 /// The least width of a listing that is generated from a strategy. Most fit in it, so the text beside the listing stays
 /// in place as the strategy changes or a line gets marked.
 pub(crate) const GENERATED_COLUMNS: u16 = 49;
-/// The columns of the rule and the markers.
-pub(crate) const MARKER_COLUMNS: usize = 4;
+/// The columns before the code of a diff: `│`, `▸`, and the sign with its space.
+pub(crate) const MARKER_COLUMNS: usize = RULE_COLUMNS as usize + POINTER_COLUMNS + "+ ".len();
+const POINTER_COLUMNS: usize = 1;
 /// The columns that a flaw takes besides its text: a gap of two, three for `×` between spaces, and a final space.
 const FLAW_MARGINS: usize = 6;
 const RULE_COLUMNS: u16 = 1;
@@ -37,9 +41,6 @@ const CAPTION_INDENT: u16 = 1;
 const RIGHT_MARGIN: u16 = 1;
 /// The least distance between a line of code and the listing's caption in the same row.
 const CAPTION_GAP: u16 = 2;
-/// The words that are coloured as keywords.
-const KEYWORDS: [&str; 15] =
-    ["and", "def", "elif", "else", "else:", "for", "if", "in", "is", "not", "or", "return", "to", "while", "with"];
 
 /// The size of the whole listing.
 pub(crate) fn size(code: &CodeView, is_generated: bool) -> Size {
@@ -113,80 +114,9 @@ fn draw_lines(
 
 /// Starts a row with the markers: `▸` or a space, and then the sign of a diff.
 pub(crate) fn line_markers(appearance: Appearance, code: &CodeView, line: &CodeLine) -> LineBuilder {
-    /// `▸` and a space, in a listing that is not a diff.
-    const POINTER_COLUMNS: usize = 2;
-
     let builder = LineBuilder::list_row(appearance, line.is_current || line.is_marked);
-    with_diff_sign(builder, code, line).pad_to(POINTER_COLUMNS)
-}
-
-/// Appends the line and its flaw. If the line is wider than `columns`, its comment is left out.
-pub(crate) fn with_text(builder: LineBuilder, line: &CodeLine, columns: u16) -> LineBuilder {
-    let code = without_comment(line);
-    if builder.width() + width(&line.text) > columns.into() && !code.is_empty() {
-        let short = CodeLine { text: code.to_owned(), ..line.clone() };
-        return with_flaw(with_highlighted_code(builder, &short), line);
-    }
-    with_flaw(with_highlighted_code(builder, line), line)
-}
-
-/// Breaks a statement that is wider than `columns` into two lines, if it can. A line that is only a comment, and too
-/// wide, is left out.
-pub(crate) fn break_wide_line(line: &CodeLine, columns: usize) -> Vec<CodeLine> {
-    let statement = without_comment(line);
-    if statement.is_empty() && width(&line.text) > columns {
-        return Vec::new();
-    }
-    if width(statement) <= columns {
-        return vec![line.clone()];
-    }
-
-    fold_statement(statement).into_iter().map(|text| CodeLine { text, ..line.clone() }).collect()
-}
-
-/// The lines that fit in `rows`. Unimportant lines are removed one at a time. If too many lines remain, the listing
-/// scrolls to its first line with `▸` or a flaw.
-fn visible_lines(all: &[CodeLine], rows: u16) -> Vec<&CodeLine> {
-    let mut lines: Vec<&CodeLine> = all.iter().collect();
-    while lines.len() > rows.into()
-        && let Some(index) = farthest_from_a_change(&lines)
-            .or_else(|| last_blank_or_comment(&lines, rows))
-            .or_else(|| last_detail(&lines))
-    {
-        lines.remove(index);
-    }
-    let scroll_target = lines.iter().position(|line| must_keep(line)).unwrap_or(0);
-    lines[list::visible_range(scroll_target, lines.len(), rows)].to_vec()
-}
-
-/// The unchanged line of a diff that is farthest from any change. At equal distances, an ordinary line is chosen
-/// before one that opens a block or returns, and then a later line before an earlier one.
-fn farthest_from_a_change(lines: &[&CodeLine]) -> Option<usize> {
-    let changes: Vec<usize> = (0..lines.len()).filter(|index| lines[*index].change != Change::Same).collect();
-    let context = lines.iter().enumerate().filter(|(_, line)| line.change == Change::Same && !must_keep(line));
-    let ranked = context.filter_map(|(index, line)| {
-        // A listing that is not a diff has no changes, so no line is chosen.
-        let distance = changes.iter().map(|change| change.abs_diff(index)).min()?;
-        let is_ordinary = !line.text.ends_with(':') && !line.text.contains("return");
-        Some((distance, is_ordinary, index))
-    });
-    ranked.max().map(|(.., index)| index)
-}
-
-/// The last blank or comment line, if the listing would fit without such lines.
-fn last_blank_or_comment(lines: &[&CodeLine], rows: u16) -> Option<usize> {
-    let is_filler = |line: &&CodeLine| !must_keep(line) && without_comment(line).is_empty();
-    let code_rows = lines.iter().filter(|line| !is_filler(line)).count();
-    if code_rows <= rows.into() { lines.iter().rposition(is_filler) } else { None }
-}
-
-/// The last line that the listing itself marks as a detail that may be hidden.
-fn last_detail(lines: &[&CodeLine]) -> Option<usize> {
-    lines.iter().rposition(|line| line.is_hidden_first && !must_keep(line))
-}
-
-const fn must_keep(line: &CodeLine) -> bool {
-    line.is_current || line.is_marked || line.flaw.is_some()
+    // A listing that is not a diff has no sign, but still needs a space before the code.
+    with_diff_sign(builder, code, line).pad_to(POINTER_COLUMNS + " ".len())
 }
 
 /// Appends `+`, `-` or a space, if the listing is a diff.
@@ -201,67 +131,32 @@ pub(crate) fn with_diff_sign(builder: LineBuilder, code: &CodeView, line: &CodeL
     }
 }
 
+/// Appends the line and its flaw. If the line is wider than `columns`, its comment is left out.
+pub(crate) fn with_text(builder: LineBuilder, line: &CodeLine, columns: u16) -> LineBuilder {
+    let code = without_comment(line);
+    if builder.width() + width(&line.text) > columns.into() && !code.is_empty() {
+        let short = CodeLine { text: code.to_owned(), ..line.clone() };
+        return with_flaw(with_highlighted_code(builder, &short), line);
+    }
+    with_flaw(with_highlighted_code(builder, line), line)
+}
+
 fn with_flaw(builder: LineBuilder, line: &CodeLine) -> LineBuilder {
     let Some(flaw) = line.flaw else { return builder };
     let label = format!(" {} {flaw} ", builder.appearance.glyph(Glyph::Failed));
     builder.text(StyleRole::Text, "  ").text(StyleRole::Alarm, label)
 }
 
-/// Appends the line, with separate colours for the idempotency key, keywords and comments.
-fn with_highlighted_code(mut builder: LineBuilder, line: &CodeLine) -> LineBuilder {
-    let appearance = builder.appearance;
-    if line.change == Change::Removed {
-        let style = appearance.style(StyleRole::Lost).add_modifier(Modifier::CROSSED_OUT);
-        let code = line.text.trim_start();
-        let indent = width(&line.text) - width(code);
-        return builder.text(StyleRole::Text, " ".repeat(indent)).styled_text(code.to_owned(), style);
+/// Breaks a statement that is wider than `columns` into two lines, if it can. A line that is only a comment, and too
+/// wide, is left out.
+pub(crate) fn break_wide_line(line: &CodeLine, columns: usize) -> Vec<CodeLine> {
+    let statement = without_comment(line);
+    if statement.is_empty() && width(&line.text) > columns {
+        return Vec::new();
+    }
+    if width(statement) <= columns {
+        return vec![line.clone()];
     }
 
-    let role = if line.flaw.is_some() {
-        StyleRole::Bad
-    } else if line.change == Change::Added {
-        StyleRole::Good
-    } else if line.is_current {
-        StyleRole::Title
-    } else {
-        StyleRole::Text
-    };
-
-    let (code, comment) = split_comment(&line.text);
-    let mut quotes = 0_usize;
-    for token in code.split_inclusive(' ') {
-        let is_outside_string = quotes.is_multiple_of(2);
-        quotes += token.matches('"').count();
-
-        // In generated code, `op` is the record that holds a pinned key.
-        let is_key = is_outside_string && matches!(token, "key " | "key, " | "op ");
-        let style = if line.is_marked || is_key {
-            // Keys and marked lines look like inline code.
-            appearance.code_style()
-        } else if is_outside_string && role == StyleRole::Text && KEYWORDS.contains(&token.trim_end()) {
-            // Keywords borrow the colour of requests.
-            appearance.style(StyleRole::Request)
-        } else {
-            appearance.style(role)
-        };
-        builder = builder.styled_text(token.to_owned(), style);
-    }
-    builder.text(StyleRole::Dim, comment.to_owned())
-}
-
-/// The code of a line, which is empty if the line is blank or only a comment.
-fn without_comment(line: &CodeLine) -> &str {
-    let (code, _) = split_comment(&line.text);
-    code.trim_end()
-}
-
-/// Splits a line into its code and its `#` or `//` comment. The language is unknown, so the comment marker must stand
-/// alone and outside quotes.
-fn split_comment(text: &str) -> (&str, &str) {
-    let is_comment = |start: &usize| {
-        let before = &text[..*start];
-        (before.is_empty() || before.ends_with(' ')) && before.matches(['"', '\'']).count().is_multiple_of(2)
-    };
-    let starts = ["# ", "// "].into_iter().filter_map(|marker| text.find(marker));
-    text.split_at(starts.filter(is_comment).min().unwrap_or(text.len()))
+    fold_statement(statement).into_iter().map(|text| CodeLine { text, ..line.clone() }).collect()
 }

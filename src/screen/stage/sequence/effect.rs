@@ -9,30 +9,20 @@
 //!
 //! Each entry starts with a *summary*: the effect's ID, and the [`values`] of as many arguments as fit. The two that
 //! matter most are the *main value*, here `acme`, and the *amount*, here `$49.00`.
-//!
-//! A duplicate adds the *flag* `DUPLICATE`. To make room for the flag, first the time and then the amount move to the
-//! second line. An effect from before the run has a note instead: `ch_1 acme $49 (old)`.
 
+mod duplicate;
+mod key;
 mod values;
 
-use ratatui::style::Modifier;
 use retryscope_core::model::text::width;
 use retryscope_core::trace::world::Charge;
-use retryscope_core::trace::{EventKind, Key};
 use values::EffectValues;
 
 use super::Stage;
-use super::diagram::LedgerEntry;
 use super::label::{FieldRank, Label};
 use super::ledger::LedgerEntryText;
-use crate::theme::{Glyph, StyleRole};
-use crate::widgets::lines::{capped_u16, first_fitting};
-
-/// The word that marks a duplicate.
-const FLAG: &str = "DUPLICATE";
-const SHORT_FLAG: &str = "DUP";
-/// How many earlier effects are searched for one with the same key.
-const SEARCHED_EFFECTS_MAX: usize = 16;
+use crate::theme::StyleRole;
+use crate::widgets::lines::capped_u16;
 
 impl Stage<'_> {
     /// The entry of the effect in a row. These are the widths in this file:
@@ -58,31 +48,6 @@ impl Stage<'_> {
             1 => self.first_effect_entry(row_index, charge, text_columns),
             2.. => self.duplicate_entry(row_index, charge, line_columns, text_columns),
         }
-    }
-
-    /// The ID and the values that fit beside it in `summary_columns`, such as `ch_1 acme $49.00`.
-    ///
-    /// An effect and its duplicate should list the same arguments, even if the retry has changed a value's length. So
-    /// this file measures the operation's first call to decide what fits. For example, if the first call's description
-    /// is too long, the duplicate omits its description too, however short.
-    fn effect_summary(&self, charge: &Charge, summary_columns: u16) -> String {
-        let id = self.scene.trace.effect_id(charge.id);
-        let value_columns = columns_beside(&id, summary_columns).unwrap_or(0);
-        let mut values = self.committed_values(charge);
-        values.match_layout_of(self.first_call_values(charge), value_columns);
-        format!("{id} {}", values.text(value_columns)).trim_end().to_owned()
-    }
-
-    /// The arguments with which this effect was made. After a rewording, they differ from `first_call_values`.
-    fn committed_values(&self, charge: &Charge) -> EffectValues {
-        let trace = self.scene.trace;
-        EffectValues::new(self.scene.appearance, trace.task_of(charge.agent).effect(), trace.args_of(charge))
-    }
-
-    fn first_call_values(&self, charge: &Charge) -> EffectValues {
-        let trace = self.scene.trace;
-        let (_tool, args) = trace.tool_call_of(charge.agent);
-        EffectValues::new(self.scene.appearance, trace.task_of(charge.agent).effect(), args)
     }
 
     /// `ch_1 acme $49 (old)`. The note takes the first of its alternative texts that fits.
@@ -126,148 +91,26 @@ impl Stage<'_> {
         Some(self.with_stored_key_chip(label, row_index, key))
     }
 
-    fn duplicate_entry(
-        &self,
-        row_index: usize,
-        charge: &Charge,
-        line_columns: u16,
-        text_columns: u16,
-    ) -> LedgerEntryText {
-        let in_red = |text: String| self.empty_label().with_required(StyleRole::Alarm, [text]);
-
-        // Everything fits in the first line: `ch_2 $49 DUPLICATE 00:33`.
-        if let Some(summary) = self.flagged_summary(charge, text_columns, FLAG) {
-            return LedgerEntryText {
-                first: in_red(summary),
-                second: self.key_line(row_index, charge),
-                is_time_below: false,
-            };
-        }
-
-        // Move the time to the second line, which leaves `ch_2 $49 DUPLICATE`.
-        if let Some(summary) = self.flagged_summary(charge, line_columns, FLAG) {
-            return LedgerEntryText {
-                first: in_red(summary),
-                second: self.key_line(row_index, charge),
-                is_time_below: true,
-            };
-        }
-
-        // Move the amount to the second line too, which leaves `ch_2 DUPLICATE`.
-        let id_and_flag = format!("{} {FLAG}", self.scene.trace.effect_id(charge.id));
-        if width(&id_and_flag) <= line_columns.into() {
-            let second = Some(self.line_below_flag(row_index, charge));
-            return LedgerEntryText { first: in_red(id_and_flag), second, is_time_below: true };
-        }
-
-        // As a last resort, shorten the flag: `ch_2 $49 DUP`.
-        let summary = self.summary_with_short_flag(charge, line_columns);
-        LedgerEntryText { first: in_red(summary), second: self.key_line(row_index, charge), is_time_below: true }
-    }
-
-    /// A duplicate's summary, followed by `flag`. `None` if the two do not fit in `columns`.
-    fn flagged_summary(&self, charge: &Charge, columns: u16, flag: &str) -> Option<String> {
-        let summary_columns = columns_beside(flag, columns)?;
+    /// The whole ID, even if it is too wide, and the values that fit beside it: `ch_1 acme $49.00`.
+    fn effect_summary(&self, charge: &Charge, summary_columns: u16) -> String {
         let id = self.scene.trace.effect_id(charge.id);
-        let values = self.committed_values(charge);
-
-        // An effect such as an e-mail has no amount. Its summary must at least have room for the main value.
-        let Some(amount) = values.amount() else {
-            let value_columns = columns_beside(&id, summary_columns)?;
-            if !self.first_call_values(charge).main_value_and_amount_fit(value_columns) {
-                return None;
-            }
-            return Some(format!("{} {flag}", self.effect_summary(charge, summary_columns)));
-        };
-
-        // Use the usual summary if it has room for the whole amount, with the cents: `ch_2 acme $49.00`.
-        let summary = self.effect_summary(charge, summary_columns);
-        let has_whole_amount = summary.ends_with(amount.longest_form());
-        if has_whole_amount && width(&summary) <= summary_columns.into() {
-            return Some(format!("{summary} {flag}"));
-        }
-
-        // Otherwise give all the room to the amount: `ch_2 $49.00`, or else `ch_2 $49`.
-        let without_main_value = amount.forms.iter().map(|amount| format!("{id} {amount}"));
-        let summary = first_fitting(without_main_value, summary_columns.into())?;
-        Some(format!("{summary} {flag}"))
+        let value_columns = columns_beside(&id, summary_columns).unwrap_or(0);
+        let values = self.committed_values(charge).text_laid_out_like(self.first_call_values(charge), value_columns);
+        format!("{id} {values}").trim_end().to_owned()
     }
 
-    /// `ch_2 $49 DUP`, or else `× ch_2 $49`.
-    fn summary_with_short_flag(&self, charge: &Charge, line_columns: u16) -> String {
-        if let Some(summary) = self.flagged_summary(charge, line_columns, SHORT_FLAG) {
-            return summary;
-        }
-        // The cross and its space take two columns. The cross precedes the ID, because `$49 ×` would read as a
-        // multiplication.
-        let summary = self.effect_summary(charge, line_columns.saturating_sub(2));
-        format!("{} {summary}", self.scene.appearance.glyph(Glyph::Failed))
-    }
-
-    /// The line below a bare `ch_2 DUPLICATE`. It has the amount and the key, or the main value if there is neither.
-    fn line_below_flag(&self, row_index: usize, charge: &Charge) -> Label {
-        let values = self.committed_values(charge);
-        if let Some(amount) = values.amount() {
-            let label = amount.add_to(self.empty_label());
-            if let Some(key) = charge.key { self.with_stored_key_chip(label, row_index, key) } else { label }
-        } else if let Some(key_line) = self.key_line(row_index, charge) {
-            key_line
-        } else if let Some(main_value) = values.main_value() {
-            main_value.add_to(self.empty_label())
-        } else {
-            self.empty_label()
-        }
-    }
-
-    /// The second line of an effect, which says why its key did not prevent a duplicate. `None` if it has no key.
-    ///
-    /// | First case that applies | Line |
-    /// |---|---|
-    /// | The service is known to ignore keys. | `with key 25D8 ignored` |
-    /// | An earlier effect has the same key. | `with key 25D8 again` |
-    /// | The effect is a duplicate, and the service is known to honour keys. | `with new key 5180` |
-    /// | Otherwise | `with key 25D8` |
-    fn key_line(&self, row_index: usize, charge: &Charge) -> Option<Label> {
-        let key = charge.key?;
+    /// The arguments with which this effect was made. After a rewording, they differ from `first_call_values`.
+    fn committed_values(&self, charge: &Charge) -> EffectValues {
         let trace = self.scene.trace;
-        let mut earlier_effects = trace.ledger()[..charge.id.index()].iter().rev().take(SEARCHED_EFFECTS_MAX);
-        let is_key_reused = earlier_effects.any(|earlier| earlier.key == Some(key));
-        let is_duplicate = charge.nth > 1;
-        let is_known_to_honour_keys = trace.knows_contract() && trace.scenario().contract.stores_keys();
-        let is_caused_by_new_key = is_duplicate && !is_key_reused && is_known_to_honour_keys;
-
-        // If room is short, the words with the lowest `FieldRank` are dropped first.
-        let prefix: &[&str] = if is_caused_by_new_key { &["with new", "with"] } else { &["with"] };
-        let label = self.empty_label().with_optional(FieldRank::Medium, StyleRole::Text, prefix.iter().copied());
-        let label = self.with_stored_key_chip(label, row_index, key);
-        Some(if self.is_known_to_ignore_keys() {
-            label.with_optional(FieldRank::Low, StyleRole::Text, ["ignored"])
-        } else if is_key_reused {
-            label.with_optional(FieldRank::Low, StyleRole::Text, ["again"])
-        } else {
-            label
-        })
+        EffectValues::new(self.scene.appearance, trace.task_of(charge.agent).effect(), trace.args_of(charge))
     }
 
-    /// A simulation always knows the service's contract, but a recording of a real client may not.
-    fn is_known_to_ignore_keys(&self) -> bool {
-        self.scene.trace.knows_contract() && !self.scene.trace.scenario().contract.stores_keys()
-    }
-
-    /// Adds the chip of an entry's key. The chip has a solid background in two cases: while its row is the latest
-    /// event, and once the service has recognised the key in a later request. Otherwise it is only coloured text.
-    fn with_stored_key_chip(&self, label: Label, row_index: usize, key: Key) -> Label {
-        let is_latest_event = self.is_row_in_focus(row_index) && !self.scene.is_finished();
-        let is_recognised = self.rows_in_view().filter_map(|(_, row)| row.ledger).any(|cell| match cell.entry {
-            LedgerEntry::Event(EventKind::Replayed { request, .. } | EventKind::Refused { request, .. }) => {
-                cell.at <= self.scene.revealed_until() && self.key_of(request) == Some(key)
-            }
-            _ => false,
-        });
-
-        let solid = self.key_style(key);
-        let style = if is_latest_event || is_recognised { solid } else { solid.remove_modifier(Modifier::REVERSED) };
-        label.with_styled(FieldRank::High, style, self.chip_forms(key))
+    /// The arguments of the operation's first call. They decide what fits, so that an effect and its duplicate list the
+    /// same arguments.
+    fn first_call_values(&self, charge: &Charge) -> EffectValues {
+        let trace = self.scene.trace;
+        let (_tool, args) = trace.tool_call_of(charge.agent);
+        EffectValues::new(self.scene.appearance, trace.task_of(charge.agent).effect(), args)
     }
 }
 

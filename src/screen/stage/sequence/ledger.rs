@@ -9,32 +9,30 @@
 //! An entry has one or two lines. Their text comes from [`effect`](super::effect) for an effect, and otherwise from
 //! [`words`]. Each line is a [`Label`], which shortens itself to fit.
 //!
-//! An entry shows its time at the right if the time axis shows another. For example, a request leaves at 00:31, and
-//! the service handles it in the same row at 00:33.
-//!
-//! The Why screen numbers the causes of an outcome. If an entry is the second cause, it ends with the *cause number* 2.
+//! An entry ends with its [`time`], unless the axis already shows that time.
 
+mod time;
 mod words;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::lesson::Pane;
-use retryscope_core::model::text::width;
-use retryscope_core::trace::{EventKind, Key, MessageId, Payload};
+use retryscope_core::trace::EventKind;
 
 use super::Stage;
 use super::diagram::{LedgerEntry, Row};
 use super::label::Label;
 use super::numbers::CAUSE_NUMBER_COLUMNS;
-use crate::theme::{Glyph, StyleRole};
-use crate::widgets::lines::{capped_u16, replacing_modifiers, write_clipped, write_line};
+use crate::theme::StyleRole;
+use crate::widgets::lines::{capped_u16, replacing_modifiers, write_line};
 
-/// The narrowest Ledger column that has room for exact times, such as `00:01.250`.
-const EXACT_TIME_WIDTH_MIN: u16 = 36;
 /// The width of `25D8 seen before` with the padding around the key.
 const SEEN_BEFORE_COLUMNS: u16 = 18;
 
 /// The text of an entry, in one or two lines.
+///
+/// Only an effect with a key, a duplicate and a replayed effect can have a second line. The diagram reserves the next
+/// row for each of those, so a second line never covers another entry.
 pub(super) struct LedgerEntryText {
     pub(super) first: Label,
     pub(super) second: Option<Label>,
@@ -60,7 +58,12 @@ impl Stage<'_> {
             let below = self.row_area(self.ledger_text_area(row_index), row_index + 1);
             // A second line without words may still hold the time.
             let second = second.unwrap_or_else(|| self.empty_label());
-            self.draw_second_line(frame, below, self.grey_unless_in_focus(second, row_index), time_in_second_line);
+            self.draw_second_line_with_time(
+                frame,
+                below,
+                self.grey_unless_in_focus(second, row_index),
+                time_in_second_line,
+            );
         }
     }
 
@@ -75,7 +78,8 @@ impl Stage<'_> {
             return None;
         }
 
-        // The words share their line with the cause number and the time. Each `+ 1` is the space before one of those.
+        // The words share their line with the time. On the Why screen, which numbers the causes of an outcome, they may
+        // also share it with such a number. Each `+ 1` is the space before one of those.
         let number_columns =
             if self.lowest_cause_number_in(row_index, Pane::Ledger).is_some() { CAUSE_NUMBER_COLUMNS + 1 } else { 0 };
         let columns = self.ledger_text_area(row_index).width.saturating_sub(number_columns);
@@ -101,7 +105,7 @@ impl Stage<'_> {
     fn draw_first_line(&self, frame: &mut Frame<'_>, row_index: usize, label: Label, time: Option<String>) {
         let line = self.ledger_line(row_index);
         let label = self.with_cause_numbers(self.grey_unless_in_focus(label, row_index), row_index, Pane::Ledger);
-        let free_columns = self.draw_entry_time(frame, line, time, label.required_columns());
+        let free_columns = self.draw_time_at_right(frame, line, time, label.required_columns());
         let words = label.fit_to_width(free_columns).into_line();
         write_line(frame, Rect { width: free_columns, ..line }, &words);
 
@@ -115,24 +119,6 @@ impl Stage<'_> {
         }
     }
 
-    /// Draws an entry's second line. That line lies in the next row, for which the axis may show a later time. If there
-    /// is room, the line reads `no new charge at 00:33`, which makes clear that 00:33 is the time of the entry.
-    fn draw_second_line(&self, frame: &mut Frame<'_>, line: Rect, label: Label, time: Option<String>) {
-        if let Some(time) = &time {
-            // Fit the words beside `00:33`. Add `at` only if it fits without shortening the words further.
-            let words = label.clone().fit_to_width(line.width.saturating_sub(capped_u16(time.len()) + 1));
-            let gap = if words.width() > 0 { " " } else { "" };
-            let dated = words.text(StyleRole::Dim, format!("{gap}at {time}"));
-            if dated.width() <= line.width.into() {
-                return write_line(frame, line, &dated.into_line());
-            }
-        }
-
-        // Otherwise `00:33` goes at the right edge: `no new charge  00:33`.
-        let free_columns = self.draw_entry_time(frame, line, time, 0);
-        write_line(frame, Rect { width: free_columns, ..line }, &label.fit_to_width(free_columns).into_line());
-    }
-
     /// The line for a row's text in the Ledger column. Empty if the row is out of view.
     pub(super) fn ledger_line(&self, row_index: usize) -> Rect {
         self.row_area(self.ledger_text_area(row_index), row_index)
@@ -143,51 +129,12 @@ impl Stage<'_> {
         self.columns.ledger_text(self.effect_count_through_row(row_index))
     }
 
-    /// Draws a time at the right end of a line, and returns the columns that remain before it. The time is shortened if
-    /// it would leave the entry's words fewer than `needed` columns.
-    fn draw_entry_time(&self, frame: &mut Frame<'_>, line: Rect, time: Option<String>, needed: usize) -> u16 {
-        let Some(time) = time else { return line.width };
-        let is_too_long = needed + 1 + time.len() > usize::from(line.width);
-        let time = if is_too_long { self.shortened_time(time) } else { time };
-        let x = line.right().saturating_sub(capped_u16(width(&time))).max(line.x);
-        let style = self.scene.appearance.style(StyleRole::Dim);
-        write_clipped(frame, (x, line.y), &time, (line.right() - x).into(), style);
-        (x - line.x).saturating_sub(1)
-    }
-
-    /// Shortens a long time to its seconds. The viewer can read the hours and minutes on the axis.
-    fn shortened_time(&self, time: String) -> String {
-        match time.split(':').collect::<Vec<_>>()[..] {
-            // `24:00:00.003` becomes `…:00.003`.
-            [_hours, _minutes, seconds] => format!("{}:{seconds}", self.scene.appearance.glyph(Glyph::Ellipsis)),
-            // On a phone, `00:33` becomes `:33`.
-            [_minutes, seconds] if self.columns.is_for_phone => format!(":{seconds}"),
-            _ => time,
-        }
-    }
-
-    /// The time of a row's ledger entry. `None` if the axis already shows that time.
-    fn entry_time(&self, row_index: usize) -> Option<String> {
-        let row = &self.diagram.rows[row_index];
-        let at = row.ledger?.at;
-        // In the row of the present, the axis shows the running clock in place of the row's time. Once that clock has
-        // passed the entry, the entry needs its own time.
-        let axis_shows_clock = row_index == self.present_row && !self.scene.is_finished();
-        let has_clock_passed_entry = axis_shows_clock && at < self.scene.snapshot.at;
-        if at == row.at && !has_clock_passed_entry {
-            return None;
-        }
-
-        // A narrow column has no room for the exact time. The time is then rounded as on the axis, so that an effect
-        // never seems to precede its request.
-        Some(if self.columns.ledger.width >= EXACT_TIME_WIDTH_MIN { at.to_string() } else { self.axis_time_text(at) })
-    }
-
     pub(super) fn is_duplicate(&self, row: &Row) -> bool {
         row.effect().is_some_and(|effect| self.scene.trace.ledger()[effect.index()].nth > 1)
     }
 
-    /// Whether the entry in a row goes on in the next row, with words or with its time.
+    /// Whether the entry in a row goes on in the next row, with words or with its time. In a wide column, an entry
+    /// may not need the line that is reserved for it.
     pub(super) fn has_second_line(&self, row_index: usize) -> bool {
         let is_line_reserved = self.diagram.rows.get(row_index).is_some_and(|row| row.has_second_ledger_line);
         is_line_reserved
@@ -196,12 +143,5 @@ impl Stage<'_> {
 
     pub(super) fn continues_entry_above(&self, row_index: usize) -> bool {
         row_index > 0 && self.has_second_line(row_index - 1)
-    }
-
-    pub(super) fn key_of(&self, request: MessageId) -> Option<Key> {
-        match self.scene.trace.message(request).payload {
-            Payload::Request { key, .. } => key,
-            _ => None,
-        }
     }
 }

@@ -8,7 +8,7 @@
 //! agent to the service.
 
 use retryscope_core::internal::names::{self, MessageNames};
-use retryscope_core::trace::{Key, Message, Payload, Response, Trace};
+use retryscope_core::trace::{Key, Message, MessageId, Payload, Response, Trace};
 
 use super::Stage;
 use super::diagram::Arrow;
@@ -24,6 +24,11 @@ pub(super) const fn is_connection_refusal(message: &Message) -> bool {
 /// Whether a message is a request that the network duplicated.
 pub(super) const fn is_network_copy(message: &Message) -> bool {
     matches!(message.payload, Payload::Request { copy_of: Some(_), .. })
+}
+
+/// Whether the SDK sent this request as a further try within one attempt. The network's copy of it does not count.
+pub(super) fn is_sdk_resend(trace: &Trace, request: &Message) -> bool {
+    !is_network_copy(request) && names::is_resend_or_copy(trace, request.id)
 }
 
 /// Whether a message vanishes on its way. A request whose connection is refused never arrives either, but is not lost.
@@ -66,6 +71,13 @@ impl Stage<'_> {
             Payload::Request { .. } | Payload::Lookup { .. } | Payload::Finding { .. } | Payload::Notice { .. } => {
                 StyleRole::Request
             }
+        }
+    }
+
+    pub(super) fn key_of(&self, request: MessageId) -> Option<Key> {
+        match self.scene.trace.message(request).payload {
+            Payload::Request { key, .. } => key,
+            _ => None,
         }
     }
 

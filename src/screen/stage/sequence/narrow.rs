@@ -14,26 +14,15 @@
 //! ```
 //!
 //! A [`Diagram`] is a list of rows, and a [`Stage`] draws one. Each run has a diagram, and so does the axis, which has
-//! only times and is drawn in the *gutter* at the left. All have the same rows. If the runs are long, the diagrams
-//! cover only the part near the current time, and so may start or end *midway*.
-//!
-//! A reworded retry has two more rows, which say that the model rewords, and which words the harness sends.
-//!
-//! ```text
-//! 00:31  │ ≠ rewords      ││ ≠ rewords      │
-//!        │   new words    ││   old words    │
-//!        │ ●─╮ key 77e0   ││ ●─╮ key 8daa   │
-//! ```
+//! only times and is drawn in the *gutter* at the left. All have the same rows.
 
+mod count;
 mod rows;
 mod words;
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
-use retryscope_core::internal::caveat::Caveat;
-use retryscope_core::internal::outcome;
 use retryscope_core::model::Time;
-use retryscope_core::trace::OutcomeKind;
 
 use super::axis::{self, MARGINS_FROM_WIDTH};
 use super::columns::ColumnAreas;
@@ -43,9 +32,8 @@ use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::theme::symbols::UP;
 use crate::widgets::geometry::split_at_column;
-use crate::widgets::lines::{best_fit, capped_u16, skip_rows, write_centered, write_clipped};
-use crate::widgets::outcome::{WITH_CAVEAT, is_wrong, merge_duplicate_kinds, outcome_style, result_bar_style};
-use crate::widgets::pane::{PaneBorder, fill};
+use crate::widgets::lines::{best_fit, capped_u16, skip_rows, write_clipped};
+use crate::widgets::pane::PaneBorder;
 
 /// A run's width includes its borders.
 const RUN_COLUMNS_MIN: u16 = 13;
@@ -73,47 +61,27 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[NarrowRun<'_>]) {
         return;
     }
 
-    let AlignedDiagrams { axis, runs: diagrams } = aligned_diagrams(runs, height, longest.snapshot.at);
-    let top = first_row_in_view(&axis, height, longest.snapshot.at);
+    let AlignedDiagrams { axis: axis_diagram, runs: diagrams } = aligned_diagrams(runs, height, longest.snapshot.at);
+    let top = first_row_in_view(&axis_diagram, height, longest.snapshot.at);
 
-    let gutter_columns = gutter_columns(&axis, longest, area.width);
+    let gutter_columns = gutter_columns(&axis_diagram, longest, area.width);
     let run_columns = (area.width.saturating_sub(gutter_columns) / capped_u16(runs.len())).min(RUN_COLUMNS_MAX);
     if run_columns < SQUEEZED_COLUMNS_MIN {
         return;
     }
 
-    // A stage leaves its own first and last rows free:
-    //
-    //     ╭ 1 naive retry ─╮
-    //     │ Agent   Ledger │  ┐
-    //     │ the diagram    │  │ `stage_area`
-    //     ╰────────────────╯  ┘
-    //         2 charges
-    let stage_area = Rect { y: area.y + 1, height: area.height - 2, ..area };
-    let is_scrolled = top > 0 || axis.starts_midway;
-    let axis_stage = Stage::from_diagram(axis, top, ColumnAreas::new(stage_area, gutter_columns), longest);
-
-    let [_, mut remaining] = split_at_column(area, gutter_columns);
+    let gap_columns = u16::from(run_columns >= RUN_COLUMNS_MIN_FOR_GAP);
+    let [_gutter, mut remaining] = split_at_column(area, gutter_columns);
     for (run, diagram) in runs.iter().zip(diagrams) {
-        let [run_area, others] = split_at_column(remaining, run_columns);
+        let [with_gap, others] = split_at_column(remaining, run_columns);
+        draw_run(frame, Rect { width: with_gap.width - gap_columns, ..with_gap }, run, diagram, top);
         remaining = others;
-        let run_area = if run_columns >= RUN_COLUMNS_MIN_FOR_GAP {
-            Rect { width: run_area.width - 1, ..run_area }
-        } else {
-            run_area
-        };
-        let inside = draw_border(frame, run_area, run);
-
-        // A run has no gutter of its own.
-        let columns = ColumnAreas::new(Rect { y: stage_area.y, height: stage_area.height, ..inside }, 0);
-        let stage = Stage::from_diagram(diagram, top, columns, &run.scene);
-        stage.draw_narrow_rows(frame);
-        stage.dim_future(frame);
-
-        let last_row = skip_rows(run_area, usize::from(run_area.height) - 1);
-        draw_count(frame, last_row, &run.scene);
     }
 
+    // The diagrams of long runs cover only the part near the clock, so even their first row may not be the start.
+    let is_scrolled = top > 0 || axis_diagram.starts_midway;
+    let axis_columns = ColumnAreas::new(stage_rows(area), gutter_columns);
+    let axis_stage = Stage::from_diagram(axis_diagram, top, axis_columns, longest);
     axis_stage.draw_axis(frame, area.x + gutter_columns);
     let total_columns = gutter_columns + run_columns * capped_u16(runs.len());
     axis_stage.mark_present_row(frame, Rect { width: total_columns, ..axis_stage.columns.content_area() });
@@ -123,15 +91,42 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[NarrowRun<'_>]) {
     }
 }
 
+/// Draws one run, scrolled to the row `top`. `area` includes the border and the count.
+fn draw_run(frame: &mut Frame<'_>, area: Rect, run: &NarrowRun<'_>, diagram: Diagram, top: usize) {
+    const NO_GUTTER: u16 = 0;
+
+    let inside = draw_border(frame, area, run);
+    let stage_area = Rect { x: inside.x, width: inside.width, ..stage_rows(area) };
+    let stage = Stage::from_diagram(diagram, top, ColumnAreas::new(stage_area, NO_GUTTER), &run.scene);
+    stage.draw_narrow_rows(frame);
+    stage.dim_future(frame);
+
+    let last_row = skip_rows(area, usize::from(area.height) - 1);
+    count::draw(frame, last_row, &run.scene);
+}
+
+/// The rows to give to a stage, which leaves its own first and last rows free:
+///
+/// ```text
+/// ╭ 1 naive retry ─╮                  ┐
+/// │ Agent   Ledger │  ┐               │
+/// │ the diagram    │  │ the result    │ `area`
+/// ╰────────────────╯  ┘               │
+///     2 charges                       ┘
+/// ```
+const fn stage_rows(area: Rect) -> Rect {
+    Rect { y: area.y + 1, height: area.height - 2, ..area }
+}
+
 /// The width of the time axis, whose margins depend on `area_width`:
 ///
 /// - Below 70 columns (`MARGINS_FROM_WIDTH`), the axis has no margins.
 /// - From 70 to 99, it gives two columns of its margins to the runs.
 /// - From 100, it keeps its full margins.
-fn gutter_columns(axis: &Diagram, longest: &Scene<'_>, area_width: u16) -> u16 {
+fn gutter_columns(axis_diagram: &Diagram, longest: &Scene<'_>, area_width: u16) -> u16 {
     const FULL_MARGINS_FROM_WIDTH: u16 = 100;
 
-    let usual = axis::width(axis, longest, area_width);
+    let usual = axis::width(axis_diagram, longest, area_width);
     let is_medium_width = (MARGINS_FROM_WIDTH..FULL_MARGINS_FROM_WIDTH).contains(&area_width);
     if is_medium_width { usual - 2 } else { usual }
 }
@@ -150,8 +145,8 @@ pub(crate) fn shows_every_effect(rows: u16, runs: &[NarrowRun<'_>]) -> bool {
     if height == 0 {
         return false;
     }
-    let AlignedDiagrams { axis, runs: diagrams } = aligned_diagrams(runs, height, end);
-    let top = first_row_in_view(&axis, height, end);
+    let AlignedDiagrams { axis: axis_diagram, runs: diagrams } = aligned_diagrams(runs, height, end);
+    let top = first_row_in_view(&axis_diagram, height, end);
     diagrams.iter().all(|diagram| diagram.totals_above_row(top).is_none_or(|totals| totals.effects == 0))
 }
 
@@ -161,9 +156,10 @@ fn aligned_diagrams(runs: &[NarrowRun<'_>], height: usize, now: Time) -> Aligned
 }
 
 /// Scrolls so that the clock stays near the bottom of the view, but not beyond the end of the runs.
-fn first_row_in_view(axis: &Diagram, height: usize, now: Time) -> usize {
-    let wanted_bottom = axis.first_unfinished_row(now) + ROWS_AHEAD.min(height / 4);
-    let bottom = if axis.ends_midway { wanted_bottom } else { wanted_bottom.min(axis.rows.len()) };
+fn first_row_in_view(axis_diagram: &Diagram, height: usize, now: Time) -> usize {
+    let wanted_bottom = axis_diagram.first_unfinished_row(now) + ROWS_AHEAD.min(height / 4);
+    // If the diagram covers only a part of long runs, its last row is not their end, and must not stop the scrolling.
+    let bottom = if axis_diagram.ends_midway { wanted_bottom } else { wanted_bottom.min(axis_diagram.rows.len()) };
     bottom.saturating_sub(height)
 }
 
@@ -187,83 +183,4 @@ fn draw_border(frame: &mut Frame<'_>, area: Rect, run: &NarrowRun<'_>) -> Rect {
     write_clipped(frame, (text.x, text.y), agent, agent.len(), style);
     write_clipped(frame, (text.right() - capped_u16(ledger.len()), text.y), ledger, ledger.len(), style);
     inside
-}
-
-/// The number of effects so far. It is on a solid colour, with the outcome's symbol, once the run can be judged.
-fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
-    let Scene { trace, snapshot, appearance, .. } = scene;
-    if trace.unknown_verdict_reason().is_some() {
-        return write_centered(frame, row, "unknown", appearance.style(StyleRole::Unknown));
-    }
-
-    // Without a margin, the backgrounds of two adjacent counts would merge.
-    let row = row.inner(Margin::new(1, 0));
-    let outcome_so_far = match scene.outcome() {
-        // A duplicate is wrong even before the agent reports. Both kinds of duplicate are drawn alike.
-        None if snapshot.is_duplicate() => Some(OutcomeKind::QuietDuplicate),
-        outcome => outcome,
-    };
-
-    let (forms, style) = if let Some(kind) = outcome_so_far {
-        // `✓ 1 charge`
-        let style = result_bar_style(*appearance, outcome_style(merge_duplicate_kinds(kind)).role, is_wrong(kind));
-        fill(frame, row, " ", style);
-        (count_forms_with_outcome(scene, kind), style)
-    } else if let Some(caveat) = scene.caveat() {
-        // A count that looks right but misleads gets a *caveat* in place of an outcome:
-        // `? 1 charge: not the one intended`
-        (count_forms_with_caveat(scene, caveat), appearance.style(WITH_CAVEAT.role))
-    } else {
-        // `1 charge`
-        (effect_count_forms(scene), appearance.style(StyleRole::Title))
-    };
-    write_centered(frame, row, &best_fit(*appearance, &forms, row.width.into()), style);
-}
-
-/// The ways to say how many effects there are so far, longest first.
-fn effect_count_forms(scene: &Scene<'_>) -> Vec<String> {
-    // If one operation has a duplicate and another has no effect, the total could look right.
-    if let Some(forms) = scene.uneven_counts() {
-        return forms;
-    }
-
-    let effect = scene.trace.scenario().task.effect();
-    let total = scene.snapshot.charged();
-    let mut forms = vec![scene.effect_count_text()]; // `3 charges for 2 operations`
-    if let operations @ 2.. = scene.operation_count() {
-        forms.push(format!("{total} for {operations} operations"));
-    }
-    forms.extend([
-        effect.counted_each(&scene.snapshot.charged_each()), // `2 / 1 charges`
-        effect.counted(total),                               // `3 charges`
-        total.to_string(),
-    ]);
-    forms
-}
-
-/// The ways to say the count after the symbol of the run's outcome, such as `✓ 1 charge`.
-fn count_forms_with_outcome(scene: &Scene<'_>, kind: OutcomeKind) -> Vec<String> {
-    let mut forms = effect_count_forms(scene);
-    // `1 charge` looks right even if the agent reported "failed", so such an outcome is named too.
-    if kind != OutcomeKind::Right && !scene.snapshot.is_duplicate() {
-        let longest = &forms[0];
-        let words = outcome::outcome_words(kind);
-        let labelled = [words.label, words.short_label].map(|label| format!("{longest}: {label}"));
-        forms.splice(..0, labelled);
-    }
-
-    let symbol = scene.appearance.glyph(outcome_style(merge_duplicate_kinds(kind)).glyph);
-    forms.iter().map(|form| format!("{symbol} {form}")).collect()
-}
-
-fn count_forms_with_caveat(scene: &Scene<'_>, caveat: Caveat) -> Vec<String> {
-    let longest_count = &effect_count_forms(scene)[0];
-    let [long, short] = caveat.long_and_short_label();
-    let forms = [
-        format!("{longest_count}: {long}"),
-        format!("{longest_count}: {short}"),
-        short.to_owned(),
-        scene.snapshot.charged().to_string(),
-    ];
-    forms.map(|text| format!("{} {text}", scene.appearance.glyph(WITH_CAVEAT.glyph))).into()
 }

@@ -3,14 +3,11 @@
 //! | Situation | Longest text |
 //! |---|---|
 //! | No agent has reported | `Reported: nothing yet` |
-//! | The agent has reported | `Reported: completed` |
+//! | Every agent has reported the same | `Reported: completed` |
 //! | Two operations differ | `Reported: invoice-7 completed, invoice-8 nothing yet` |
 //! | A person has decided | `Reported: unknown; the person chose "failed"` |
 //!
-//! A report of "failed" that the ledger contradicts is flagged as a false failure instead.
-//!
-//! Each list of texts holds alternatives, of which the bar shows the first that fits. A tall bar, the *banner*, also
-//! shows a word or two in block letters.
+//! Each list of texts holds alternatives, of which the bar shows the first that fits.
 
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::internal::{names, outcome};
@@ -29,42 +26,63 @@ pub(super) fn status_bar(scene: &Scene<'_>) -> StatusBar {
     let reports: Vec<Option<Report>> =
         scene.agents_so_far().map(|agent| scene.snapshot.report_of(agent).map(|(_, report)| report)).collect();
     let missing = missing_report_text(scene);
+    // Equal reports are said once, as `completed`. Different ones read `completed / failed`.
     let short_reports = join_values(reports.iter().map(|report| report.map_or(missing, names::status_word).to_owned()));
-    let first_report = reports.iter().flatten().next();
-    // "failed" and "unknown" are both worse than "completed".
-    let last_not_completed = reports.iter().flatten().rfind(|report| **report != Report::Completed);
-    let worst = last_not_completed.or(first_report);
     let choice = choice_of_person(scene);
+    let worst = worst_report(&reports);
 
-    // Only a false "failed" is flagged here. A duplicate or a missing effect is flagged in the ledger's bar.
-    let shows_problem =
-        scene.outcome() == Some(OutcomeKind::FalseFailure) && !scene.staging.hide.contains(&Pane::Ledger);
+    let shows_problem = shows_false_failure(scene);
     let (role, texts) = if shows_problem {
-        let outcome::OutcomeWords { label, short_label, .. } = outcome::outcome_words(OutcomeKind::FalseFailure);
-        let texts = vec![
-            format!("Reported: {short_reports}, {label}"),
-            format!("{short_reports}, {label}"),
-            format!("{short_reports}, {short_label}"),
-            short_label.to_owned(),
-        ];
-        (outcome_style(OutcomeKind::FalseFailure).role, texts)
+        (outcome_style(OutcomeKind::FalseFailure).role, false_failure_texts(&short_reports))
     } else {
-        let role = worst.map_or(StyleRole::Dim, |report| report_style(*report).role);
+        let role = worst.map_or(StyleRole::Dim, |report| report_style(report).role);
         (role, report_texts(scene, &reports, &short_reports, choice))
     };
+    let banner_texts = banner_texts(scene, &reports, &short_reports, choice);
+    StatusBar { texts, banner_texts, role, is_final: worst.is_some(), shows_problem }
+}
 
-    // These are drawn in block letters. The last of each list fits the smallest window, so that no banner is empty.
-    let banner_texts: &[&str] = match worst {
+/// The last "failed" or "unknown" in the list, or else "completed". `None` if no agent has reported.
+fn worst_report(reports: &[Option<Report>]) -> Option<Report> {
+    let last_not_completed = reports.iter().flatten().rfind(|report| **report != Report::Completed);
+    let first = reports.iter().flatten().next();
+    last_not_completed.or(first).copied()
+}
+
+/// Whether the ledger visibly contradicts a report of "failed". This bar flags no other problem, because a duplicate or
+/// a missing effect is flagged in the ledger's bar.
+fn shows_false_failure(scene: &Scene<'_>) -> bool {
+    scene.outcome() == Some(OutcomeKind::FalseFailure) && !scene.staging.hide.contains(&Pane::Ledger)
+}
+
+fn false_failure_texts(short_reports: &str) -> Vec<String> {
+    let outcome::OutcomeWords { label, short_label, .. } = outcome::outcome_words(OutcomeKind::FalseFailure);
+    vec![
+        format!("Reported: {short_reports}, {label}"),
+        format!("{short_reports}, {label}"),
+        format!("{short_reports}, {short_label}"),
+        short_label.to_owned(),
+    ]
+}
+
+/// The word or two that a tall bar adds in block letters. The last of each list fits the smallest window, so that no
+/// banner is empty.
+fn banner_texts(
+    scene: &Scene<'_>,
+    reports: &[Option<Report>],
+    short_reports: &str,
+    person_choice: Option<&str>,
+) -> Vec<String> {
+    let texts: &[&str] = match worst_report(reports) {
         None if scene.is_report_unobserved() => &["?"],
         None => &["not yet", "..."],
-        Some(_) if choice.is_some() => &["resolved", "?"],
+        Some(_) if person_choice.is_some() => &["resolved", "?"],
         Some(Report::Completed) if reports.contains(&None) => &["not all", "..."],
         Some(Report::Completed) => &["completed", "done"],
-        Some(Report::UnknownEscalate) => &[&short_reports, "unknown", "?"],
-        Some(Report::Failed | Report::FailedBecause(_)) => &[&short_reports, "failed", "fail"],
+        Some(Report::UnknownEscalate) => &[short_reports, "unknown", "?"],
+        Some(Report::Failed | Report::FailedBecause(_)) => &[short_reports, "failed", "fail"],
     };
-    let banner_texts = banner_texts.iter().map(|text| (*text).to_owned()).collect();
-    StatusBar { texts, banner_texts, role, is_final: worst.is_some(), shows_problem }
+    texts.iter().map(|text| (*text).to_owned()).collect()
 }
 
 fn missing_report_text(scene: &Scene<'_>) -> &'static str {

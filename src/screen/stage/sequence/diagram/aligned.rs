@@ -116,7 +116,7 @@ fn axis_rows(instants: &RowsPerInstant, spacing: Spacing, wait_threshold: SimDur
     for (&at, &row_count) in instants {
         match previous {
             None => rows.extend([Row::empty(at, RowKind::Filler)].repeat(spacing.margin)),
-            Some(from) if at.since(from) > wait_threshold => rows.extend(spacing.rows_for_wait(from, at)),
+            Some(from) if at.since(from) > wait_threshold => rows.extend(spacing.scale.rows_for_wait(from, at)),
             Some(from) => rows.extend([Row::empty(from, RowKind::Filler)].repeat(spacing.before_event)),
         }
         rows.extend([Row::empty(at, RowKind::Event)].repeat(row_count));

@@ -1,48 +1,31 @@
-//! How many rows waits and gaps take.
+//! Shares out a stage's spare rows between waits, which show time passing, and blank gaps, which stand for no time.
 //!
-//! All waits of a run have one *scale*: about one row for each multiple of a round duration. At 10 s, the wait from
-//! 00:02 to 00:30 has two rows, for 00:10 and 00:20. Every wait has at least one row.
+//! On a stage of 24 rows, a run with these four events gets:
 //!
-//! A *gap* is blank rows between two events. Unlike a wait, it stands for no time.
-//! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it.
+//! ```text
+//!             1 row of margin
+//! attempt 1
+//!             14 rows for a wait of 30 s, at a scale of 2 s a row
+//! timed out
+//!             2 blank rows before an exchange
+//! attempt 2
+//!             1 blank row before an event
+//! completed
+//! ```
 
-use retryscope_core::model::{SimDuration, Time};
+mod scale;
+
+use retryscope_core::model::SimDuration;
 use retryscope_core::trace::Trace;
+use scale::{SECOND, WaitScale};
 
-use super::{Row, RowKind, Wait};
-
-const SECOND: u64 = 1_000;
-const MINUTE: u64 = 60 * SECOND;
-const HOUR: u64 = 60 * MINUTE;
-const DAY: u64 = 24 * HOUR;
-
-/// The durations of a row in milliseconds, from the finest scale to the coarsest.
-#[rustfmt::skip]
-const SCALES_MS: [u64; 33] = [
-    100, 200, 500,
-    SECOND, 2 * SECOND, 3 * SECOND, 5 * SECOND, 7_500, 10 * SECOND, 15 * SECOND, 20 * SECOND, 30 * SECOND,
-    MINUTE, 2 * MINUTE, 5 * MINUTE, 10 * MINUTE, 15 * MINUTE, 20 * MINUTE, 30 * MINUTE,
-    HOUR, 2 * HOUR, 3 * HOUR, 6 * HOUR, 12 * HOUR,
-    DAY, 2 * DAY, 5 * DAY, 10 * DAY, 20 * DAY, 50 * DAY, 100 * DAY, 500 * DAY, 5_000 * DAY,
-];
-/// From this scale on, the axis shows the time of every row of a wait.
-const ALL_LABELLED_FROM_MS: u64 = 10 * SECOND;
-/// These intervals would put a time on every second or third row, which makes the axis look crowded.
-const CROWDED_LABEL_INTERVALS_MS: [u64; 3] = [200, 2 * SECOND, 3 * SECOND];
-/// A scale finer than a second is used only if no wait is longer than this.
-const FRACTIONAL_WAIT_MAX: SimDuration = SimDuration::secs(3);
-/// The longest wait gets up to this many rows before any blank row is added.
-const WAIT_ROWS_BEFORE_GAPS: usize = 3;
 /// The height from which a stage counts as tall, and has more blank rows.
 const TALL_HEIGHT_MIN: usize = 18;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::stage::sequence) struct Spacing {
-    /// The duration of a row. With `None`, every wait has one row.
-    scale_ms: Option<u64>,
-    /// The most rows of one wait. A wait that reaches this limit is not to scale.
-    wait_rows_max: Option<usize>,
-    /// Blank rows above the first row of an exchange.
+    pub(in crate::stage::sequence) scale: WaitScale,
+    /// Blank rows above the start of an exchange: an attempt, a lookup or a call of the model.
     pub(super) before_exchange: usize,
     /// Blank rows above any other event.
     pub(super) before_event: usize,
@@ -52,23 +35,7 @@ pub(in crate::stage::sequence) struct Spacing {
 
 impl Spacing {
     pub(super) const COMPACT: Self =
-        Self { scale_ms: None, wait_rows_max: None, before_exchange: 0, before_event: 0, margin: 0 };
-
-    /// The spacing of a run whose length is not known yet. No wait takes more than a fifth of the height.
-    pub(super) fn for_growing_run(trace: &Trace, height: usize) -> Self {
-        let is_tall = height >= TALL_HEIGHT_MIN;
-        let is_real_client = trace.observed().is_some();
-        let scale_ms = if is_real_client {
-            5 * SECOND
-        } else if is_tall {
-            10 * SECOND
-        } else {
-            15 * SECOND
-        };
-        let before_exchange = usize::from(is_tall);
-        let wait_rows_max = Some((height / 5).max(1));
-        Self { scale_ms: Some(scale_ms), wait_rows_max, before_exchange, ..Self::COMPACT }
-    }
+        Self { scale: WaitScale::ONE_ROW_EACH, before_exchange: 0, before_event: 0, margin: 0 };
 
     /// The spacing that fills `height` rows best. `rows_with` gives the height of the diagram with a given spacing, and
     /// `longest_wait` is `None` if the run has no wait.
@@ -83,24 +50,26 @@ impl Spacing {
         let fits = |spacing: Self| rows_with(spacing) + spacing.margin <= height;
 
         // A lesson may play only the first 30 s of a run. The scale is then chosen for those 30 s, but rows are still
-        // built for the rest of the run. Limit each wait, or a later wait of days would get thousands of rows.
-        let mut spacing = Self { wait_rows_max: Some(height.max(1)), ..Self::COMPACT };
+        // built for the rest of the run. Cap each wait, or a later wait of days would get thousands of rows.
+        let mut spacing = Self::COMPACT;
+        spacing.scale.row_cap = Some(height.max(1));
 
-        // 1. A few rows for the waits, and then a blank row between exchanges.
-        spacing.refine_scale(longest_wait, WAIT_ROWS_BEFORE_GAPS, fits);
+        // 1. Up to three rows for the longest wait, and then a blank row between exchanges.
+        spacing.stretch_waits(longest_wait, 3, fits);
         spacing.widen_if_fits(Self { before_exchange: 1, ..spacing }, fits);
 
         // 2. On a tall stage, a third of the height for the longest wait, and then a blank row between events.
         if height >= TALL_HEIGHT_MIN && longest_wait.is_some() {
-            spacing.refine_scale(longest_wait, height / 3, fits);
+            spacing.stretch_waits(longest_wait, height / 3, fits);
             spacing.widen_if_fits(Self { before_event: 1, before_exchange: 2, ..spacing }, fits);
         }
 
         // 3. As many rows for the waits as fit, and then the margins.
-        spacing.refine_scale(longest_wait, height, fits);
+        spacing.stretch_waits(longest_wait, height, fits);
         spacing.widen_if_fits(Self { margin: 1, ..spacing }, fits);
 
-        // 4. Wider gaps. In a run with waits they stay small, because a large gap would look like a wait.
+        // 4. Wider gaps, for the cases that skipped step 2: a short stage, or a run without waits. In a run with waits
+        // they grow no larger than in step 2, because a large gap would look like a wait.
         let gap_max = if longest_wait.is_some() { 1 } else { height / 2 };
         for gap in 1..=gap_max {
             // One more row sets exchanges apart from each other. The margins grow a third as fast as the gaps.
@@ -119,73 +88,30 @@ impl Spacing {
         }
     }
 
-    /// Takes the finest scale that fits and gives the longest wait at most `rows_max` rows, if there is such a scale.
-    fn refine_scale(&mut self, longest_wait: Option<SimDuration>, rows_max: usize, fits: impl Fn(Self) -> bool) {
-        let Some(longest) = longest_wait else { return };
-        let is_too_fine = |&scale_ms: &u64| {
-            let scaled = Self { scale_ms: Some(scale_ms), ..*self };
-            let has_needless_fractions = scale_ms < SECOND && longest > FRACTIONAL_WAIT_MAX;
-            has_needless_fractions || scaled.clamped_row_count(longest) > rows_max || !fits(scaled)
-        };
-        // A coarser scale never needs more rows, so the scales that are too fine all come first.
-        let first_usable = SCALES_MS.partition_point(is_too_fine);
-        if let Some(&scale_ms) = SCALES_MS.get(first_usable) {
-            self.scale_ms = Some(scale_ms);
+    /// Switches to the finest scale that fits, and draws the longest wait in at most `row_budget` rows, if any does.
+    fn stretch_waits(&mut self, longest_wait: Option<SimDuration>, row_budget: usize, fits: impl Fn(Self) -> bool) {
+        let Some(longest_wait) = longest_wait else { return };
+        if let Some(scale) = self.scale.finest_fitting(longest_wait, row_budget, |scale| fits(Self { scale, ..*self }))
+        {
+            self.scale = scale;
         }
     }
 
-    /// The rows of a wait. The middle row shows the duration.
-    pub(in crate::stage::sequence) fn rows_for_wait(self, from: Time, until: Time) -> impl Iterator<Item = Row> {
-        let duration = until.since(from);
-        let count = self.clamped_row_count(duration) as u64;
-        // A wait is not to scale if it is too short for one row, or so long that its rows were capped.
-        let is_to_scale = self.row_count_to_scale(duration) == count;
-        let scale_ms = if is_to_scale { self.scale_ms } else { None };
-
-        (0..count).map(move |index| {
-            let mut wait = Wait { from, until, shows_duration: index == count / 2, axis_time: None };
-            let Some(scale_ms) = scale_ms else {
-                // Without a scale, the rows share the wait equally, and the axis shows no times.
-                let starts_at = from + SimDuration::ms(duration.as_ms() * index / count);
-                return Row::empty(starts_at, RowKind::Wait(wait));
-            };
-
-            // At 10 s a row, the rows of a wait from 00:02 stand for the round times 00:10, 00:20 and so on.
-            let round_time = Time::from_ms((from.as_ms() / scale_ms + index + 1) * scale_ms);
-            if round_time.as_ms().is_multiple_of(label_interval_ms(scale_ms)) {
-                wait.axis_time = Some(round_time);
-            }
-
-            // The first row also covers 00:02 to 00:10, so that the wait appears on screen as soon as it begins.
-            let starts_at = if index == 0 { from } else { round_time };
-            Row::empty(starts_at, RowKind::Wait(wait))
-        })
+    /// The spacing of a run whose length is not known yet. No wait takes more than a fifth of the height.
+    pub(super) fn for_growing_run(trace: &Trace, height: usize) -> Self {
+        let is_tall = height >= TALL_HEIGHT_MIN;
+        let is_real_client = trace.observed().is_some();
+        let scale_ms = if is_real_client {
+            5 * SECOND
+        } else if is_tall {
+            10 * SECOND
+        } else {
+            15 * SECOND
+        };
+        let before_exchange = usize::from(is_tall);
+        let scale = WaitScale { ms_per_row: Some(scale_ms), row_cap: Some((height / 5).max(1)) };
+        Self { scale, before_exchange, ..Self::COMPACT }
     }
-
-    /// At least one row, and never fewer for a longer wait.
-    fn clamped_row_count(self, duration: SimDuration) -> usize {
-        let rows = usize::try_from(self.row_count_to_scale(duration)).unwrap_or(usize::MAX);
-        rows.clamp(1, self.wait_rows_max.unwrap_or(usize::MAX))
-    }
-
-    /// The number of rows that a wait of this length has at the current scale, or 0 if there is no scale.
-    ///
-    /// Equal waits must get equal heights, wherever they start. A 30 s wait from 00:02 has three multiples of 10 s
-    /// inside it, but the same wait from 00:00 has only two. Both waits get the lower count.
-    fn row_count_to_scale(self, duration: SimDuration) -> u64 {
-        self.scale_ms.map_or(0, |scale_ms| duration.as_ms().div_ceil(scale_ms).saturating_sub(1))
-    }
-}
-
-/// The interval between the times that the axis shows. At a fine scale, it is the next coarser scale that is a
-/// multiple of `scale_ms` and does not crowd the axis. With a row for each second, every fifth row shows its time.
-fn label_interval_ms(scale_ms: u64) -> u64 {
-    if scale_ms >= ALL_LABELLED_FROM_MS {
-        return scale_ms;
-    }
-    let mut multiples =
-        SCALES_MS.into_iter().filter(|&interval| interval > scale_ms && interval.is_multiple_of(scale_ms));
-    multiples.find(|interval| !CROWDED_LABEL_INTERVALS_MS.contains(interval)).unwrap_or(scale_ms)
 }
 
 /// The threshold above which the time between two events is drawn as a wait, and a message as delayed. With a latency

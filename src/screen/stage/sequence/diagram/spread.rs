@@ -10,32 +10,15 @@
 //!                      00:31 attempt 2
 //! ```
 //!
-//! Some entries have a *second line*, such as `with key 25D8` below a charge. The second line is drawn in the next row
-//! of the same column. If that place is taken, a filler is inserted to hold the line.
-//!
-//! Every row records the agents' *activities*: what they are doing, such as waiting for a response. The stage draws a
-//! bar down the rows in which an agent waits. Inserted rows need the activities too, or the bar would have holes.
+//! Fillers also make room for an entry's second line, and for [`cards`], the boxes that show keys in large type.
 
+mod cards;
+
+use cards::{Cards, has_card};
 use retryscope_core::model::{SimDuration, Time};
-use retryscope_core::trace::Payload;
 
 use super::spacing::{Spacing, wait_threshold};
-use super::{AgentActivities, CARD_MARGIN, Diagram, Gap, Highlight, LayoutInput, Row, RowKind, SIGN_ROWS};
-
-struct Spreader {
-    spacing: Spacing,
-    /// Any longer time between two events is drawn as a wait.
-    wait_threshold: SimDuration,
-    rows: Vec<Row>,
-    /// The latest time in any row.
-    latest: Time,
-    /// The index of the first row of the latest *exchange*: an attempt, a lookup or a call of the model, with the
-    /// events that follow from it.
-    exchange_start: usize,
-    /// A *card* is a box with an idempotency key in large type. It lies on the arrow of its request, and covers
-    /// `CARD_MARGIN` rows above and below that arrow. This is the index of the first row below the latest card, if any.
-    below_card: Option<usize>,
-}
+use super::{AgentActivities, Diagram, Gap, LayoutInput, Row, RowKind};
 
 impl Diagram {
     /// Spreads a diagram that has only the rows of its events.
@@ -50,17 +33,13 @@ impl Diagram {
             wait_threshold: wait_threshold(input.trace),
             rows: vec![Row::empty(start, RowKind::Filler); spacing.margin],
             latest: start,
-            exchange_start: 0,
-            below_card: None,
+            cards: Cards::default(),
         };
 
-        // A card would hide the vertical line (the lane) of a slow message.
-        let has_cards = input.options.highlight == Highlight::LargeKeys && self.lanes.is_empty();
         for row in &self.rows {
             spreader.add_event_row(row);
-            let payload = self.message_in(row).map(|id| input.trace.message(id).payload);
-            if has_cards && matches!(payload, Some(Payload::Request { key: Some(_), .. })) {
-                spreader.make_room_for_card();
+            if has_card(self, row, input) {
+                spreader.cards.place_on_last_row(&mut spreader.rows);
             }
         }
         let rows = spreader.finish(self.end, self.activities_at_end);
@@ -73,7 +52,7 @@ impl Diagram {
         diagram
     }
 
-    /// `new_indices` has the new index of each old row.
+    /// Updates the ends of the lanes, the vertical lines of slow messages. `new_indices` has each old row's new index.
     pub(super) fn renumber_lane_rows(&mut self, new_indices: &[usize]) {
         for lane in &mut self.lanes {
             lane.departure_row = lane.departure_row.map(|row| new_indices[row]);
@@ -82,9 +61,21 @@ impl Diagram {
     }
 }
 
+struct Spreader {
+    spacing: Spacing,
+    /// Any longer time between two events is drawn as a wait.
+    wait_threshold: SimDuration,
+    rows: Vec<Row>,
+    /// The latest time in any row.
+    latest: Time,
+    cards: Cards,
+}
+
 impl Spreader {
-    /// Adds an event's row, after the wait or the blank rows that lead up to it. Those rows lie in the time
-    /// before the event, so they copy its `activities_before`.
+    /// Adds an event's row, after the wait or the blank rows that lead up to it.
+    ///
+    /// Those rows copy what the agents were doing before the event. Otherwise the bar that the stage draws beside a
+    /// waiting agent would have holes.
     fn add_event_row(&mut self, row: &Row) {
         // Before the first event, the only rows are those of the top margin.
         let is_first = self.rows.len() == self.spacing.margin;
@@ -105,9 +96,6 @@ impl Spreader {
         }
 
         self.push_row(row);
-        if row.gap == Gap::BeforeExchange {
-            self.exchange_start = self.rows.len() - 1;
-        }
         // A row can span some time: its request leaves at `at`, and arrives at `until`.
         self.latest = row.until;
     }
@@ -116,7 +104,7 @@ impl Spreader {
         self.add_wait_if_long(end, activities);
         self.fill_to_below_card(activities);
         let needs_second_line =
-            self.rows.last().is_some_and(|last| last.has_second_ledger_line || last.resent_arguments().is_some());
+            self.rows.last().is_some_and(|last| last.has_second_ledger_line || has_second_agent_line(last));
         if needs_second_line {
             self.add_filler(activities);
         }
@@ -128,7 +116,7 @@ impl Spreader {
         if until.since(self.latest) <= self.wait_threshold {
             return false;
         }
-        for row in self.spacing.rows_for_wait(self.latest, until) {
+        for row in self.spacing.scale.rows_for_wait(self.latest, until) {
             self.push_row(&Row { activities_before: activities, ..row });
         }
         self.latest = until;
@@ -139,58 +127,31 @@ impl Spreader {
         self.rows.push(Row { activities_before: activities, ..Row::empty(self.latest, RowKind::Filler) });
     }
 
-    /// Adds a row. If the row would collide with the second line of the entry above, a filler goes in between.
     fn push_row(&mut self, row: &Row) {
-        let has_agent_text = row.agent_cell.is_some() || row.can_show_wait_duration();
-        let is_taken = self.rows.last().is_some_and(|last| {
-            let collides_in_ledger = last.has_second_ledger_line && row.ledger.is_some();
-            // An attempt that resends saved arguments shows them on a second line.
-            let collides_in_agent = last.resent_arguments().is_some() && has_agent_text;
-            collides_in_ledger || collides_in_agent
-        });
-        if is_taken {
+        if self.rows.last().is_some_and(|above| collides_with_second_line(row, above)) {
             self.add_filler(row.activities_before);
         }
         self.rows.push(*row);
     }
 
-    /// Makes room for the card of the request in the last row, by moving the request's exchange down.
-    ///
-    /// No earlier arrow may cross the card. A large `=` or `≠` must also fit between this card and the previous card:
-    ///
-    /// ```text
-    ///    ┌──────┐
-    /// ───│ 25D8 │──▶   the previous request
-    ///    └──────┘
-    /// ◀─────────────   its response, which is the previous arrow
-    ///       ≠          `SIGN_ROWS` rows
-    ///    ┌──────┐      `earliest_card_top`
-    /// ───│ 77E0 │──▶   `earliest_request_row`
-    ///    └──────┘
-    /// ```
-    fn make_room_for_card(&mut self) {
-        let request_row = self.rows.len() - 1;
-        let below_previous_arrow =
-            self.rows[..request_row].iter().rposition(|row| row.arrow.is_some()).map_or(0, |index| index + 1);
-        let earliest_card_top = match self.below_card {
-            Some(below_card) => below_card.max(below_previous_arrow) + SIGN_ROWS,
-            None => below_previous_arrow,
-        };
-        let earliest_request_row = earliest_card_top + CARD_MARGIN;
-        let missing_rows = earliest_request_row.saturating_sub(request_row);
-
-        // The blank rows go above the whole exchange, and take the time of the row before them.
-        let start = self.exchange_start;
-        let at = if start == 0 { self.rows[0].at } else { self.rows[start - 1].until };
-        let filler = Row { activities_before: self.rows[start].activities_before, ..Row::empty(at, RowKind::Filler) };
-        self.rows.splice(start..start, vec![filler; missing_rows]);
-        self.below_card = Some(self.rows.len() + CARD_MARGIN);
-    }
-
     /// Adds the blank rows that the latest card still covers.
     fn fill_to_below_card(&mut self, activities: AgentActivities) {
-        while self.below_card.is_some_and(|below_card| self.rows.len() < below_card) {
+        while self.cards.reach_down_to(self.rows.len()) {
             self.add_filler(activities);
         }
     }
+}
+
+/// An entry's second line, such as `with key 25D8` below a charge, needs the same column of the next row.
+fn collides_with_second_line(row: &Row, above: &Row) -> bool {
+    // The middle row of a wait has no entry, but its Agent column can read `waits 30 s`.
+    let has_agent_text = row.agent_cell.is_some() || row.can_show_wait_duration();
+    let collides_in_agent = has_second_agent_line(above) && has_agent_text;
+    let collides_in_ledger = above.has_second_ledger_line && row.ledger.is_some();
+    collides_in_agent || collides_in_ledger
+}
+
+/// An attempt that resends saved arguments shows them on a second line.
+fn has_second_agent_line(row: &Row) -> bool {
+    row.resent_arguments().is_some()
 }

@@ -57,45 +57,41 @@ impl EffectValues {
         Self { appearance, list }
     }
 
-    /// Keeps only the arguments that the operation's first call can show in `columns`.
+    /// The values that fit in `columns`, with spaces between them.
     ///
-    /// All effects of an operation should list the same arguments, even if a retry has changed their lengths. For
-    /// example, if the first call's description does not fit, a duplicate omits its description too, however short.
-    pub(super) fn match_layout_of(&mut self, mut first_values: Self, columns: u16) {
-        // Prefer `Your parcel arrives today` alone to `Your parcel…` with another value beside it.
-        if first_values.fits_with_whole_main_value(columns) && self.fits_with_whole_main_value(columns) {
-            first_values.keep_main_value_whole();
+    /// An effect and its duplicate should list the same arguments, even if a retry has changed their lengths. So the
+    /// operation's `first_call` chooses both the arguments and the stage of the main value.
+    pub(super) fn text_laid_out_like(mut self, mut first_call: Self, columns: u16) -> String {
+        if first_call.fits_with_whole_main_value(columns) && self.fits_with_whole_main_value(columns) {
+            // Prefer `Your parcel arrives today` alone to `Your parcel…` with another value beside it.
+            first_call.keep_main_value_whole();
             self.keep_main_value_whole();
-        }
-
-        if first_values.main_value_and_amount_fit(columns) {
-            self.keep_values_shown_in(&first_values, columns);
+            self.drop_values_omitted_by(&first_call, columns);
+        } else if first_call.fits_with_abbreviated_main_value(columns) {
+            // If only the retry's main value is too long, it gets no stub. In 8 columns, a first call reads `acme $49`,
+            // and a retry for the customer `initech` reads `$49.00`.
+            self.drop_values_omitted_by(&first_call, columns);
         } else {
-            // Even the main value and the amount do not fit together.
             self.reduce_to_stub_and_amount(columns);
         }
-    }
-
-    /// The values in their longest forms that fit in `columns`, with spaces between them.
-    pub(super) fn text(&self, columns: u16) -> String {
         self.label().fit_to_width(columns).into_line().to_string()
     }
 
-    /// Removes each value that `first_values` has no room to show in `columns`.
-    fn keep_values_shown_in(&mut self, first_values: &Self, columns: u16) {
+    /// If the first call's description does not fit in `columns`, a duplicate omits its description too, however short.
+    fn drop_values_omitted_by(&mut self, first_call: &Self, columns: u16) {
         // Values are matched by position, which is impossible if a retry has added or removed an argument.
-        if self.list.len() != first_values.list.len() {
+        if self.list.len() != first_call.list.len() {
             return;
         }
-        for (index, is_shown) in first_values.label().shown_in(columns).into_iter().enumerate().rev() {
+        for (index, is_shown) in first_call.label().shown_in(columns).into_iter().enumerate().rev() {
             if !is_shown {
                 self.list.remove(index);
             }
         }
     }
 
-    /// Whether the main value and the amount both fit, in any of their forms. A missing value always fits.
-    pub(super) fn main_value_and_amount_fit(&self, columns: u16) -> bool {
+    /// Whether the main value and the amount both fit, in their shortest forms. A missing value always fits.
+    pub(super) fn fits_with_abbreviated_main_value(&self, columns: u16) -> bool {
         let is_shown = self.label().shown_in(columns);
         [self.amount_index(), self.main_value_index()].into_iter().flatten().all(|index| is_shown[index])
     }
@@ -104,7 +100,7 @@ impl EffectValues {
     pub(super) fn fits_with_whole_main_value(&self, columns: u16) -> bool {
         let mut values = self.clone();
         values.keep_main_value_whole();
-        values.main_value_and_amount_fit(columns)
+        values.fits_with_abbreviated_main_value(columns)
     }
 
     pub(super) fn amount(&self) -> Option<&EffectValue> {

@@ -10,20 +10,17 @@
 //! A *lane* is the vertical path of a message in flight. The *padding* is a blank column beside each border.
 
 mod arrival;
+mod event;
 mod lanes;
 
 use std::ops::Range;
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
-use retryscope_core::trace::Message;
 
-use super::words::AgentSide;
 use crate::stage::scene::Scene;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::arrows::VisibleLane;
-use crate::stage::sequence::diagram::{Arrow, Row};
-use crate::stage::sequence::label::Label;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::widgets::lines::{write_clipped, write_line};
@@ -102,57 +99,6 @@ impl Stage<'_> {
         }
     }
 
-    /// Draws a row's arrow and words. Returns `false` if there was nothing to draw, so that the row is still free.
-    fn draw_narrow_event(&self, frame: &mut Frame<'_>, areas: &RowAreas, row: &Row) -> bool {
-        let message = self.diagram.message_in(row).map(|id| self.scene.trace.message(id));
-        let goes_to_service = message.is_some_and(Message::is_outbound);
-        let lane = match row.arrow {
-            // The row is at the top or at the bottom of the message's lane.
-            Some(Arrow::Departure(lane) | Arrow::Landing(lane)) => Some(&self.diagram.lanes[lane]),
-            Some(Arrow::SingleRow(_)) | None => None,
-        };
-        let is_top_of_lane = matches!(row.arrow, Some(Arrow::Departure(_)));
-
-        match (message, lane) {
-            // │   ╰─────▶ ch_1 │   A request reaches the service, and the agent does nothing in this row.
-            (Some(message), _) if goes_to_service && !is_top_of_lane && row.agent_cell.is_none() => {
-                self.draw_arrow_to_ledger(frame, areas, row, message, lane);
-            }
-            // │   ┏━━━━━━━━━━━ │   A slow response leaves the service, and runs left to its lane.
-            (Some(_), Some(lane)) if !goes_to_service && is_top_of_lane => {
-                let (role, stroke) = self.lane_style(lane);
-                let lane_to_right_edge = self.narrow_lane_x(lane)..areas.without_padding.right();
-                self.draw_arrow_shaft(frame, areas, lane_to_right_edge, role, stroke);
-            }
-            // │     ch_1 (old) │   A ledger entry has no message. Here, it is an effect from before the run.
-            (None, _) if row.ledger.is_some() => {
-                self.draw_narrow_ledger_entry(frame, areas, row, areas.rightmost_lane_x);
-            }
-            // │ ●━┓ no key     │   The agent sends a message down a lane, or receives a message from a lane.
-            (_, Some(lane)) => {
-                let Some(side) = self.agent_side(row, message) else { return false };
-                let (role, stroke) = self.lane_style(lane);
-                // A request and its copies can leave together. The line then reaches the last of their lanes: `●─┬─┓`.
-                let end = if is_top_of_lane { self.rightmost_x_departing_with(lane) } else { self.narrow_lane_x(lane) };
-                self.draw_arrow_shaft(frame, areas, areas.without_padding.x..end, role, stroke);
-                self.draw_agent_side(frame, areas, side);
-            }
-            // │ ◷ timed out    │   Any other event of the agent has only a symbol and words.
-            (_, None) => {
-                let Some(side) = self.agent_side(row, message) else { return false };
-                self.draw_agent_side(frame, areas, side);
-            }
-        }
-        true
-    }
-
-    fn draw_agent_side(&self, frame: &mut Frame<'_>, areas: &RowAreas, side: AgentSide) {
-        let AgentSide { symbol, role, label } = if self.is_row_in_focus(areas.row_index) { side } else { side.faded() };
-        let style = self.scene.appearance.line_style(role);
-        write_clipped(frame, (areas.without_padding.x, areas.without_padding.y), symbol, SYMBOL_COLUMNS, style);
-        write_after_lanes(frame, areas.after_lanes, label.with_all_fields_optional());
-    }
-
     /// While an agent waits for a response, draws a vertical bar below its latest symbol.
     fn draw_awaiting_response_bar(&self, frame: &mut Frame<'_>, areas: &RowAreas) {
         let appearance = self.scene.appearance;
@@ -202,18 +148,5 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let area = Rect { x: columns.start, width: columns.end.saturating_sub(columns.start), ..areas.without_padding };
         fill(frame, area, appearance.line_symbol(stroke, LEFT | RIGHT), appearance.line_style(role));
-    }
-}
-
-/// Writes `label` with one blank column between the lanes and the words. An idempotency key on a coloured background
-/// brings its own leading space, so a label that starts with a key begins one column further left.
-fn write_after_lanes(frame: &mut Frame<'_>, after_lanes: Rect, label: Label) {
-    let with_blank_column = Rect { x: after_lanes.x - 1, width: after_lanes.width + 1, ..after_lanes };
-    let wider_line = label.clone().fit_to_width(with_blank_column.width).into_line();
-    let starts_with_space = wider_line.spans.first().is_some_and(|span| span.content.starts_with(' '));
-    if starts_with_space {
-        write_line(frame, with_blank_column, &wider_line);
-    } else {
-        write_line(frame, after_lanes, &label.fit_to_width(after_lanes.width).into_line());
     }
 }

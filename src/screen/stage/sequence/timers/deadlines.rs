@@ -16,7 +16,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::model::Time;
 
-use super::{DEADLINE_LABEL, WAIT_ROLE};
+use super::WAIT_ROLE;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::diagram::{Row, Wait};
 use crate::theme::symbols::{DOWN, Stroke, UP};
@@ -59,7 +59,7 @@ impl Stage<'_> {
 
             let label = self
                 .label_with_agent_name(agent)
-                .with_required(WAIT_ROLE, self.forms_with_glyph(Glyph::TimedOut, [DEADLINE_LABEL]));
+                .with_required(WAIT_ROLE, self.forms_with_glyph(Glyph::TimedOut, ["timeout"]));
             let line = self.row_area(self.columns.agent_text(), deadline_row);
             write_line(frame, line, &label.fit_to_width(line.width).into_line());
             deadline_rows.push(deadline_row);
@@ -82,8 +82,13 @@ impl Stage<'_> {
         let first_index = self.present_row + 1 - rows_waited;
 
         // A distant deadline could need far more rows than the screen has, so stop after one screenful.
-        let rows =
-            self.diagram.spacing.rows_for_wait(started_at, deadline).take(self.row_indices_in_view().len()).collect();
+        let rows = self
+            .diagram
+            .spacing
+            .scale
+            .rows_for_wait(started_at, deadline)
+            .take(self.row_indices_in_view().len())
+            .collect();
         ProjectedWait { first_index, rows }
     }
 

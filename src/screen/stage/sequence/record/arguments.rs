@@ -1,0 +1,84 @@
+//! Fits the saved arguments of a pinned key's record into one row of its box.
+//!
+//! ```text
+//! ┃ acme  $49  "March invoice" ┃
+//! ```
+//!
+//! The *wording*, here "March invoice", is the argument that the model changes on a retry. It comes last, and is the
+//! only one that is always drawn. Each argument has alternative texts, or *forms*, listed longest first.
+
+use retryscope_core::internal::DisplayedArgument;
+use retryscope_core::model::task::Args;
+use retryscope_core::model::text::width;
+use retryscope_core::model::{AgentId, ArgsId};
+
+use super::BOX_COLUMNS_MAX;
+use crate::stage::sequence::Stage;
+use crate::stage::sequence::diagram::ModelCall;
+use crate::stage::sequence::label::{FieldRank, Label, argument_forms};
+use crate::theme::StyleRole;
+use crate::widgets::lines::first_fitting;
+
+/// The columns of both sides of the box, with their padding.
+const BOX_SIDES_COLUMNS: usize = 4;
+
+impl Stage<'_> {
+    pub(in crate::stage::sequence) fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
+        let trace = self.scene.trace;
+        let saved = trace.args(args);
+        let wording_forms = self.quoted_wording_forms(agent, ModelCall { attempt: 1, args });
+
+        let mut other_arguments = DisplayedArgument::all_for(trace.task_of(agent).effect(), saved);
+        if let Some(wording) = wording_forms.first() {
+            other_arguments.retain(|argument| !looks_like_wording(&argument.value, wording));
+        }
+
+        let mut label = self.empty_label();
+        let mut first_argument_columns = 0;
+        for (index, argument) in other_arguments.iter().enumerate() {
+            let forms = self.saved_argument_forms(argument, saved);
+            if index == 0
+                && let Some(shortest) = forms.last()
+            {
+                first_argument_columns = width(shortest) + " ".len();
+            }
+            label = label.with_optional(FieldRank::High, StyleRole::Text, forms);
+        }
+
+        // Given all the forms, a label would shorten the wording to make room for every other argument. Only the first
+        // argument, here `acme`, is worth that, so the label gets a single form.
+        match self.fitted_wording(&wording_forms, first_argument_columns) {
+            Some(wording) => label.with_required(StyleRole::RECORD, [wording]),
+            None => label,
+        }
+    }
+
+    /// The usual forms of an argument, and also `$49` for `$49.00`.
+    fn saved_argument_forms(&self, argument: &DisplayedArgument, saved: &Args) -> Vec<String> {
+        let mut forms = argument_forms(self.scene.appearance, argument);
+        if saved.amount_cents().is_some()
+            && let Some(without_cents) = argument.value.strip_suffix(".00")
+        {
+            forms.push(without_cents.to_owned());
+        }
+        forms
+    }
+
+    /// The longest form that leaves `reserved_columns` of the box free. Failing that, the longest form that fits in the
+    /// box at all, and failing that, the shortest form.
+    fn fitted_wording<'f>(&self, forms: &'f [String], reserved_columns: usize) -> Option<&'f String> {
+        let box_columns = self.columns.agent_text().width.min(BOX_COLUMNS_MAX);
+        let inner_columns = usize::from(box_columns).saturating_sub(BOX_SIDES_COLUMNS);
+        let beside_reserved = forms.iter().find(|form| width(form) + reserved_columns <= inner_columns);
+        let alone = first_fitting(forms, inner_columns);
+        beside_reserved.or(alone).or(forms.last())
+    }
+}
+
+/// Whether either text starts with the other, apart from quotes. A prefix is enough, because the wording may have been
+/// cut with `…`, and the value with `...`. As a result, the value `acme` also looks like the wording "acme invoice".
+fn looks_like_wording(value: &str, wording: &str) -> bool {
+    let wording = wording.trim_matches(['"', '…']);
+    let value = value.trim_matches('"');
+    !wording.is_empty() && (value.starts_with(wording) || wording.starts_with(value.trim_end_matches("...")))
+}
