@@ -1,14 +1,14 @@
 //! A tool or a service has responded in free text. Did the call succeed, fail, or end *ambiguously*, so that it may
 //! have succeeded unseen? The words can mislead, because a successful call may return data about some other timeout.
 //!
-//! The first row that fits decides:
+//! A text's *opening* is up to four words before any colon. The first row that fits decides:
 //!
 //! | The text | For example | Result |
 //! |---|---|---|
-//! | Has a word such as "error", "failed" or "declined" among its first four | "Card declined" | That error |
+//! | Opens with a word such as "error", "failed" or "declined" | "Card declined" | That error |
 //! | Names a technical failure of the call | "Payment API timed out" | That error, but a timeout is a *guess* |
 //! | Says that the work goes on | "Still processing" | `StillRunning` |
-//! | Has a word such as "created", "sent" or "OK" among its first four | "Order placed" | `Confirmed` |
+//! | Opens with a word such as "created", "sent" or "placed" | "Order placed" | `Confirmed` |
 //!
 //! After an ambiguous error, the guard blocks a retry. If the error is only a guess, the guard normally just warns.
 
@@ -34,6 +34,7 @@ fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
     }
 
     let lines = cleaned_lines(text, context);
+    // "Created error report" is a `Confirmation`, because "created" comes first in the same clause.
     let first_words = opening(&lines.first);
     if first_words == Opening::Error {
         let classification = Classification::from(error::classify(text, context));

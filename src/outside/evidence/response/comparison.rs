@@ -70,6 +70,10 @@ impl Response {
         self.id_change(other) == IdChange::Unchanged
     }
 
+    pub(crate) fn differs_only_in_further_id(&self, other: &Self) -> bool {
+        matches!(self.id_change(other), IdChange::Tracing | IdChange::Secondary)
+    }
+
     pub(crate) fn suggests_second_object(&self, other: &Self) -> bool {
         self.id_change(other) == IdChange::Secondary
     }

@@ -6,7 +6,7 @@
 //! |---|---|---|
 //! | `city` | `None` | Only what would be masked in any text |
 //! | `stripe_key` | `IfGenerated` | Also a value like `x9Qf27LmZ0pW4b`, but not `payment-processor` |
-//! | `password` | `Always` | Any value |
+//! | `password` | `Always` | Also an ordinary word or a number |
 //!
 //! If several rules apply, `max` picks the strictest.
 
