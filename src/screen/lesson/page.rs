@@ -83,7 +83,7 @@ pub(crate) fn text_while_playing(
         StopProgress::Waiting => headline::add(&mut text, appearance, sentence, columns),
         StopProgress::Passed => headline::add_past(&mut text, appearance, sentence, columns),
     }
-    text.add_space();
+    text.add_optional_space();
     add_stepped_caption(&mut text, input, scene, columns);
     Some(text)
 }
@@ -111,7 +111,7 @@ pub(crate) fn add_headline(text: &mut TextBlock, input: &PageInput<'_>, columns:
         None => return false,
     };
     headline::add(text, input.view.appearance, words, columns);
-    text.add_space();
+    text.add_optional_space();
     true
 }
 
@@ -151,7 +151,7 @@ pub(super) fn add_score_and_links(text: &mut TextBlock, input: &PageInput<'_>, c
     }
     text.add(SectionPriority::Required, score_lines(input.view.appearance, lesson, columns));
     text.add(SectionPriority::Required, handout_notice(input, columns));
-    text.add_space();
+    text.add_optional_space();
 
     for Link { key, label, .. } in lesson.links() {
         let Some(binding) = keys::binding_of_key(Context::Lesson, key) else { continue };

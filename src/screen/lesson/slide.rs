@@ -140,12 +140,12 @@ fn draw_narration(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, figu
         return area;
     }
     let mut text = TextBlock::for_screen(frame.area().height);
-    text.add_space();
+    text.add_optional_space();
     if input.lesson.is_on_recipe() || input.lesson.narration().is_empty() {
         page::add_headline(&mut text, input, width_inside_margins(area));
     } else {
         page::add_narration(&mut text, input, width_inside_margins(area));
-        text.add_space();
+        text.add_optional_space();
     }
     text.fit_to_height(area.height.saturating_sub(figure_rows));
     draw_at_top(frame, area, &text)

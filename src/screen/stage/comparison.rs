@@ -54,7 +54,7 @@ pub(crate) fn draw_text(
     };
 
     let mut text = TextBlock::default();
-    text.add_space();
+    text.add_optional_space();
     text.add(SectionPriority::Required, headline_and_sentence(input.appearance, headline, &wordings, columns));
     text.add(SectionPriority::Required, circumstances::line(input, "In each run,", columns));
     text.add(SectionPriority::Required, remarks);

@@ -70,7 +70,7 @@ impl Response {
         self.id_change(other) == IdChange::Unchanged
     }
 
-    pub(crate) fn differs_only_in_further_id(&self, other: &Self) -> bool {
+    pub(crate) fn differs_only_in_secondary_id(&self, other: &Self) -> bool {
         matches!(self.id_change(other), IdChange::Tracing | IdChange::Secondary)
     }
 

@@ -80,7 +80,7 @@ fn add_question_and_options(text: &mut TextBlock, input: &PageInput<'_>, questio
     let single_users_answer = lesson.poll().picked;
     let selected = if lesson.has_voting_audience() { highlighted_option } else { single_users_answer };
     headline::add(text, appearance, &question.ask, columns);
-    text.add_space();
+    text.add_optional_space();
     for (index, option) in question.options.iter().enumerate() {
         let is_selected = selected == Some(index);
         let row = LineBuilder::list_row(appearance, is_selected);
@@ -129,7 +129,7 @@ pub(super) fn add_answer(text: &mut TextBlock, input: &PageInput<'_>, question: 
     }
 
     if !has_headline {
-        text.add_space();
+        text.add_optional_space();
         add_narration(text, input, columns);
     }
 }

@@ -41,7 +41,7 @@ pub(crate) fn score_lines(appearance: Appearance, lesson: &LessonState, columns:
 pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
-    text.add_space();
+    text.add_optional_space();
     match BeforeAndAfter::of_page(input) {
         Some(comparison) => comparison.add_to(text, appearance, columns),
         None => add_topics(text, appearance, lesson, columns),

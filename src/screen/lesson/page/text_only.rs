@@ -49,11 +49,11 @@ fn lay_out_text(screen: Rect, input: &PageInput<'_>) -> (TextBlock, Rect) {
 fn add_question(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let beat = input.lesson.beat();
     let sentences = &beat.say;
-    text.add_space();
+    text.add_optional_space();
     for (index, sentence) in sentences.iter().enumerate() {
         let role = if index + 1 == sentences.len() { StyleRole::Title } else { StyleRole::Text };
         text.add(SectionPriority::Required, wrap_prose(input.view.appearance, role, sentence, columns));
-        text.add_space();
+        text.add_optional_space();
     }
     if let Some(question) = &beat.question {
         question::add_without_picture(text, input, question, columns);

@@ -51,7 +51,7 @@ pub(super) fn draw(
     let mut title_text = TextBlock::default();
     if let Some(title) = title {
         title_text.add(SectionPriority::Required, wrap_prose(appearance, StyleRole::Text, title, columns));
-        title_text.add_space();
+        title_text.add_optional_space();
     }
     let mut footer_text = TextBlock::default();
     for sentence in input.lesson.narration() {
@@ -66,7 +66,7 @@ pub(super) fn draw(
     let spare_rows = chart_rows.saturating_sub(bar_count * (LABEL_ROWS + font.height));
     let blank_rows = BlankRows::within(spare_rows, bar_count, font);
 
-    // The blank row from `add_space` is optional. `fit_to_height` keeps it only if `below_title` allows a row for it.
+    // The blank row from `add_optional_space` is optional. `fit_to_height` keeps it only if `below_title` allows a row for it.
     title_text.fit_to_height(capped_u16(title_text.required_rows()) + blank_rows.below_title);
     write_all(frame, area, title_text.lines());
 

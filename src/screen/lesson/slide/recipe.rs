@@ -58,10 +58,10 @@ pub(super) fn draw(
     let steps = step_lines(appearance, steps, columns);
 
     let mut headline = TextBlock::for_screen(frame.area().height);
-    headline.add_space();
+    headline.add_optional_space();
     page::add_headline(&mut headline, input, columns);
     let mut sentences = TextBlock::default();
-    sentences.add_space();
+    sentences.add_optional_space();
     page::add_sentences(&mut sentences, input, input.lesson.narration(), StyleRole::Text, columns);
 
     let step_rows: usize = steps.iter().map(Vec::len).sum();

@@ -119,12 +119,12 @@ fn text_block(input: &PageInput<'_>, title: Option<&str>, link: Option<&str>, co
     );
     for (index, paragraph) in input.lesson.narration().iter().enumerate() {
         if index > 0 || title.is_some() {
-            text.add_space();
+            text.add_optional_space();
         }
         text.add(SectionPriority::Required, wrap_prose(appearance, StyleRole::Title, paragraph, columns));
     }
     if let Some(link) = link {
-        text.add_space();
+        text.add_optional_space();
         text.add(SectionPriority::Required, link_lines(appearance, link, columns));
     }
     text

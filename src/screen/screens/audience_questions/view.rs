@@ -33,9 +33,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
     let body = geometry::centered_columns(body, COLUMNS);
 
     let mut heading = TextBlock::for_screen(area.height);
-    heading.add_space();
+    heading.add_optional_space();
     headline::add(&mut heading, appearance, lesson.advanced_heading(), width_inside_margins(body));
-    heading.add_space();
+    heading.add_optional_space();
     // Leave one row for each chapter's title.
     heading.fit_to_height(body.height.saturating_sub(capped_u16(chapters.len())));
     let body = write_paragraph(frame, body, &heading.lines().cloned().collect::<Vec<_>>());

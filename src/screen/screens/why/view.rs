@@ -92,12 +92,12 @@ fn build_text(
 ) -> TextBlock {
     let appearance = scene.appearance;
     let mut text = TextBlock::default();
-    text.add_space();
+    text.add_optional_space();
     text.add(SectionPriority::Required, notices);
 
     if explanation.causes.is_empty() {
         text.add(SectionPriority::Required, headline::lines(appearance, &explanation.headline, columns));
-        text.add_space();
+        text.add_optional_space();
         // A caveat is a problem that the number of charges does not show, such as a request that is still in flight.
         // If the run has a caveat, `explanation.detail` describes it.
         if scene.caveat().is_some() {
@@ -105,14 +105,14 @@ fn build_text(
         }
     } else {
         text.add(SectionPriority::Required, headline::lines(appearance, &question(scene, why), columns));
-        text.add_space();
+        text.add_optional_space();
         add_causes(&mut text, appearance, explanation, why, columns);
     }
 
     if let Some(fix) = why.fix_parts() {
         add_fix(&mut text, appearance, fix, columns);
     }
-    text.add_space();
+    text.add_optional_space();
     text
 }
 

@@ -42,7 +42,7 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, width: usize) {
     let grid = input.view.grid;
     if pinned_key_if_sole_survivor(grid).is_some() {
         headline::add(text, appearance, ONLY_THE_PINNED_KEY, width);
-        text.add_space();
+        text.add_optional_space();
         add_totals(text, input, width);
     } else {
         headline::add(text, appearance, &totals_sentence(input, width.saturating_sub(HEADLINE_MARGINS)), width);

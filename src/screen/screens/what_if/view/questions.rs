@@ -95,11 +95,11 @@ fn draw_answer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, questio
     input.announce_to_screen_reader(AnnouncementTopic::Result, &questions.reason);
 
     let mut text = TextBlock::default();
-    text.add_space();
+    text.add_optional_space();
     text.add(SectionPriority::Required, circumstances::line(input, "In both runs,", columns));
     text.add(SectionPriority::Required, headline_lines);
     text.add(SectionPriority::Required, reason_lines(input.appearance, &questions.reason, area));
-    text.add_space();
+    text.add_optional_space();
 
     // `fit_to_height` always keeps the required lines, so a budget of 0 drops only the blank rows.
     let row_budget = if is_phone { 0 } else { area.height.saturating_sub(PICTURE_ROWS) };

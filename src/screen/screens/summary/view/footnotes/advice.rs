@@ -34,7 +34,7 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, s
     } else if let Some(hashed_versus_pinned) = rewording::line(input, columns) {
         // The usual case, as in the example at the top of this file.
         text.add(SectionPriority::Required, [hashed_versus_pinned]);
-        text.add_space();
+        text.add_optional_space();
         let closing = best_fit(appearance, &CLOSING, columns);
         text.add(SectionPriority::Required, [Line::styled(closing, appearance.style(StyleRole::Good))]);
         add_next_step(text, input, columns, screen_rows);
