@@ -19,8 +19,8 @@
 //! | `Answers` | The service has to change too. | The stopgap | No |
 //! | `None` | No remedy was found. | The stopgap | No |
 
-use super::Answer;
 use super::spec::SpecAdvice;
+use super::{Answer, without_fault};
 use crate::model::Scenario;
 use crate::search::fix::{Fix, SweepResult};
 
@@ -61,6 +61,11 @@ pub enum Remedy {
 }
 
 impl Advice {
+    /// Only the verdict on the scenario's client and service.
+    pub(super) fn without_fix(scenario: &Scenario, outcomes: SweepResult) -> Self {
+        Self { scenario: without_fault(scenario), now: outcomes, mend: Remedy::Unneeded, meanwhile: None }
+    }
+
     /// Whether the task can complete, and no run ends in a duplicate, a false success or a false failure.
     pub const fn is_safe(&self) -> bool {
         self.now.passes()
@@ -106,6 +111,11 @@ impl Advice {
             // No safe replacement is on offer, so the user is safe only if the current policy already is.
             Remedy::Unneeded | Remedy::None => self.is_safe(),
         }
+    }
+
+    /// Whether there is a remedy or a stopgap. False if the policy is safe, or if no fix has been sought.
+    pub(super) const fn proposes_changes(&self) -> bool {
+        !matches!(self.mend, Remedy::Unneeded)
     }
 
     pub(super) const fn found_no_remedy(&self) -> bool {

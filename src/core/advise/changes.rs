@@ -33,34 +33,38 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
         has_key_instruction |= question.id.as_str() == CLIENT_KEY;
     }
 
-    // Build the strategy that the user would have after following the instructions so far. Each remaining difference
-    // from the fix needs another instruction. If the new answers alone give an invalid scenario, count none as covered.
-    let mut covered_by_instructions = match with_answers_applied(scenario, &new_answers) {
+    // This is the strategy that the user would have after following the instructions so far. Each remaining difference
+    // from the fix needs another instruction.
+    let mut strategy_so_far = match with_answers_applied(scenario, &new_answers) {
         Ok(with_new_answers) => with_new_answers.strategy,
-        Err(_) => scenario.strategy.clone(),
+        Err(_invalid_scenario) => scenario.strategy.clone(),
     };
 
-    // To stop a retry from changing its arguments, the user has to pin the key.
-    let stops_changing_arguments = covered_by_instructions.drift.is_some() && fix.strategy.drift.is_none();
-    if stops_changing_arguments && fix.strategy.key == KeyPolicy::PerIntent {
+    // A pinned key resends the first arguments, so the instruction to pin it also ends a drift.
+    let fix_removes_drift = strategy_so_far.drift.is_some() && fix.strategy.drift.is_none();
+    if fix_removes_drift && stands_for_pinned_key(&fix.strategy) {
         if !has_key_instruction {
             instructions.insert(0, pin_the_key());
         }
-        // Mark this change as covered, so that `habit_changes` does not repeat it.
-        covered_by_instructions.drift = None;
+        strategy_so_far.drift = None;
     }
 
-    if covered_by_instructions.transport != fix.strategy.transport {
+    if strategy_so_far.transport != fix.strategy.transport {
         let sdk_instruction = match fix.strategy.transport {
             Some(_) => "Make SDK and proxy retries send the same key",
             None => "Turn off SDK and proxy retries",
         };
         instructions.push(sdk_instruction.to_owned());
-        covered_by_instructions.transport.clone_from(&fix.strategy.transport);
+        strategy_so_far.transport.clone_from(&fix.strategy.transport);
     }
 
-    instructions.extend(habit_changes(scenario, &covered_by_instructions, &fix.strategy));
+    instructions.extend(habit_changes(scenario, &strategy_so_far, &fix.strategy));
     instructions
+}
+
+/// A `Strategy` cannot express a pinned key. So if a fix has one key for all attempts, the user is told to pin it.
+fn stands_for_pinned_key(fixed_strategy: &Strategy) -> bool {
+    fixed_strategy.key == KeyPolicy::PerIntent
 }
 
 fn pin_the_key() -> String {
@@ -72,7 +76,7 @@ fn instruction(question: &Question, before: &Scenario, after: &Scenario) -> Stri
     let strategy = &after.strategy;
     let effect = after.task.effect();
     match (question.id.as_str(), strategy.verify) {
-        (CLIENT_KEY, _) if strategy.key == KeyPolicy::PerIntent => pin_the_key(),
+        (CLIENT_KEY, _) if stands_for_pinned_key(strategy) => pin_the_key(),
         (ATTEMPTS, _) if strategy.on_exhausted == OnExhausted::Escalate => match strategy.max_attempts.get() {
             1 => "Do not retry. If the outcome is unknown, say so and let a person decide".to_owned(),
             attempts => format!("After {}, report unknown and let a person decide", counted(attempts, "attempt")),

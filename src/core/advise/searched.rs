@@ -18,11 +18,6 @@ pub(super) fn searched_spec(spec: &RunSpec) -> RunSpec {
     })
 }
 
-/// The searched run, with the fault that the user's file states put back.
-pub(super) fn searched_spec_with_stated_fault(spec: &RunSpec) -> RunSpec {
-    searched_spec(spec).with_fault(spec.base_scenario().fault.clone())
-}
-
 /// The user's client and service, without the stated fault or the outcome that the file expects.
 pub fn without_fault_or_expectations(spec: &RunSpec) -> RunSpec {
     spec.edited(|parts| parts.base_scenario = scenario_without_fault_or_expectations(&parts.base_scenario))

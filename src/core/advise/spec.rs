@@ -2,6 +2,11 @@
 //!
 //! For example, [`SpecAdvice::judge`] runs the safety check, and finds that a naive retry charges twice after a lost
 //! response. [`SpecAdvice::with_fix`] then pins the client's key, and runs the check again.
+//!
+//! The check works on the *searched* spec, which is a copy of the user's run with two changes:
+//!
+//! - It has no fault or expected outcome, because the check injects faults of its own.
+//! - A service with no lock and no processing time takes 2 s, so that two requests can overlap.
 
 mod runs;
 mod stated_fault;
@@ -9,9 +14,9 @@ mod stated_fault;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use super::searched::searched_spec;
 pub use super::searched::without_fault_or_expectations;
-use super::searched::{searched_spec, searched_spec_with_stated_fault};
-use super::{Advice, Remedy, bounds, recipe, without_fault};
+use super::{Advice, bounds, recipe};
 use crate::model::spec::{HasSpec, RunSpec};
 use crate::recipe::fix::Changes;
 use crate::search::Bounds;
@@ -46,14 +51,14 @@ impl SpecAdvice {
 
     /// Like [`Self::judge`]. It adds each simulated run to `progress`.
     pub fn judge_with_progress(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Self {
-        // The check injects its own faults, so it searches a copy of the run without the fault that the user's file
-        // states. That fault is simulated afterwards.
-        let mut outcomes = sweep::check(&searched_spec(spec), &bounds(spec.settings()), stop, progress);
-        add_failure_under_stated_fault(&mut outcomes, &searched_spec_with_stated_fault(spec));
+        let searched = searched_spec(spec);
+        let mut outcomes = sweep::check(&searched, &bounds(spec.settings()), stop, progress);
 
-        let scenario = without_fault(&spec.to_scenario());
-        // `Unneeded` is a placeholder here. If the policy is unsafe, `with_fix` replaces it.
-        Self::new(spec.clone(), Advice { scenario, now: outcomes, mend: Remedy::Unneeded, meanwhile: None })
+        // The policy must also survive the fault that the user's file states.
+        let stated_fault = spec.base_scenario().fault.clone();
+        add_failure_under_stated_fault(&mut outcomes, &searched.with_fault(stated_fault));
+
+        Self::new(spec.clone(), Advice::without_fix(&spec.to_scenario(), outcomes))
     }
 
     /// Judges the policy, and looks for a fix if it is unsafe. If `stop` is raised, the result is incomplete.
@@ -93,12 +98,7 @@ impl SpecAdvice {
 
     /// What has to change. `None` if the policy is safe, or if [`Self::with_fix`] has not run.
     pub fn changes(&self) -> Option<Changes> {
-        self.has_tried_fix().then(|| Changes::to_pass_safety_check(&self.spec))
-    }
-
-    /// Whether [`Self::with_fix`] has worked out and tested a fix. It does so only for an unsafe policy.
-    const fn has_tried_fix(&self) -> bool {
-        !matches!(self.results.mend, Remedy::Unneeded)
+        self.results.proposes_changes().then(|| Changes::to_pass_safety_check(&self.spec))
     }
 
     /// Simulates the failure that [`Self::judge`] kept as its example, either from the check or under the file's own
@@ -116,7 +116,7 @@ impl SpecAdvice {
         // looks only for harm, so ask the extra runs about that case.
         let example_failure =
             self.simulate_example_failure().or_else(|| extra_runs.failure_if_always_rejected(forbidden));
-        extra_runs.judge_assumptions(&searched_spec_with_stated_fault(&self.spec), forbidden, example_failure.as_ref())
+        extra_runs.judge_assumptions(&self.searched_spec_with_stated_fault(), forbidden, example_failure.as_ref())
     }
 
     pub(super) fn searched_spec(&self) -> RunSpec {
@@ -124,7 +124,7 @@ impl SpecAdvice {
     }
 
     pub(super) fn searched_spec_with_stated_fault(&self) -> RunSpec {
-        searched_spec_with_stated_fault(&self.spec)
+        self.searched_spec().with_fault(self.spec.base_scenario().fault.clone())
     }
 
     pub(super) const fn current_policy_results(&self) -> &SweepResult {

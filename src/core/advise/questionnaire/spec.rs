@@ -3,7 +3,7 @@
 //! An answer is a JSON merge patch of a scenario file, such as `{"contract": {"retention": "24h"}}`. A `RunSpec` is a
 //! `Scenario` with two additions, and each needs special care here:
 //!
-//! - A pinned or hashed key is not in the base scenario, so its answer is looked up separately.
+//! - The base scenario shows both a pinned and a hashed key as `per-intent`, so their answers are looked up separately.
 //! - A circumstance overrides fields. So it is first *inlined*: `key-expires` becomes a `retention` of 20 s.
 
 use serde_json::{Value, json};
@@ -67,17 +67,9 @@ fn pinned_or_hashed_answer(question: &Question, run: &RunSpec) -> Option<usize> 
 pub fn spec_with_answers(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json::Errors> {
     // Unless it is inlined, a circumstance such as `keys-ignored` would override the answer.
     let inlined = run.with_circumstances_inlined();
-    let mut document = inlined.to_expanded_json();
-    for answer in answers {
-        if let Some(key) = answer.client_key() {
-            remove_previous_key_settings(&mut document, key);
-        }
-        merge(&mut document, &answer.set);
-    }
-
-    // The document is generated, so its line numbers would not help.
-    let mut changed = RunSpec::from_json(&document.to_string()).map_err(json::Errors::without_lines)?;
+    let mut changed = with_patches(&inlined, answers)?;
     if answers.is_empty() || is_same_spec(&changed, &inlined) {
+        // Nothing has changed, so keep the user's circumstances and names.
         return Ok(run.clone());
     }
 
@@ -89,13 +81,38 @@ pub fn spec_with_answers(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, 
     Ok(with_updated_names(&changed, &inlined))
 }
 
+/// Writes the run as JSON, applies each answer's patch, and reads the result back.
+fn with_patches(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json::Errors> {
+    let mut document = run.to_expanded_json();
+    for answer in answers {
+        if let Some(key) = answer.client_key() {
+            remove_previous_key_settings(&mut document, key);
+        }
+        merge(&mut document, &answer.set);
+    }
+
+    // The document is generated, so its line numbers would not help.
+    RunSpec::from_json(&document.to_string()).map_err(json::Errors::without_lines)
+}
+
+fn remove_previous_key_settings(document: &mut Value, new_key: &str) {
+    // The answer `hashed` comes with a drift that stands for a reworded retry: the description changes on attempt 2.
+    // Remove that drift along with the previous key. Any other drift is the user's own, and stays.
+    if document["strategy"]["drift"] == json!(rewording::drift_of_hashed_answer()) {
+        merge(document, &json!({ "strategy": { "drift": null } }));
+    }
+    // Only a pinned key has these options.
+    if new_key != "pinned" {
+        merge(document, &json!({ "strategy": { "keyLifetime": null, "material": null } }));
+    }
+}
+
 /// A strategy or a contract that has changed must not keep the name of its old preset.
 fn with_updated_names(changed: &RunSpec, original: &RunSpec) -> RunSpec {
     let is_hashed = *changed.key_source() == KeySource::Hashed;
     changed.edited(|parts| {
         let scenario = &mut parts.base_scenario;
-        // The base scenario shows hashed and pinned keys as `per-intent`, so either could match the preset
-        // `pinned-intent-key`. That name suits a pinned key, but not a hashed one.
+        // A hashed key appears here as `per-intent`, so it could wrongly match the preset `pinned-intent-key`.
         scenario.strategy.name = if is_hashed {
             Text::new(CUSTOM_CLIENT_NAME)
         } else {
@@ -106,17 +123,6 @@ fn with_updated_names(changed: &RunSpec, original: &RunSpec) -> RunSpec {
             scenario.contract.source = None;
         }
     })
-}
-
-fn remove_previous_key_settings(document: &mut Value, new_key: &str) {
-    // The answer `hashed` adds a drift. Any other drift is the user's own, and stays.
-    if document["strategy"]["drift"] == json!(rewording::drift_of_hashed_answer()) {
-        merge(document, &json!({ "strategy": { "drift": null } }));
-    }
-    // Only a pinned key has these options.
-    if new_key != "pinned" {
-        merge(document, &json!({ "strategy": { "keyLifetime": null, "material": null } }));
-    }
 }
 
 /// Whether two runs are equal apart from names.

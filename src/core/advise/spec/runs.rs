@@ -2,9 +2,6 @@
 //!
 //! For a naive retry, the *example* is a run that charges twice after a lost response. The *recommended* run has the
 //! fixed client, which pins its key.
-//!
-//! The safety check gives a service 2 s of work if it has no lock and no processing time, so that requests can overlap.
-//! The counterexample and the recommended run come from the check, so they keep those 2 s.
 
 use super::SpecAdvice;
 use crate::advise::searched::without_fault_or_expectations;
@@ -22,17 +19,23 @@ impl SpecAdvice {
         self.counterexample().unwrap_or(faultless)
     }
 
-    /// A run in which the current policy does harm, if there is one. It is named after its strategy and its service.
+    /// The check's run in which the current policy does harm, if any. It is named after its strategy and service.
     pub fn counterexample(&self) -> Option<RunSpec> {
         let Scenario { strategy, contract, .. } = self.spec.base_scenario();
         let name = Text::new(&format!("{} under {}", strategy.name, contract.name));
         Some(self.simulate_example_failure()?.spec().edited(|parts| parts.base_scenario.name = name))
     }
 
-    /// The run to save for CI: the fixed client, or else the current policy.
+    /// The run to save for CI: the fixed client, or the current policy if that is safe or no fix has been sought.
+    ///
+    /// Either is saved as the safety check ran it. So a service with no lock and no processing time keeps the 2 s of
+    /// work that the check gave it to let requests overlap.
     pub fn recommended_spec(&self) -> RunSpec {
-        let policy =
-            if self.has_tried_fix() { recipe::spec_with_fixed_client(&self.spec) } else { self.searched_spec() };
+        let policy = if self.results.proposes_changes() {
+            recipe::spec_with_fixed_client(&self.spec)
+        } else {
+            self.searched_spec()
+        };
         if self.results.is_recommendation_safe() {
             // A safe policy needs no saved fault, because CI injects the faults with `retryscope explore`.
             return policy;
@@ -52,7 +55,11 @@ impl SpecAdvice {
         let recommended = without_fault_or_expectations(&self.recommended_spec());
         // A fixed client relies on a record, which a `Scenario` lacks. `closest_scenario` imitates the record by giving
         // every retry the first arguments.
-        if self.has_tried_fix() { released::closest_scenario(&recommended) } else { recommended.to_scenario() }
+        if self.results.proposes_changes() {
+            released::closest_scenario(&recommended)
+        } else {
+            recommended.to_scenario()
+        }
     }
 }
 

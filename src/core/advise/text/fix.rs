@@ -72,14 +72,18 @@ impl SpecAdvice {
         let bounds = bounds(fixed_client.settings());
         let extra_runs = ExtraRuns::of_spec(fixed_client, &bounds);
 
-        // The user's scenario file may state a fault of its own, such as an outage. Simulate that fault separately. If
-        // the fixed client survives it, do not list it as untested.
-        let original_run = self.spec();
-        let survives_stated_fault = changes.fixed_client_survives(original_run);
-        let stated_fault = if survives_stated_fault { StatedFault::Covered } else { StatedFault::NotCovered };
+        // The user's file may state a fault that the check never tries, such as an outage. Simulate it separately.
+        let stated_fault = if changes.fixed_client_survives(self.spec()) {
+            // "Not tested: …, outages beyond the file's own, …"
+            StatedFault::Covered
+        } else {
+            // "Not tested: …, outages (`retryscope check` runs the file's own), …"
+            StatedFault::NotCovered
+        };
 
-        let client_with_fault = fixed_client.with_fault(original_run.base_scenario().fault.clone());
-        let untested = coverage::untested_given_stated_fault(stated_fault, &client_with_fault, &bounds, &extra_runs);
+        // `fixed_client` lacks the file's fault. Put it back, so that the list knows which entry to word in this way.
+        let with_stated_fault = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
+        let untested = coverage::untested_given_stated_fault(stated_fault, &with_stated_fault, &bounds, &extra_runs);
         format!("Not tested: {untested}.")
     }
 

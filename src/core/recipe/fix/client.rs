@@ -1,7 +1,7 @@
 //! The user's client has charged twice or reported falsely. Which parts of the recipe should it be told to adopt?
 //!
-//! Every part is a candidate, and [`without_no_ops`] discards the candidates that would change no setting. So "Drop the
-//! lookup" is advised for `verify-then-retry`, but not for `naive-retry`, which has no lookup.
+//! Every part is a candidate, and [`without_no_ops`] discards those that would change no setting. For example,
+//! `verify-then-retry` is advised to `PinKey` and to `DropLookupByArguments`. `naive-retry` has no lookup to drop.
 //!
 //! The candidates depend on the key's *lifetime*: how long the harness may resend it. Resends must end at least one
 //! timeout before the service forgets the key. With a timeout of 30 s:
@@ -11,26 +11,21 @@
 //! | for 5 min | 5 min - 30 s | resends the key, and reports unknown after the lifetime |
 //! | for 20 s, or not at all | 0 s | sends once, because a resend could take effect again |
 //!
-//! Two waits may have to grow as well: a timeout that is shorter than a request without faults, and the time that a
-//! person waits for late requests before looking in the ledger.
-//!
 //! To *escalate* is to report unknown and ask a person.
 
 mod apply;
 mod change;
 mod drift;
 mod material;
+mod timeout;
 
 use super::guess::GuessedReportFix;
 use super::person;
 use crate::model::spec::{KeySource, RunSpec};
-use crate::model::{SimDuration, Strategy};
 use crate::recipe::lifetime;
 
 pub(crate) use change::ClientChange;
-
-/// The least timeout that is advised for a service which is too slow for the client's own timeout.
-const LONG_TIMEOUT: SimDuration = SimDuration::secs(120);
+use timeout::needed_timeout;
 
 /// The changes to advise for this one run: each part of the recipe that an agent lacks.
 pub(crate) fn missing_recipe_parts(spec: &RunSpec) -> Vec<ClientChange> {
@@ -49,8 +44,8 @@ pub(crate) fn missing_recipe_parts(spec: &RunSpec) -> Vec<ClientChange> {
     // find nothing in the ledger while that request is in flight, and have the operation run again.
     let person_checks_ledger = spec.person_wait_time().is_some();
     if person_checks_ledger {
-        let changed_spec = with_changes(spec, &changes);
-        changes.extend(person::wait_time_for_this_run(&changed_spec).map(ClientChange::LetPersonWait));
+        let longer_wait = person::wait_time_for_this_run(&with_changes(spec, &changes));
+        changes.extend(longer_wait.map(ClientChange::LetPersonWait));
     }
     changes
 }
@@ -65,35 +60,11 @@ pub(super) fn recipe_for_all_faults(spec: &RunSpec) -> Vec<ClientChange> {
     changes.extend(without_no_ops(spec, vec![ClientChange::KeepArguments]));
 
     // So far, the person's wait covers the delays of this run. It has to cover the delays that `explore` tries.
-    let changed_spec = with_changes(spec, &changes);
-    if let Some(wait) = person::wait_time_for_all_faults(&changed_spec) {
+    if let Some(wait) = person::wait_time_for_all_faults(&with_changes(spec, &changes)) {
         changes.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
         changes.push(ClientChange::LetPersonWait(wait));
     }
     changes
-}
-
-/// The timeout to advise. `None` if every agent waits long enough for a request without faults.
-fn needed_timeout(spec: &RunSpec) -> Option<SimDuration> {
-    let processing = spec.settings().contract.processing;
-    let latency = spec.settings().network.latency;
-    let round_trip = processing + latency + latency;
-    // A file cannot state a timeout above `MAX`, so no timeout would help with a longer round trip.
-    if round_trip > SimDuration::MAX {
-        return None;
-    }
-
-    let times_out = strategies(spec).any(|strategy| {
-        strategy.timeout < round_trip || strategy.transport.as_ref().is_some_and(|sdk| sdk.timeout < round_trip)
-    });
-    if !times_out {
-        return None;
-    }
-
-    // With a short latency, 45 s of work gets a timeout of 120 s, and 100 s of work gets 200 s.
-    let twice_the_work = processing + processing;
-    let advised = LONG_TIMEOUT.max(twice_the_work).max(round_trip);
-    Some(advised.min(SimDuration::MAX))
 }
 
 /// The recipe for a service that keeps keys long enough for a resend.
@@ -105,9 +76,7 @@ fn recipe_for_resending(spec: &RunSpec) -> Vec<ClientChange> {
     let mut candidates = vec![PinKey];
     candidates.extend(lifetime::longest_safe_resend_period(spec).map(ShortenKeyLifetime));
     candidates.extend([TreatRewordingAsRetry, RepeatKeyInSdk]);
-
-    let pinned_spec = with_changes(spec, &candidates);
-    candidates.extend(changes_for_honest_reports(&pinned_spec));
+    candidates.extend(changes_for_honest_reports(spec, &candidates));
 
     // Retrying a request that the service has refused only wastes attempts. That is too minor to raise with a client
     // whose keys already work, so mention it only to a client that has to change its keys anyway.
@@ -129,21 +98,21 @@ pub(super) fn recipe_for_sending_once(spec: &RunSpec) -> Vec<ClientChange> {
         // The service may not have the key, so a lookup by key can miss the effect.
         DropLookupByKey,
     ];
-    let pinned_spec = with_changes(spec, &[SendOnce]);
-    candidates.extend(changes_for_honest_reports(&pinned_spec));
+    candidates.extend(changes_for_honest_reports(spec, &candidates));
     candidates.push(EscalateAfterLastAttempt);
     without_no_ops(spec, candidates)
 }
 
 /// The changes that prevent false reports, apart from the report after the last attempt.
-fn changes_for_honest_reports(pinned_spec: &RunSpec) -> Vec<ClientChange> {
+fn changes_for_honest_reports(spec: &RunSpec, earlier_changes: &[ClientChange]) -> Vec<ClientChange> {
     // A cache or a lookup that compares arguments mistakes a second, equal order for the first. The client then reports
     // "completed" for an order that never took effect.
     let mut changes = vec![ClientChange::DropArgumentCache, ClientChange::DropLookupByArguments];
 
-    // A client that reports "completed" after a timeout is guessing. It should retry instead, or report unknown if the
-    // key's lifetime in `pinned_spec` leaves no time for a retry. Each candidate is one such replacement.
-    changes.extend(GuessedReportFix::candidates_for(pinned_spec).map(ClientChange::StopGuessing));
+    // A client that reports "completed" after a timeout is guessing. It should retry instead, or report unknown if no
+    // retry can help. That depends on the earlier changes: after `SendOnce`, for example, there is no retry.
+    let pinned_spec = with_changes(spec, earlier_changes);
+    changes.extend(GuessedReportFix::candidates_for(&pinned_spec).map(ClientChange::StopGuessing));
     changes.extend([ClientChange::EscalateFailedLookup, ClientChange::ReportRefusalAsFailed]);
     changes
 }
@@ -167,10 +136,6 @@ fn with_changes(spec: &RunSpec, changes: &[ClientChange]) -> RunSpec {
             change.apply(parts);
         }
     })
-}
-
-fn strategies(spec: &RunSpec) -> impl Iterator<Item = &Strategy> {
-    spec.settings().all_agent_settings().map(|(_, strategy, _)| strategy)
 }
 
 /// Whether each agent sends the same key with every attempt, with or without a record.

@@ -12,7 +12,6 @@
 
 use strum::VariantArray as _;
 
-use super::tested::extra_run_outcomes;
 use crate::model::SimDuration;
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::fault::Call;
@@ -55,7 +54,8 @@ pub(crate) fn untested_given_stated_fault(
     let circumstances = CircumstanceKind::VARIANTS.iter().filter_map(|kind| untested_circumstance(*kind, spec, extra));
     names.extend(circumstances.map(str::to_owned));
 
-    // The ordinary events combine only a few faults. For example, they never try a reset followed by a 503.
+    // The ordinary events take resets and 503s off the list, but never try a reset followed by a 503. Without those
+    // events, this entry is needless: the search combines all its kinds of fault, and the other kinds stay listed.
     if extra.ordinary_coverage.runs > 0 {
         names.push("other combinations".to_owned());
     }
@@ -94,17 +94,14 @@ pub(crate) fn untested_in_brief(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRu
 
 /// The start of every list: more faults, crashes of the agent or the service, and perhaps reworded retries.
 fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static str> {
-    let strategy = &spec.settings().strategy;
-    let groups = extra_run_outcomes(extra);
+    // A trigger says what an extra run has tried, such as an agent crash.
+    let tried: Vec<Trigger> = extra.worst_outcome_by_trigger().into_iter().map(|(trigger, _)| trigger).collect();
 
-    let tested_agent_crash = groups.iter().any(|group| matches!(group.trigger, Trigger::Crash(_)))
+    let tested_agent_crash = tried.iter().any(|trigger| matches!(trigger, Trigger::Crash(_)))
         || spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some());
-    let tested_service_crash =
-        groups.iter().any(|group| group.trigger == Trigger::ServiceCrash) || bounds.kinds.contains(&FaultKind::Crash);
-    let strategy_changes_arguments = strategy.drift.as_ref().is_some_and(|changes| !changes.args.is_empty());
-    let tested_rewording = strategy_changes_arguments
-        || spec.rewording().is_some()
-        || groups.iter().any(|group| group.trigger == Trigger::Rewording);
+    let tested_service_crash = tried.contains(&Trigger::ServiceCrash) || bounds.kinds.contains(&FaultKind::Crash);
+    let arguments_drift = spec.settings().strategy.drift.as_ref().is_some_and(|drift| !drift.args.is_empty());
+    let tested_rewording = tried.contains(&Trigger::Rewording) || spec.rewording().is_some() || arguments_drift;
 
     let faults = if bounds.faults == 0 { "any injected fault" } else { "more faults" };
     let crashes = if tested_agent_crash || tested_service_crash { "other crashes" } else { "crashes" };

@@ -13,11 +13,8 @@
 //! | [`estimate_from_first_call`] | A late message that has many critical delays |
 //! | [`estimate_after_one_fault`] | A fault that causes many retries. Only this estimate weighs plans by run length. |
 
-mod after_one_fault;
-
 use std::ops::ControlFlow;
 
-use self::after_one_fault::estimate_after_one_fault;
 use super::calls::calls_at_most;
 use crate::model::fault::{FaultPlan, Outage};
 use crate::model::spec::RunSpec;
@@ -26,14 +23,7 @@ use crate::model::{Participants, Scenario, SimDuration};
 use crate::search::bounds::{Bounds, Delays};
 use crate::search::walk::{PlanNode, PlanWalk, every_plan_while};
 use crate::sim::{EVENTS_MAX, Simulator};
-
-/// A late message can arrive just before each event, or just after it. This rate shows that a search is small enough.
-const WORST_CASE_DELAYS_PER_EVENT: u64 = 2;
-/// One critical delay for every 4 events is optimistic. This rate shows that a search is far too large, before any time
-/// is spent on counting its delays.
-const LOW_GUESS_EVENTS_PER_DELAY: u64 = 4;
-/// This rate is for a run that already has a fault, whose critical delays are never counted.
-const MIDDLE_GUESS_DELAYS_PER_EVENT: u64 = 1;
+use crate::trace::{Event, EventKind};
 
 /// Whether the estimated size of the search is at most [`Bounds::PLANS_MAX`].
 pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
@@ -42,16 +32,21 @@ pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
 
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
     let participants = &spec.participants();
-    // As a shortcut, do not measure the faults if they give few plans even with the longest possible run.
-    let most_critical_delays = WORST_CASE_DELAYS_PER_EVENT * u64::from(EVENTS_MAX);
-    let worst_case = plans_at_most(participants, bounds, most_critical_delays)
-        .saturating_mul(jitter_factor(participants.scenario, bounds.pauses));
-    let size = if worst_case <= Bounds::PLANS_MAX {
+    let size = if has_few_fault_plans(participants, bounds) {
+        // The faults need not be measured. The pauses must be, because they can add far more than `jitter_factor`.
         estimate_from_faultless_pauses(participants, bounds)
     } else {
         highest_estimate(participants, bounds)
     };
     size <= Bounds::PLANS_MAX
+}
+
+/// Whether the plans fit the limit even if the run is as long as possible, given a typical amount of jitter.
+fn has_few_fault_plans(participants: &Participants<'_>, bounds: &Bounds) -> bool {
+    // A late message can arrive just before each event, or just after it.
+    let most_critical_delays = 2 * u64::from(EVENTS_MAX);
+    let plans = plans_at_most(participants, bounds, most_critical_delays);
+    plans.saturating_mul(jitter_factor(participants.scenario, bounds.pauses)) <= Bounds::PLANS_MAX
 }
 
 /// Estimates an upper bound on the size of the search, in plans. A plan with a long run may count several times.
@@ -76,6 +71,9 @@ fn highest_estimate(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
 
 /// Estimates the size from one run, which normally has no fault.
 fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
+    /// An optimistic guess, because this estimate only has to recognise a search that is far too large.
+    const EVENTS_PER_CRITICAL_DELAY: u64 = 4;
+
     let mut plan = FaultPlan::default();
     // An outage makes the agent retry. So if the search includes outages, measure a run in which one never ends.
     if let Some(&response) = bounds.outages.first() {
@@ -85,7 +83,7 @@ fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) ->
     // A run that exceeds the event limit fails, but its events up to that limit still give its length.
     Simulator::default().run_under(participants, &plan, participants.scenario.seed, &mut events).ok();
 
-    let critical_delays = (events.len() as u64 / LOW_GUESS_EVENTS_PER_DELAY).max(1);
+    let critical_delays = (events.len() as u64 / EVENTS_PER_CRITICAL_DELAY).max(1);
     plans_at_most(participants, bounds, critical_delays)
 }
 
@@ -143,12 +141,65 @@ fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) ->
     highest
 }
 
+/// Simulates each possible first fault, and returns the highest size that one of those runs suggests.
+///
+/// One fault can make a run much longer. For example, a service may store an error under the key, and replay it to
+/// every retry. A policy with a thousand attempts then uses them all, which gives many critical delays and pauses.
+fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
+    // A longer run adds plans only if there is more to decide in it: another fault, or the length of a pause.
+    let has_more_to_decide = bounds.faults > 1 || participants.scenario.has_jitter();
+    if bounds.faults == 0 || !has_more_to_decide {
+        return 0;
+    }
+    // A late message as the first fault has an estimate of its own.
+    let kinds = bounds.kinds.iter().copied().filter(|kind| !kind.is_late()).collect();
+    let first_fault = Bounds { calls: 1, faults: 1, kinds, pauses: 1, ..Bounds::default() };
+    let other_faults = Bounds { faults: bounds.faults - 1, ..bounds.clone() };
+
+    let mut highest: u64 = 0;
+    every_plan_while(participants, &first_fault, |_, _, events| {
+        highest = highest.max(size_after_first_fault(events, participants, &other_faults));
+        ControlFlow::Continue(())
+    });
+    highest
+}
+
+/// The size of the search, in plans of typical length, if every first fault gave a run like `run`.
+///
+/// `other_faults` is the search's bounds with one fault fewer.
+fn size_after_first_fault(run: &[Event], participants: &Participants<'_>, other_faults: &Bounds) -> u64 {
+    /// Long runs are slow to simulate. A plan whose run has 500 events is therefore as much work as 5 typical plans.
+    const EVENTS_PER_TYPICAL_RUN: u64 = 100;
+
+    let event_count = run.len() as u64;
+    // Guess one critical delay for each event, instead of counting them.
+    let critical_delays = event_count;
+    let plans = plans_at_most(participants, other_faults, critical_delays);
+
+    // `run` has its fault on call 1. The real search puts that fault on each call, and also varies the pauses.
+    let places_for_first_fault = u64::from(other_faults.calls);
+    let searched_pauses = count_pauses(run).min(other_faults.pauses);
+    let pause_factor = jitter_factor(participants.scenario, searched_pauses);
+    let all_plans = plans.saturating_mul(places_for_first_fault).saturating_mul(pause_factor);
+
+    all_plans.saturating_mul(event_count) / EVENTS_PER_TYPICAL_RUN
+}
+
+fn count_pauses(events: &[Event]) -> u32 {
+    let pauses =
+        events.iter().filter(|event| matches!(event.what, EventKind::Paused { .. } | EventKind::Resending { .. }));
+    u32::try_from(pauses.count()).unwrap_or(u32::MAX)
+}
+
 /// How much jitter multiplies the plans. As a rule of thumb, 1, 2, 3 and 4 searched pauses give 1, 2, 4 and 8.
 fn jitter_factor(scenario: &Scenario, searched_pauses: u32) -> u64 {
     if scenario.has_jitter() { 2_u64.saturating_pow(searched_pauses.saturating_sub(1)) } else { 1 }
 }
 
-/// [`Bounds::at_most`] for the calls and lookups that these agents can make.
+/// The number of ways to place faults on the calls and lookups that these agents can make.
+///
+/// Suppose that each of 3 calls can fail in 11 ways. Up to 2 faults then give 1 plan without a fault, 3 × 11 plans with
+/// one, and 11 × 11 plans for each of the 3 pairs of calls.
 fn plans_at_most(participants: &Participants<'_>, bounds: &Bounds, critical_delays: u64) -> u64 {
     let faultable_calls = calls_at_most(participants).min(bounds.calls);
     let looks_up = participants.agents().any(|agent| agent.strategy.verify != Verify::None);

@@ -9,18 +9,16 @@
 //!
 //! [`ExtraRuns`] holds the list of assumptions and their simulated witnesses. Each `index` here refers to that list.
 
-mod rejected;
-
 use std::collections::BTreeSet;
 
-use self::rejected::marks_rejected_client;
 pub use super::failure::describe_harm;
 use super::{ExtraRuns, Failure, Trigger, failure_of};
 use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::search::assumption::cause::{self, Cause};
 use crate::search::assumption::witness::JudgedRun;
-use crate::search::assumption::{Assumption, describe_wrong_assumptions};
+use crate::search::assumption::{Assumption, AssumptionKind, describe_wrong_assumptions};
 use crate::search::bounds::Forbid;
+use crate::search::counterexample::Counterexample;
 use crate::trace::OutcomeKind;
 
 /// The outcomes that the `advise` command forbids.
@@ -59,6 +57,13 @@ impl Assumptions {
     /// The sentence is for the key `per-intent`. That key can pass the check, but relies on unchanged arguments.
     pub fn pinned_key_recommendation(&self) -> Option<String> {
         self.relied_on.iter().any(Assumption::is_fixed_by_pinned_key).then(|| PINNED_KEY_RECOMMENDATION.to_owned())
+    }
+
+    /// Whether the service rejects every request even without a fault, as when a required key is missing.
+    pub fn service_always_rejects_client(&self) -> bool {
+        // If `--forbid` names too few outcomes for the rejection to fail the check, the assumption is in `relied_on`.
+        let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
+        all.any(marks_rejected_client)
     }
 }
 
@@ -157,6 +162,26 @@ impl ExtraRuns {
         // A witness can also go wrong for an unrelated reason, which says nothing about this assumption.
         failures.find(|failure| assumption.kind.can_cause(failure.counterexample.kind))
     }
+
+    /// A failure if the service rejects every request of this client. For example, a client that omits a required key
+    /// never charges twice, but never works either.
+    pub(crate) fn failure_if_always_rejected(&self, forbid: &[Forbid]) -> Option<Failure> {
+        // Report this only if the check forbids both duplicates and false successes, as it does by default. A user who
+        // forbids less is asking about specific outcomes, and not whether the client works.
+        let is_full_check = Forbid::USUAL.iter().all(|usual| forbid.contains(usual));
+        if !is_full_check {
+            return None;
+        }
+        let assumption = self.assumptions.iter().find(|assumption| marks_rejected_client(assumption))?;
+        let witness = assumption.breaking_run()?.simulate().ok()?;
+        let counterexample = Counterexample::of_run(&witness, Forbid::Missing, witness.worst());
+        Some(Failure::new(Trigger::Witness, counterexample, witness.spec()))
+    }
+}
+
+/// Unlike other assumptions, `RequestsAccepted` is listed for a policy only if it is already known to be false.
+fn marks_rejected_client(assumption: &Assumption) -> bool {
+    assumption.kind == AssumptionKind::RequestsAccepted
 }
 
 /// Runs the user's file with the fault that it names. `None` if the file names no fault, or if the run passes.

@@ -64,15 +64,15 @@ fn can_outlast_lock(run: &RunSpec) -> bool {
     let contract = &run.settings().contract;
     let Some(lock_duration) = contract.lock.limit() else { return false };
 
-    let slow_work = slow_processing_time(run.settings());
-    let longest_work = if contract.in_progress == InProgress::BothRun {
-        // This service does not lock keys yet, so `lock_duration` applies to the lock that `LockKey` will add. That
-        // lock must also cover the least work that is assumed for such a service.
-        slow_work.max(UNLOCKED_PROCESSING_MIN)
-    } else {
-        slow_work
-    };
-    longest_work >= lock_duration
+    if slow_processing_time(run.settings()) >= lock_duration {
+        return true;
+    }
+
+    // A service without a lock is assumed to work for at least 2 s, because instant requests could never overlap and
+    // reveal that flaw. `lock_duration` then applies to the lock that `LockKey` will add, which must cover those 2 s.
+    // So a lock of 1 s is too short for such a service, whatever its processing time.
+    let has_no_lock_yet = contract.in_progress == InProgress::BothRun;
+    has_no_lock_yet && UNLOCKED_PROCESSING_MIN >= lock_duration
 }
 
 /// Whether it matters if the service crashes between saving the key and saving the effect.

@@ -14,11 +14,11 @@ use crate::search::assumption::AssumptionKind;
 impl AssumptionKind {
     /// Changes a run so that the assumption holds, or so that the client no longer depends on it. The comments quote
     /// what is assumed.
+    ///
+    /// The run's circumstances must be inlined already, so that `second-worker`, for example, is an agent in `others`.
+    #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
     pub(super) fn enforce(self, parts: &mut SpecParts) {
         match self {
-            // The first three need no change, because the origin of a duplicate, such as a retry or a copy, already
-            // shows whether they are to blame. The last causes no harm.
-            Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies | Self::RequestsAccepted => {}
             // `SameArguments`: "A retry has the first call's arguments."
             // `ChangeIntended`: "If a retry asks for $99 instead of $49, the user really wants $99."
             // Both hold if no retry changes an argument.
@@ -74,6 +74,14 @@ impl AssumptionKind {
             Self::LockHolds => parts.base_scenario.contract.lock = Retention::Forever,
             // "The service never crashes between storing the key and the effect." So store them together.
             Self::NoServiceCrash => parts.base_scenario.contract.recorded = KeyRecording::WithEffect,
+            // `NoHiddenEffect`: "A request without a clear response had no effect."
+            // `StartedOnce`: "No restart or second worker starts the operation again."
+            // `NoCopies`: "The network never delivers a request twice."
+            // These are blamed without changing the run. Its trace already shows whether the request that made the
+            // duplicate was a retry, a second start or a copy.
+            Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies => {}
+            // "The service accepts this client's requests." A rejected request leaves no harm to explain.
+            Self::RequestsAccepted => {}
         }
     }
 }

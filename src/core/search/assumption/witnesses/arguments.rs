@@ -37,6 +37,8 @@ pub(super) fn changed_retries(profile: &AgentProfile) -> Vec<Witness> {
 
 /// The runs in which every call before the strategy's drift seems to fail, although the service has accepted it. Its
 /// response is lost, is reset, or is a 500.
+///
+/// If the scenario also states a rewording, its call counts merely add runs. The model does not reword in them.
 fn drifted_retries(profile: &AgentProfile) -> Vec<Witness> {
     if profile.client.drift.is_none() {
         return Vec::new();
@@ -49,17 +51,15 @@ fn drifted_retries(profile: &AgentProfile) -> Vec<Witness> {
     all
 }
 
-/// Decides whether a run with a reworded retry affects the verdict, and how the report describes it.
+/// A reworded retry affects the verdict if the user's scenario says that the model rewords, or if new words give a new
+/// key. Otherwise it is only an illustration.
 fn with_role_in_report(run: Witness, profile: &AgentProfile) -> Witness {
-    if profile.stated_rewording.is_some() {
-        // The user's scenario says that the model rewords, so the policy has to survive that.
-        run
-    } else if profile.key_source().is_hashed() {
-        // New words give a new key. The report explains that with "the key is hashed; …".
-        run.reported_as(Trigger::Rewording)
-    } else {
-        run.affects_verdict_if(profile.key_follows_arguments())
-    }
+    let is_stated = profile.stated_rewording.is_some();
+    // A hashed key follows the arguments. So does `AfterFirst`, a key for retries only, with `drift.keyFollows`.
+    let run = run.affects_verdict_if(is_stated || profile.key_follows_arguments());
+
+    // If the user has not asked for a rewording, the report explains why it was tried: "the key is hashed; …".
+    if !is_stated && profile.key_source().is_hashed() { run.reported_as(Trigger::Rewording) } else { run }
 }
 
 /// The runs in which the model has a reason to repeat its call, and does so in other words.
@@ -98,15 +98,17 @@ pub(super) fn only_changed_retry_takes_effect(profile: &AgentProfile) -> Vec<Wit
     all
 }
 
-/// The possible numbers of calls that must fail before the agent sends changed arguments.
+/// The possible numbers of calls that must fail before a stated rewording or the drift begins.
 ///
-/// Suppose that attempt 3 changes the arguments, so two attempts must fail first. That takes 2 calls if the SDK does
-/// not resend, and 4 calls if it resends once in each attempt. An SDK resends only after some faults, so both numbers
-/// are returned.
+/// An SDK resends only after some faults, so each change gives two numbers:
+///
+/// | The change begins with | Calls if the SDK does not resend | Calls if it resends once in each attempt |
+/// |---|---|---|
+/// | Attempt 2, as a rewording always does | 1 | 2 |
+/// | Attempt 3 | 2 | 4 |
 fn call_counts_before_change(profile: &AgentProfile) -> Vec<u32> {
     let calls_per_attempt = profile.client.requests_per_attempt();
     let mut counts = Vec::new();
-    // A rewording starts with attempt 2, so only one attempt must fail first.
     if profile.stated_rewording.is_some() {
         counts.extend([1, calls_per_attempt]);
     }

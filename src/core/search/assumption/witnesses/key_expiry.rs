@@ -18,8 +18,7 @@ use crate::search::extra::Trigger;
 pub(super) fn expired_keys(profile: &AgentProfile) -> Vec<Witness> {
     let Some(retention) = profile.service.retention else { return Vec::new() };
     let mut all = Vec::from(restarts_after_expiry(profile, retention));
-    // The network delivers a second copy of call 1 after the key has expired.
-    all.push(Witness::of_profile(profile).with_fault_on_call(1, CopyAfter(retention + profile.service.processing)));
+    all.push(copy_after_expiry(profile, retention));
     all.extend(expiry_during_last_resend(profile, retention));
     all
 }
@@ -43,6 +42,14 @@ fn restarts_after_expiry(profile: &AgentProfile, retention: SimDuration) -> [Wit
     })
 }
 
+/// The network delivers a second copy of call 1 after the key has expired.
+///
+/// This witness need not opt out, because the check ends each run at its horizon. With the default horizon of 1 h, a
+/// retention of 5 min is "Not safe". With a retention of 24 h, the copy never arrives, and so does no harm.
+fn copy_after_expiry(profile: &AgentProfile, retention: SimDuration) -> Witness {
+    Witness::of_profile(profile).with_fault_on_call(1, CopyAfter(retention + profile.service.processing))
+}
+
 /// The agent restarts just before the lifetime ends, and its resend is so slow that the key expires on the way. With a
 /// lifetime of 23 h and a retention of 24 h, the *margin* between them is 1 h:
 ///
@@ -59,7 +66,7 @@ fn expiry_during_last_resend(profile: &AgentProfile, retention: SimDuration) -> 
     if pin.sends_once() {
         return None;
     }
-    // There is no margin. `restarts_after_expiry` tests this case.
+    // The margin is negative, so even a fast resend can be too late. `restarts_after_expiry` tests that.
     if pin.key_lifetime > retention {
         return None;
     }
