@@ -166,7 +166,7 @@ impl AnalysisBuilder {
             Some(FindingKind::Duplicate) => summary.duplicates += 1,
             Some(FindingKind::PossibleDuplicate) => summary.possible_duplicates += 1,
             Some(FindingKind::Missing) => summary.missing += 1,
-            None if !task.effect_visibility.shows_all_effects() => summary.unknown += 1,
+            None if !task.effect_visibility.is_conclusive() => summary.unknown += 1,
             // The client claimed no success, so the lack of an effect is counted, but is not a finding.
             None if task.effect_count() == 0 => summary.missing += 1,
             None => summary.exactly_once += 1,

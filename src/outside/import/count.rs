@@ -60,20 +60,17 @@ pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: LogCover
     true
 }
 
-/// Whether the count is enough for a verdict. Only then does the visibility say where the count came from.
+/// How much the finished count says about the task.
 fn effect_visibility(task: &Task) -> EffectVisibility {
-    let Some(source) = task.effect_source else { return EffectVisibility::Unobserved };
-    let may_have_more_effects = task.uncertain_effects > 0;
+    let Some(source) = task.effect_source else { return EffectVisibility::Unknown };
+    let has_uncertain_effects = task.uncertain_effects > 0;
     match task.effect_count() {
-        // Whatever the source, it is unknown whether anything happened.
-        0 if may_have_more_effects => EffectVisibility::Unobserved,
+        // For example, the log has an `INSERT`, but does not show whether it was committed.
+        0 if has_uncertain_effects => EffectVisibility::Unknown,
         // For example, the service logged only statuses: one 201 and one 500.
-        1 if may_have_more_effects => EffectVisibility::Partial,
+        1 if has_uncertain_effects => EffectVisibility::AtLeastOne,
         // The count is exact, or it already shows a duplicate.
-        _ => match source {
-            Source::Observed => EffectVisibility::Observed,
-            Source::Inferred => EffectVisibility::Inferred,
-        },
+        _ => EffectVisibility::Conclusive(source),
     }
 }
 
@@ -81,20 +78,16 @@ fn only_reads(task: &Task, source: Source) -> bool {
     let is_named_like_read = task.access == Access::Read;
     match source {
         // The log shows the writes, and a logged write outweighs the call's name.
-        Source::Observed => is_named_like_read && !task.deliveries().any(has_certain_or_uncertain_effects),
+        Source::Observed => is_named_like_read && !task.deliveries().any(Delivery::has_certain_or_uncertain_effects),
         // A successful `POST` would be taken for an effect, so GraphQL queries must be ruled out first.
         Source::Inferred => is_named_like_read || is_graphql_query(task),
     }
 }
 
 /// GraphQL sends both queries and mutations with `POST`. The request is taken for a query if each delivery read from
-/// the database, and has no evidence of an effect.
+/// the database, and no effect was inferred from a call that it made to another service.
 fn is_graphql_query(task: &Task) -> bool {
     task.operation.ends_with("graphql")
         && task.deliveries().next().is_some()
-        && task.deliveries().all(|delivery| delivery.has_database_reads && !delivery.has_effect_evidence())
-}
-
-const fn has_certain_or_uncertain_effects(delivery: &Delivery) -> bool {
-    !delivery.effect_times.is_empty() || delivery.uncertain_effects > 0
+        && task.deliveries().all(|delivery| delivery.has_database_reads && !delivery.is_inferred_from_downstream_call())
 }

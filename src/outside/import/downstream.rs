@@ -15,15 +15,15 @@ pub(super) enum Contribution {
         at: u64,
         source: Source,
     },
-    /// It has no effect of its own, because it shares the effect of another call, as under one idempotency key.
-    Replay,
+    /// It has no effect of its own, because an earlier or a later call has it, as under one idempotency key.
+    SharesEffect,
     Uncertain,
 }
 
 /// One contribution for each call of a downstream task, such as the charge. The task's effects must have been counted.
 ///
 /// For example, the shop calls twice with one key and gets two successes, but the payment service has no log. The
-/// first call contributes an `Effect`, and the second a `Replay`.
+/// first call contributes an `Effect`, and the second `SharesEffect`.
 pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
     // A task is safe to repeat if it is idempotent, like a `PUT`, or if its calls share an idempotency key.
     let is_safe_to_repeat = task.is_safe_to_repeat();
@@ -35,7 +35,7 @@ pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
         let contribution = match known_contribution(call, source) {
             Some(known) => known,
             // Such a task is presumed to have only one effect, even if that effect was counted for a later call.
-            None if is_safe_to_repeat && task_has_effect => Contribution::Replay,
+            None if is_safe_to_repeat && task_has_effect => Contribution::SharesEffect,
             None => guessed_contribution(call),
         };
         task_has_effect |= matches!(contribution, Contribution::Effect { .. });
@@ -50,7 +50,7 @@ fn known_contribution(call: &Call, source: Source) -> Option<Contribution> {
         return Some(Contribution::Effect { at, source });
     }
     if call.deliveries.iter().any(|delivery| delivery.is_replay) {
-        return Some(Contribution::Replay);
+        return Some(Contribution::SharesEffect);
     }
 
     let surely_had_no_effect = if call.deliveries.is_empty() {
@@ -82,7 +82,7 @@ impl Contribution {
         let has_failed = matches!(outer_delivery.status, Some(400..));
         match self {
             Self::Nothing => {}
-            Self::Replay => outer_delivery.is_replayed_downstream = true,
+            Self::SharesEffect => outer_delivery.is_replayed_downstream = true,
             Self::Uncertain => note_possible_effect(outer_delivery),
             // If the order failed, even a certain charge may have been only a part of the work.
             Self::Effect { .. } if has_failed => note_possible_effect(outer_delivery),
@@ -103,8 +103,9 @@ impl Contribution {
 /// Records that the order may have had an effect, unless there is better evidence.
 fn note_possible_effect(outer_delivery: &mut Delivery) {
     let is_proven_by_other_call = !outer_delivery.effect_times.is_empty();
-    // `count_from_service` will judge a successful order by its status, but would skip one with an uncertain effect.
+    // A successful order is judged later by its own status. If the log shows no writes, the first 201 is one effect.
     let has_succeeded = matches!(outer_delivery.status, Some(..400));
-    let is_uncertain = !is_proven_by_other_call && !has_succeeded;
-    outer_delivery.uncertain_effects = usize::from(is_uncertain);
+    if !is_proven_by_other_call && !has_succeeded {
+        outer_delivery.uncertain_effects = 1;
+    }
 }

@@ -140,7 +140,7 @@ impl FindingKind {
 
         let claims_success =
             task.calls.iter().any(Call::succeeded) || task.reported_status() == Some(Report::Completed);
-        let surely_had_no_effect = effects == 0 && task.effect_visibility.shows_all_effects();
+        let surely_had_no_effect = effects == 0 && task.effect_visibility.is_conclusive();
         if claims_success && surely_had_no_effect {
             return Some(Self::Missing);
         }

@@ -24,6 +24,7 @@ use super::format::LogFormat;
 use super::input::time::MILLISECOND_NS;
 use super::run::scenario_args;
 use super::task::{Call, EffectVisibility, LoggedKey, Task};
+use crate::evidence::Source;
 
 /// The name of an inferred strategy, fault or contract.
 const INFERRED_NAME: &str = "as-seen";
@@ -224,7 +225,7 @@ fn certainty_of_faults(
         (Certainty::Inferred, "the client timed out during processing, which looks like a slow request to it".into())
     } else if lookup_faults.iter().any(|lookup| matches!(lookup.service, LookupOutcome::Lag(_))) {
         (Certainty::Inferred, "the client retried after a read, so the read is assumed to be stale".into())
-    } else if all_but_last_call_ended && task.effect_visibility == EffectVisibility::Observed {
+    } else if all_but_last_call_ended && task.effect_visibility == EffectVisibility::Conclusive(Source::Observed) {
         (Certainty::Observed, "from both sides of each call".into())
     } else {
         (Certainty::Inferred, "from the part of each call that was logged".into())

@@ -69,19 +69,17 @@ pub(super) struct Task {
 /// How much the log shows of a task's effects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EffectVisibility {
-    /// The log shows enough for a verdict, and has the effects themselves.
-    Observed,
-    /// The log shows enough for a verdict, but only through the responses.
-    Inferred,
+    /// The log shows enough for a verdict: the count is exact, or already proves a duplicate.
+    Conclusive(Source),
     /// One effect is known, and there may be more.
-    Partial,
+    AtLeastOne,
     /// The log does not show whether there was any effect.
-    Unobserved,
+    Unknown,
 }
 
 impl EffectVisibility {
-    pub(super) const fn shows_all_effects(self) -> bool {
-        matches!(self, Self::Observed | Self::Inferred)
+    pub(super) const fn is_conclusive(self) -> bool {
+        matches!(self, Self::Conclusive(_))
     }
 }
 
@@ -128,7 +126,7 @@ impl Task {
             lookups: Vec::new(),
             report: None,
             last_message: None,
-            effect_visibility: EffectVisibility::Unobserved,
+            effect_visibility: EffectVisibility::Unknown,
             effect_source: None,
             uncertain_effects: 0,
             has_timestamps: true,

@@ -7,8 +7,8 @@
 //!
 //! | Kind | Examples | Suggests a read |
 //! |---|---|---|
-//! | Read verb | `get`, `list`, `find`, `view` | In most positions: `slack_list_orders` |
-//! | Check verb | `check`, `validate`, `test` | Only at the start: `check_stock`, but not `cash_check` |
+//! | Read verb | `get`, `list`, `find` | In most positions: `slack_list_orders` |
+//! | Check verb | `check`, `validate`, `preview` | Only at the start: `check_stock`, but not `cash_check` |
 //! | Topic | `status`, `history`, `balance` | Alone or after a check verb: `balance`, but not `withdraw_balance` |
 
 use super::Access;
@@ -23,16 +23,22 @@ pub(super) const CREATE_NOUNS_OR_VERBS: &str = "book charge order post refund tr
 pub(super) const CHANGE_VERBS: &str = "delete remove cancel modify write put apply upsert save";
 const CHANGE_NOUNS_OR_VERBS: &str = "update set edit patch upload deploy merge exchange return";
 
-/// The first of three rules that applies decides. `None` if the words do not say.
+/// `None` if the words do not say.
 pub(super) fn classify(phrase: &[String]) -> Option<Access> {
     if phrase.is_empty() {
         return None;
     }
-    by_write_verb(phrase).or_else(|| by_noun_used_as_verb(phrase)).or_else(|| by_read_words(phrase))
+    if let Some(write) = write_by_verb(phrase).or_else(|| write_by_noun_used_as_verb(phrase)) {
+        return Some(write);
+    }
+    if !looks_like_read(phrase) {
+        return None;
+    }
+    Some(if hints_at_side_effect(phrase) { Access::MayWrite } else { Access::Read })
 }
 
 /// A verb that writes rules out a read, wherever it is, as in `mailing_list_add`.
-fn by_write_verb(phrase: &[String]) -> Option<Access> {
+fn write_by_verb(phrase: &[String]) -> Option<Access> {
     // `check` usually reads, but `check_in_guest` does not.
     if phrase.windows(2).any(|pair| pair == ["check", "in"] || pair == ["check", "out"]) {
         return Some(Access::MayWrite);
@@ -45,8 +51,12 @@ fn by_write_verb(phrase: &[String]) -> Option<Access> {
     words::list_contains_any(CHANGE_VERBS, phrase).then_some(Access::MayWrite)
 }
 
-/// A word such as `refund` counts as a verb that writes, unless it is the thing being read.
-fn by_noun_used_as_verb(phrase: &[String]) -> Option<Access> {
+/// A word such as `refund` counts as a verb that writes, unless it is the thing being read. `None` if no such
+/// word makes the phrase a write.
+fn write_by_noun_used_as_verb(phrase: &[String]) -> Option<Access> {
+    /// Nobody refunds a lookup, so `refund_lookup` looks up a refund. But `email_list` may well email a list.
+    const READ_VERBS_AFTER_OBJECT: &str = "get read search fetch lookup describe retrieve";
+
     let noun_index = phrase.iter().position(|word| {
         words::list_contains(CREATE_NOUNS_OR_VERBS, word) || words::list_contains(CHANGE_NOUNS_OR_VERBS, word)
     })?;
@@ -62,8 +72,7 @@ fn by_noun_used_as_verb(phrase: &[String]) -> Option<Access> {
     if words::list_contains_any(CHANGE_NOUNS_OR_VERBS, phrase) {
         return Some(Access::MayWrite);
     }
-    // Nobody refunds a lookup, so `refund_lookup` looks up a refund.
-    if ends_with_any("get read search fetch lookup describe retrieve", phrase) {
+    if ends_with_any(READ_VERBS_AFTER_OBJECT, phrase) {
         return None;
     }
     // `ship_parcel` creates, but `refund_balance` could either refund a balance or show one.
@@ -71,15 +80,9 @@ fn by_noun_used_as_verb(phrase: &[String]) -> Option<Access> {
     Some(if could_be_read { Access::MayWrite } else { Access::Create })
 }
 
-/// A phrase such as `find_invoice`, `check_stock` or `balance` reads, unless another word hints at a side effect.
-fn by_read_words(phrase: &[String]) -> Option<Access> {
-    let looks_like_read = position_of_read_verb(phrase).is_some()
-        || starts_like_check(phrase)
-        || phrase.iter().all(|word| is_topic(word));
-    if !looks_like_read {
-        return None;
-    }
-    Some(if hints_at_side_effect(phrase) { Access::MayWrite } else { Access::Read })
+/// Whether the phrase is like `find_invoice`, `check_stock` or `balance`.
+fn looks_like_read(phrase: &[String]) -> bool {
+    position_of_read_verb(phrase).is_some() || starts_like_check(phrase) || phrase.iter().all(|word| is_topic(word))
 }
 
 /// These words cast doubt on a read, as in `query_execute`. They are too vague to show a write by themselves:
@@ -91,13 +94,14 @@ fn hints_at_side_effect(phrase: &[String]) -> bool {
         unsubscribe give forward boost launch generate activate deactivate mint settle";
     const NOUNS: &str = "reset sync import move copy archive lock claim mark credit debit grant push drop close fix \
         trigger rollback void share sign vote";
+    /// `get_credit_score` credits nothing. But `view_count_reset` does reset, so this list lacks `view`.
+    const READ_VERBS_BEFORE_OBJECT: &str = "get list read describe show retrieve fetch lookup check";
+
     if words::list_contains_any(VERBS, phrase) {
         return true;
     }
     let Some(noun_index) = words::first_listed(NOUNS, phrase) else { return false };
-    // `get_credit_score` credits nothing. But `view_count_reset` does reset, so this list lacks `view`.
-    let is_thing_read =
-        words::list_contains_any("get list read describe show retrieve fetch lookup check", &phrase[..noun_index]);
+    let is_thing_read = words::list_contains_any(READ_VERBS_BEFORE_OBJECT, &phrase[..noun_index]);
     !is_thing_read
 }
 
@@ -164,6 +168,7 @@ mod tests {
     fn a_word_suggests_a_read_only_in_the_right_position() {
         assert_access(&[
             ("slack_list_orders", Some(Access::Read)),
+            // Running tests counts as a read, as a special case.
             ("run_tests", Some(Access::Read)),
             ("run_speed_test", Some(Access::Read)),
             // As the last word, `list` is a verb only after a plural.

@@ -67,7 +67,7 @@ pub(super) fn starts_like_check(words: &[String]) -> bool {
     }
 }
 
-/// Whether a word such as `check` or `test` can suggest a read, but only at the start of a name.
+/// Whether a word is a verb such as `check` or `test`, which normally suggests a read only at the start of a name.
 pub(super) fn is_check_verb(word: &str) -> bool {
     matches!(ReadWord::of(word), Some(ReadWord::VerbIfFirst | ReadWord::VerbIfAloneOrWithTopic))
 }

@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use retryscope_core::model::number::counted;
 
-use super::{LogCoverage, has_certain_or_uncertain_effects};
+use super::LogCoverage;
 use crate::evidence::{Outcome, Source};
 use crate::import::access::Access;
 use crate::import::failure;
@@ -36,6 +36,8 @@ enum AssumedEffect {
 /// Completes the effects of a task's deliveries, and sets the task's number of uncertain effects. `coverage` says
 /// whether the log may lack deliveries.
 pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: LogCoverage) {
+    // Logged effects are collected first, so a delivery is judged against all of them, even those of later deliveries.
+    // An effect that is assumed from a status is known only to the deliveries after it.
     let mut known_effects = review_existing_effects(task);
     let presumed_replays = judge_deliveries_without_effects(task, source, &mut known_effects);
 
@@ -73,9 +75,8 @@ fn judge_deliveries_without_effects(task: &mut Task, source: Source, known_effec
     let mut presumed_replays = 0;
     for call in &mut task.calls {
         let delivery_count = call.deliveries.len();
-        // A response that reached the client after its timeout still shows the status.
-        let client_status = call.late_response.or(call.end).and_then(|end| end.outcome.status());
-        for delivery in call.deliveries.iter_mut().filter(|delivery| !has_certain_or_uncertain_effects(delivery)) {
+        let client_status = call.status_received_even_if_late();
+        for delivery in call.deliveries.iter_mut().filter(|delivery| !delivery.has_certain_or_uncertain_effects()) {
             // If the downstream call was replayed, this delivery is a replay too.
             delivery.is_replay |= delivery.is_replayed_downstream;
             if delivery.is_replay {
@@ -112,7 +113,7 @@ fn judge_deliveries_without_effects(task: &mut Task, source: Source, known_effec
 ///
 /// | Case | `Observed` | `Inferred` |
 /// |---|---|---|
-/// | The task has no other effect | `NoEffect` | `Effect` |
+/// | No other effect is known | `NoEffect` | `Effect` |
 /// | The request is idempotent | `PresumedReplay` | `IdempotentRepeat` |
 /// | Its key has had an effect, or the service read its database | `PresumedReplay` | `Uncertain` |
 /// | It is a message from a queue | `Uncertain` | `Uncertain` |
@@ -124,7 +125,7 @@ fn judge_success(
     source: Source,
     known_effects: &KnownEffects,
 ) -> AssumedEffect {
-    // Without another effect, there is nothing to replay.
+    // Without a known effect, there is nothing to replay.
     if !known_effects.has_any {
         return match source {
             // The log would show a write, but has none. The handler may have found nothing to do.
@@ -174,6 +175,7 @@ fn may_have_arrived_unlogged(call: &Call, coverage: LogCoverage) -> bool {
     match call.client_view().outcome {
         // The call timed out, for example. If only a part of the log was sampled, its delivery may have been dropped.
         Outcome::Ambiguous => coverage.may_have_sampling_gaps,
+        // A response that looks successful suggests that the call arrived.
         outcome => outcome.looks_successful(),
     }
 }

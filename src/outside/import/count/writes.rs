@@ -18,16 +18,9 @@ use crate::import::write_kind::WriteKind;
 
 /// Revises the effects of each delivery.
 pub(super) fn discount_writes_of_replays(task: &mut Task) {
-    // Writes are ordered by how strongly they suggest an effect: `None` < overwrite < increment < insert.
+    // Writes are ordered by how strongly they suggest an effect: overwrite < increment < insert.
     let strongest_write = task.deliveries().filter_map(|delivery| delivery.write_kind).max();
-    for delivery in task.deliveries_mut() {
-        let has_weaker_write_kind = delivery.write_kind < strongest_write;
-        if has_weaker_write_kind || replay_mark_overrules_effects(delivery) {
-            delivery.effect_times.clear();
-            delivery.uncertain_effects = 0;
-            delivery.database_write_count = 0;
-        }
-    }
+    clear_effects_of_replays(task, strongest_write);
 
     // A repeated `PUT` is meant to overwrite the same row, so its extra writes are no reason for doubt.
     let only_overwrites = strongest_write == Some(WriteKind::Overwrite);
@@ -48,6 +41,21 @@ pub(super) fn discount_writes_of_replays(task: &mut Task) {
     }
 }
 
+/// A delivery is taken for a replay if its response is marked as one, or if another delivery has a stronger write.
+///
+/// A delivery without a database write has the kind `None`, which is the weakest. That never clears an effect that the
+/// user named with `--effect`: with that option, no delivery has a write kind.
+fn clear_effects_of_replays(task: &mut Task, strongest_write: Option<WriteKind>) {
+    for delivery in task.deliveries_mut() {
+        let has_weaker_write_kind = delivery.write_kind < strongest_write;
+        if has_weaker_write_kind || replay_mark_overrules_effects(delivery) {
+            delivery.effect_times.clear();
+            delivery.uncertain_effects = 0;
+            delivery.database_write_count = 0;
+        }
+    }
+}
+
 /// A mark such as `Idempotent-Replayed: true` overrules effects that were guessed from database writes or responses.
 /// It does not overrule a span that the user named with `--effect`, or the work of a message consumer.
 fn replay_mark_overrules_effects(delivery: &Delivery) -> bool {
@@ -61,8 +69,7 @@ fn remove_effects_with_fewer_writes(task: &mut Task, removal: Removal) {
     let with_one_effect = task.deliveries().filter(|delivery| delivery.effect_times.len() == 1);
     let Some(writes_per_effect) = with_one_effect.map(|delivery| delivery.database_write_count).max() else { return };
     for delivery in deliveries_with_effects(task) {
-        // With a count of 0, the effect does not come from database writes, so there is nothing to compare.
-        if delivery.database_write_count > 0 && delivery.database_write_count < writes_per_effect {
+        if delivery.database_write_count < writes_per_effect {
             truncate_effects(delivery, 0, removal);
         }
     }

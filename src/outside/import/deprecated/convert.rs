@@ -5,6 +5,7 @@ use std::sync::Arc;
 use retryscope_core::model::Text;
 
 use super::types as old;
+use crate::evidence::Source;
 use crate::evidence::arguments::Arguments;
 use crate::import::format::LogFormat;
 use crate::import::task::{
@@ -33,10 +34,10 @@ impl From<&Task> for old::Task {
             report: task.report.map(|report| (report.at, report.status)),
             reads: task.lookups.iter().map(look).collect(),
             effects: match task.effect_visibility {
-                EffectVisibility::Observed => old::Effects::Seen,
-                EffectVisibility::Inferred => old::Effects::FromAnswers,
-                EffectVisibility::Partial => old::Effects::SomeSeen,
-                EffectVisibility::Unobserved => old::Effects::NotSeen,
+                EffectVisibility::Conclusive(Source::Observed) => old::Effects::Seen,
+                EffectVisibility::Conclusive(Source::Inferred) => old::Effects::FromAnswers,
+                EffectVisibility::AtLeastOne => old::Effects::SomeSeen,
+                EffectVisibility::Unknown => old::Effects::NotSeen,
             },
             notes: task.notes.iter().map(|note| Text::new(note).to_string()).collect(),
         }
@@ -62,10 +63,10 @@ impl From<&old::Task> for Task {
             lookups: task.reads.iter().map(lookup).collect(),
             report: task.report.map(|(at, status)| TimedReport { at, status }),
             effect_visibility: match task.effects {
-                old::Effects::Seen => EffectVisibility::Observed,
-                old::Effects::FromAnswers => EffectVisibility::Inferred,
-                old::Effects::SomeSeen => EffectVisibility::Partial,
-                old::Effects::NotSeen => EffectVisibility::Unobserved,
+                old::Effects::Seen => EffectVisibility::Conclusive(Source::Observed),
+                old::Effects::FromAnswers => EffectVisibility::Conclusive(Source::Inferred),
+                old::Effects::SomeSeen => EffectVisibility::AtLeastOne,
+                old::Effects::NotSeen => EffectVisibility::Unknown,
             },
             notes: task.notes.clone(),
             ..Self::new(format, task.what.as_str().into(), task.calls.iter().map(Call::from).collect())

@@ -5,12 +5,14 @@
 //! outcome is *ambiguous*: the request may have had an effect. `TimedOut` is an ambiguous outcome too.
 
 mod curl;
-mod failed_line;
 mod output;
 
 pub(in crate::import) use self::output::ShellOutput;
-use super::error_lines::ambiguous_network_or_http_error_in;
-use super::outcome_of_unflagged_result;
+use super::error_lines::{
+    ambiguous_network_or_http_error_in, has_output_before_error, network_or_http_error_in, says_program_did_not_start,
+};
+use super::{classify_error, outcome_of_error, outcome_of_unflagged_result};
+use crate::evidence::reader::Reason;
 use crate::import::shell::{OutputVisibility, Preconditions, ProgramKind};
 use crate::import::task::CallOutcome;
 
@@ -57,9 +59,9 @@ impl PlaceInCommand {
         {
             return failure;
         }
-        // The harness can flag a result as an error without giving an exit code.
+        // A nonzero exit code always sets this flag. The harness can also set it without giving an exit code.
         if output.is_flagged_as_error {
-            failed_line::outcome_of_write(self, output)
+            self.outcome_after_error_in_line(output)
         } else {
             self.outcome_without_error_flag(output)
         }
@@ -91,6 +93,49 @@ impl PlaceInCommand {
         None
     }
 
+    /// Something in the line failed. That rules out an effect only if the error is the write's own, or shows that the
+    /// write never ran.
+    fn outcome_after_error_in_line(&self, output: ShellOutput<'_>) -> CallOutcome {
+        let printed = output.printed_text();
+        // The agent's harness may refuse to run the line at all. There is then a message, but no exit code.
+        if output.exit_code.is_none() && classify_error(printed).reason == Reason::NotRunByHarness {
+            return CallOutcome::DEFINITE_REJECTION;
+        }
+        // After a failure such as a timeout, the write may have had an effect, whichever command reported the failure.
+        let request_failure = network_or_http_error_in(printed);
+        if let Some(outcome) = request_failure
+            && outcome.is_ambiguous()
+        {
+            return outcome;
+        }
+
+        // Any other error may be a later command's: a missing `jq` after the pipe does not stop `curl`.
+        if !self.is_last_fallible_step {
+            return CallOutcome::AmbiguousError;
+        }
+        // A script may make many requests. If it printed something before it failed, some may have succeeded.
+        if self.program_kind == ProgramKind::Script && has_output_before_error(printed) {
+            return CallOutcome::AmbiguousError;
+        }
+
+        // From here on, the error is the write's own. A shell exits with 126 or 127 if it cannot run or find a program.
+        if matches!(output.exit_code, Some(126 | 127)) || says_program_did_not_start(printed) {
+            return CallOutcome::NotSent;
+        }
+        // Ambiguous failures were returned above, so only a rejection is left, such as HTTP 404.
+        if let Some(rejection) = request_failure {
+            return rejection;
+        }
+        // A stack trace shows a crash, so its wording, such as "not found", is not taken for a service's refusal.
+        let has_stack_trace = printed.contains("Traceback (most recent") || printed.contains("\n    at ");
+        if has_stack_trace {
+            return CallOutcome::UnexplainedError;
+        }
+        // The wording decides: "template not found" is an apparent rejection, and "something went wrong" is
+        // unexplained.
+        outcome_of_error(printed)
+    }
+
     /// Looks for a failure in the printed text, because `curl ... | tail` exits with 0 even if curl fails.
     fn outcome_without_error_flag(&self, output: ShellOutput<'_>) -> CallOutcome {
         let printed = output.printed_text();
@@ -102,7 +147,7 @@ impl PlaceInCommand {
             outcome_by_wording
         } else {
             // Text such as `Error: not found` may come from any command in the line, just like a flagged error.
-            failed_line::outcome_of_write(self, output)
+            self.outcome_after_error_in_line(output)
         }
     }
 }

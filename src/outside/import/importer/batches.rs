@@ -15,22 +15,38 @@ pub(super) struct SpanBatch {
     rooted_traces: HashSet<Arc<str>>,
 }
 
-/// Adds one file's spans to the first batch that fits. The import has `file_count` files in all.
-pub(super) fn add_to_batch(batches: &mut Vec<SpanBatch>, mut spans: Vec<Span>, file_count: usize) {
-    if spans.is_empty() {
-        return;
+pub(super) struct SpanBatches {
+    batches: Vec<SpanBatch>,
+    /// How many files the import has in all.
+    file_count: usize,
+}
+
+impl SpanBatches {
+    pub(super) const fn for_file_count(file_count: usize) -> Self {
+        Self { batches: Vec::new(), file_count }
     }
-    // A single file is compared with no other, so its roots are not collected.
-    let rooted_traces: HashSet<Arc<str>> = if file_count > 1 {
-        spans.iter().filter(|span| span.is_root()).map(|span| Arc::clone(&span.trace_id)).collect()
-    } else {
-        HashSet::new()
-    };
-    match batches.iter_mut().find(|batch| batch.rooted_traces.is_disjoint(&rooted_traces)) {
-        Some(batch) => {
-            batch.spans.append(&mut spans);
-            batch.rooted_traces.extend(rooted_traces);
+
+    /// Adds one file's spans to the first batch that fits.
+    pub(super) fn add_file(&mut self, mut spans: Vec<Span>) {
+        if spans.is_empty() {
+            return;
         }
-        None => batches.push(SpanBatch { spans, rooted_traces }),
+        // A single file is compared with no other, so its roots are not collected.
+        let rooted_traces: HashSet<Arc<str>> = if self.file_count > 1 {
+            spans.iter().filter(|span| span.is_root()).map(|span| Arc::clone(&span.trace_id)).collect()
+        } else {
+            HashSet::new()
+        };
+        match self.batches.iter_mut().find(|batch| batch.rooted_traces.is_disjoint(&rooted_traces)) {
+            Some(batch) => {
+                batch.spans.append(&mut spans);
+                batch.rooted_traces.extend(rooted_traces);
+            }
+            None => self.batches.push(SpanBatch { spans, rooted_traces }),
+        }
+    }
+
+    pub(super) fn take_batches(&mut self) -> Vec<SpanBatch> {
+        std::mem::take(&mut self.batches)
     }
 }

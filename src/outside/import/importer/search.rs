@@ -17,7 +17,7 @@ use std::ops::Range;
 
 use retryscope_core::model::number::counted;
 
-use super::batches::{SpanBatch, add_to_batch};
+use super::batches::SpanBatches;
 use super::warnings;
 use crate::import::analysis::AnalysisBuilder;
 use crate::import::file::FileContents;
@@ -29,7 +29,7 @@ use crate::import::readers::record;
 use crate::import::source_file::SourceFile;
 use crate::import::spans::{self, span::Span};
 use crate::import::task::Task;
-use crate::import::transcript::{self, CallOwners, OrphanCallCounts, Transcripts};
+use crate::import::transcript::{self, CallOwners, ConversationCountsByCall, Transcripts};
 use crate::import::unmatched::{self, ExcludedFiles};
 
 /// `contents` has the contents of each of `files`, in the same order.
@@ -51,10 +51,12 @@ struct TaskSearch<'a> {
     /// Which conversation counts a call that several conversations have a copy of.
     owners: CallOwners,
     /// If one file ends with a call and the next starts with its result, this shows that the result is no orphan.
-    calls_in_other_conversations: OrphanCallCounts,
+    conversations_by_call: ConversationCountsByCall,
 
     waiting_transcript_tasks: Vec<Task>,
-    waiting_span_batches: Vec<SpanBatch>,
+    /// The spans of all files normally form one batch. Files that each have the root of the same trace, such as a log
+    /// and its copy, go into separate batches. No task crosses batches.
+    waiting_spans: SpanBatches,
 
     builder: AnalysisBuilder,
     limit_hits: Vec<LimitHit>,
@@ -79,9 +81,9 @@ impl<'a> TaskSearch<'a> {
             files,
             options,
             owners,
-            calls_in_other_conversations: OrphanCallCounts::new(transcripts),
+            conversations_by_call: ConversationCountsByCall::new(transcripts),
             waiting_transcript_tasks: Vec::new(),
-            waiting_span_batches: Vec::new(),
+            waiting_spans: SpanBatches::for_file_count(files.len()),
             builder: AnalysisBuilder::default(),
             limit_hits: Vec::new(),
             orphan_spans: Vec::new(),
@@ -102,7 +104,7 @@ impl<'a> TaskSearch<'a> {
         if contents.span_formats.contains(&LogFormat::Har) {
             self.analyze_spans(contents.spans);
         } else {
-            add_to_batch(&mut self.waiting_span_batches, contents.spans, self.files.len());
+            self.waiting_spans.add_file(contents.spans);
         }
     }
 
@@ -111,7 +113,7 @@ impl<'a> TaskSearch<'a> {
         for task in transcript::join_retries(mem::take(&mut self.waiting_transcript_tasks)) {
             self.builder.add(task);
         }
-        for batch in mem::take(&mut self.waiting_span_batches) {
+        for batch in self.waiting_spans.take_batches() {
             self.analyze_spans(batch.spans);
         }
         self.report_orphan_spans();
@@ -189,7 +191,7 @@ impl<'a> TaskSearch<'a> {
         // The result of a call in an unknown shape looks like an orphan, so that call would be reported twice. To
         // prevent that, skip one orphan for each such call. With 3 orphans and 2 such calls, 1 orphan is reported.
         // The log does not say which orphans to skip, so the count is right, but the lines may be wrong.
-        let in_transcripts = transcripts.orphan_result_lines(&self.calls_in_other_conversations, self.options);
+        let in_transcripts = transcripts.orphan_result_lines(&self.conversations_by_call, self.options);
         lines.extend(in_transcripts.into_iter().skip(transcripts.unread_call_count()));
         lines
     }

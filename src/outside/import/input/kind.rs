@@ -34,7 +34,7 @@ pub(super) enum ExpectedContent {
     /// A top-level value, which should be a record or hold records.
     Document,
     /// Anything. Values that hold no records are skipped.
-    Anything,
+    MaybeRecords,
     /// The containers by which OTLP groups its spans: resources, and scopes within them.
     SpanGroups,
     Records(RecordKind),
@@ -47,12 +47,12 @@ impl ExpectedContent {
     }
 
     /// What the member named `key` is expected to hold. `None` if no known format keeps records there.
-    pub(super) fn of_member(key: &str) -> Option<Self> {
+    pub(super) fn under_known_key(key: &str) -> Option<Self> {
         match key {
             "spans" => Some(Self::Records(RecordKind::Span)),
             "entries" => Some(Self::Records(RecordKind::HarEntry)),
             key if words::list_contains(GROUP_KEYS, key) => Some(Self::SpanGroups),
-            key if words::list_contains(CONTAINER_KEYS, key) => Some(Self::Anything),
+            key if words::list_contains(CONTAINER_KEYS, key) => Some(Self::MaybeRecords),
             _ => None,
         }
     }

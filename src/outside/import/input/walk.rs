@@ -11,19 +11,18 @@
 //! ```
 
 mod documents;
-mod problems;
 
 use std::fmt::Write as _;
 use std::io::Read;
-use std::ops::Range;
 
 use retryscope_core::model::json;
 use retryscope_core::model::text::{Text, fit};
 use serde_json::{Map, Value};
 
-pub(in crate::import) use self::problems::FormatProblems;
 use super::kind::{ExpectedContent, RecordKind, record_kind};
+use super::sink::{RecordLocation, RecordSink};
 use super::stream::{JsonStream, Position, StreamError, fatal_error_at};
+use super::unsupported::{self, UnsupportedFormat};
 use crate::import::ImportError;
 use crate::import::transcript::call_search;
 
@@ -34,46 +33,6 @@ const METADATA_KEYS: [&str; 5] = ["resource", "processes", "sessionId", "session
 /// The members in which OTLP, OpenTelemetry's format, keeps data other than spans.
 const OTLP_NON_SPAN_KEYS: [&str; 6] =
     ["resourceMetrics", "resourceLogs", "resourceProfiles", "resource_metrics", "resource_logs", "resource_profiles"];
-
-#[derive(Clone, Copy, Debug)]
-pub(in crate::import) struct RecordLocation<'a> {
-    pub line: usize,
-    /// The innermost container. Messages with the same container form one conversation.
-    pub container_id: usize,
-    /// That container's path, such as `[3]`.
-    pub container_path: &'a str,
-}
-
-/// Receives the records of one file.
-pub(in crate::import) trait RecordSink {
-    /// Takes a record. The path of an error is relative to the record.
-    fn record(
-        &mut self,
-        kind: RecordKind,
-        record: Map<String, Value>,
-        location: RecordLocation<'_>,
-    ) -> Result<(), ImportError>;
-
-    /// Takes a skipped member of a container, as `{key: value}`, if its text suggests that it has a tool call. The
-    /// sink can then warn of calls that were not read.
-    fn on_skipped_member(&mut self, member: &Value);
-
-    /// How many of the records so far are spans that the sink has kept.
-    ///
-    /// Each span needs the name of its service, but that name may come later in the container than the spans do. So the
-    /// walker notes this count when a container starts, and passes it to `end_container` as `first_span`.
-    fn kept_span_count(&self) -> usize;
-
-    /// Takes the metadata of a container that has ended, such as the service name for the spans from `first_span` on.
-    fn end_container(&mut self, id: usize, first_span: usize, metadata: Map<String, Value>) -> Result<(), ImportError>;
-
-    /// Takes the line numbers of text that is not JSON. The spans from index `first_span` on came from those lines. The
-    /// sink must drop them, because their container may have broken off before it named their service.
-    fn on_damaged_lines(&mut self, lines: Range<usize>, first_span: usize);
-
-    /// Notes that the file is meant to be a log, even if no record follows.
-    fn mark_file_as_log(&mut self);
-}
 
 /// Reads a file of one or more JSON values and passes its records to `sink`.
 pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl RecordSink) -> Result<FormatProblems, ImportError> {
@@ -89,9 +48,20 @@ pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl RecordSink) -> 
     };
     match walker.read_documents() {
         Ok(()) => Ok(walker.format_problems),
+        // `read_documents` has already passed any error inside a document through `with_location`, and made it fatal.
         Err(StreamError::Fatal(error)) => Err(error),
         Err(error) => Err(walker.with_location(error)),
     }
+}
+
+/// Why some objects held no records. Neither problem stops the walk, because records may follow.
+#[derive(Debug, Default)]
+pub(in crate::import) struct FormatProblems {
+    /// The error for the first top-level object that holds no record, such as `{"colour": "red"}`.
+    pub unknown_object_error: Option<ImportError>,
+    /// The first unsupported format that an object resembled, such as a Chrome trace. It is reported if the file has
+    /// no records.
+    pub unsupported_format: Option<UnsupportedFormat>,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -112,6 +82,13 @@ enum Parent {
     OtherMember,
 }
 
+/// What the walk does with a member of a container.
+enum MemberRole {
+    Searched(ExpectedContent),
+    Metadata,
+    Skipped,
+}
+
 struct Walker<'a, R, S> {
     stream: JsonStream<R>,
     sink: &'a mut S,
@@ -125,14 +102,14 @@ struct Walker<'a, R, S> {
 }
 
 impl<R: Read, S: RecordSink> Walker<'_, R, S> {
-    /// Reads a document, or a value inside one. The value's place decides what is `expected`:
+    /// Reads a document, or a value inside one. The elements of an array inherit what is `expected` of the array.
     ///
-    /// | Place | Expected | Implies a log |
-    /// |---|---|---|
-    /// | At the top level, or in an array there | `Document` | No |
-    /// | Under a common key, such as `data` or `messages` | `Anything` | No |
-    /// | Under OTLP's `resourceSpans` | `SpanGroups` | Yes |
-    /// | Under `spans` | `Records` | Yes |
+    /// | Place | Expected | An object is | A string or number is |
+    /// |---|---|---|---|
+    /// | At the top level | `Document` | Judged by its keys | An error |
+    /// | Under a common key, such as `data`, `log` or `messages` | `MaybeRecords` | Judged by its keys | Skipped |
+    /// | Under OTLP's `resourceSpans` | `SpanGroups` | A container | An error |
+    /// | Under `spans`, or HAR's `log.entries` | `Records` | A record | An error |
     fn read_value(&mut self, expected: ExpectedContent, parent: Parent) -> Result<(), StreamError> {
         let first_byte = self.stream.peek_required()?;
         if self.depth > DEPTH_MAX {
@@ -150,11 +127,11 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
             (b'[', _) => self.read_array(expected, parent)?,
             (b'{', ExpectedContent::SpanGroups) => self.read_container(expected, parent)?,
             (b'{', ExpectedContent::Records(kind)) => self.read_record(kind)?,
-            (b'{', ExpectedContent::Document | ExpectedContent::Anything) => {
+            (b'{', ExpectedContent::Document | ExpectedContent::MaybeRecords) => {
                 self.read_record_or_container(expected, parent)?;
             }
             // An `n` starts `null`, which counts as an empty list.
-            (_, ExpectedContent::Anything) | (b'n', ExpectedContent::SpanGroups | ExpectedContent::Records(_)) => {
+            (_, ExpectedContent::MaybeRecords) | (b'n', ExpectedContent::SpanGroups | ExpectedContent::Records(_)) => {
                 self.stream.skip_value()?;
             }
             _ => {
@@ -195,8 +172,9 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
     /// but `{"role": "user", "messages": [...]}` is a container.
     fn read_record_or_container(&mut self, expected: ExpectedContent, parent: Parent) -> Result<(), StreamError> {
         // A member that holds records may fill most of the file. So the keys after it are not seen if it reaches beyond
-        // the lookahead of at least 1 MiB, or if it is OTLP's `resourceSpans`.
-        let holds_records = |key: &str| ExpectedContent::of_member(key).is_some();
+        // the lookahead of at least 1 MiB, or if it is OTLP's `resourceSpans`. The keys so far then decide alone: a
+        // message whose `role` comes only after a huge `input` can be taken for a container.
+        let holds_records = |key: &str| ExpectedContent::under_known_key(key).is_some();
         let keys = self.stream.peek_keys(holds_records)?;
         if let Some(kind) = record_kind(&keys, expected) {
             return self.read_record(kind);
@@ -205,7 +183,9 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
         let position = self.stream.position();
         let records_before = self.record_count;
         self.read_container(expected, parent)?;
-        self.note_if_unsupported_format(&keys);
+        if self.format_problems.unsupported_format.is_none() {
+            self.format_problems.unsupported_format = unsupported::detect_by_keys(&keys);
+        }
         if self.record_count == records_before {
             self.note_object_without_records(&keys, position, expected);
         }
@@ -229,12 +209,12 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
         while has_member {
             let key = self.stream.read_key()?;
             _ = write!(self.path, "{separator}{}", fit(&Text::new(&key), 60, "..."));
-            match self.expected_under(&key, expected, parent)? {
-                Some(inner) => {
+            match self.member_role(&key, expected, parent)? {
+                MemberRole::Searched(inner) => {
                     self.read_value(inner, if key == "log" { Parent::LogMember } else { Parent::OtherMember })?;
                 }
-                None if METADATA_KEYS.contains(&key.as_str()) => _ = metadata.insert(key, self.stream.read_value()?),
-                None => self.skip_member(key)?,
+                MemberRole::Metadata => _ = metadata.insert(key, self.stream.read_value()?),
+                MemberRole::Skipped => self.skip_member(key)?,
             }
             self.path.truncate(path_length);
             has_member = self.stream.advance_to_next_member()?;
@@ -245,25 +225,29 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
         Ok(())
     }
 
-    /// What the next member of a container may hold. `None` if it holds no records.
-    fn expected_under(
+    fn member_role(
         &mut self,
         key: &str,
         container: ExpectedContent,
         parent: Parent,
-    ) -> Result<Option<ExpectedContent>, StreamError> {
+    ) -> Result<MemberRole, StreamError> {
         // Only `log.entries` holds HAR entries.
         if key == "entries" && parent != Parent::LogMember {
-            return Ok(None);
+            return Ok(MemberRole::Skipped);
         }
-        if let Some(expected) = ExpectedContent::of_member(key) {
-            return Ok(Some(expected));
+        if let Some(expected) = ExpectedContent::under_known_key(key) {
+            return Ok(MemberRole::Searched(expected));
         }
+
         // A program may keep its messages under any name, so the other arrays of a document are searched too.
+        // That finds the messages in `{"run": [...]}`, but not in `{"run": {"messages": [...]}}`.
         let may_hold_messages = container == ExpectedContent::Document
             && !OTLP_NON_SPAN_KEYS.contains(&key)
             && self.stream.peek_required()? == b'[';
-        Ok(may_hold_messages.then_some(ExpectedContent::Anything))
+        if may_hold_messages {
+            return Ok(MemberRole::Searched(ExpectedContent::MaybeRecords));
+        }
+        Ok(if METADATA_KEYS.contains(&key) { MemberRole::Metadata } else { MemberRole::Skipped })
     }
 
     fn skip_member(&mut self, key: String) -> Result<(), StreamError> {
@@ -287,6 +271,32 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
             }
             error.into()
         })
+    }
+
+    fn note_object_without_records(&mut self, keys: &[String], position: Position, expected: ExpectedContent) {
+        if keys.iter().any(|key| OTLP_NON_SPAN_KEYS.contains(&key.as_str())) {
+            self.format_problems.unsupported_format.get_or_insert(UnsupportedFormat::OTLP_WITHOUT_SPANS);
+            return;
+        }
+
+        // `{"messages": []}` and `{"spans": [], "total": 0}` have no records, but their formats are known. Any file
+        // may have `messages` among other keys, whereas `spans`, `entries` and `resourceSpans` imply a log.
+        let has_only_known_keys = keys.iter().all(|key| ExpectedContent::under_known_key(key).is_some());
+        let has_log_key =
+            || keys.iter().filter_map(|key| ExpectedContent::under_known_key(key)).any(ExpectedContent::implies_log);
+        if has_only_known_keys || has_log_key() {
+            return;
+        }
+
+        let is_top_level = expected == ExpectedContent::Document;
+        if is_top_level && self.format_problems.unknown_object_error.is_none() {
+            let keys = fit(&Text::new(&keys.join(", ")), 80, "...");
+            let message = format!(
+                "found an object in no known format, with the keys {keys}; allowed: an agent transcript, OTLP, Jaeger \
+                 or Zipkin spans, HAR, or an event log (see retryscope import --help)"
+            );
+            self.format_problems.unknown_object_error = Some(self.with_location(fatal_error_at(position, message)));
+        }
     }
 
     /// Adds the current path to an error, and the current position if it has none.

@@ -19,6 +19,7 @@ use retryscope_core::model::{Scenario, SimDuration};
 
 pub(super) use self::lookups::{add_stale_lookups, lookup_faults};
 use super::rounded_duration;
+use crate::evidence::Source;
 use crate::import::finding::FindingKind;
 use crate::import::task::{Call, Delivery, EffectVisibility, Task};
 
@@ -71,9 +72,9 @@ impl ServiceLog {
             return Self::Unusable;
         }
         match task.effect_visibility {
-            EffectVisibility::Observed => Self::ShowsEffects,
-            EffectVisibility::Inferred | EffectVisibility::Partial => Self::ShowsArrivals,
-            EffectVisibility::Unobserved => Self::Unusable,
+            EffectVisibility::Conclusive(Source::Observed) => Self::ShowsEffects,
+            EffectVisibility::Conclusive(Source::Inferred) | EffectVisibility::AtLeastOne => Self::ShowsArrivals,
+            EffectVisibility::Unknown => Self::Unusable,
         }
     }
 }

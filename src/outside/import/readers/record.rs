@@ -95,7 +95,7 @@ fn split_between_effects(mut task: Task) -> Vec<Task> {
 /// A record with a ledger shows every effect. Without one, the responses limit how many more there may have been.
 fn note_certainty_of_effects(trace: &Trace, task: &mut Task) {
     if trace.knows_ledger() {
-        task.effect_visibility = EffectVisibility::Observed;
+        task.effect_visibility = EffectVisibility::Conclusive(Source::Observed);
         task.effect_source = Some(Source::Observed);
     } else {
         let responses: Vec<evidence::Response> = task.calls.iter().map(Call::client_view).collect();

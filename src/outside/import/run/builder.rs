@@ -28,19 +28,18 @@ use self::clocks::CorrectedTimes;
 use self::contents::CallContent;
 use super::{ReceivedResponse, received_response, refusal_of_status};
 use crate::import::input::time::MILLISECOND_NS;
-use crate::import::task::{Call, CallOutcome, Task};
+use crate::import::task::{Call, CallOutcome, Delivery, Task};
 
 /// `source` names the file, and `scenario` is the one that explains the task.
 pub(in crate::import) fn build_trace(task: &Task, scenario: Scenario, source: Text) -> Trace {
     let mut builder = TraceBuilder::new(task, scenario);
-    // Responses are added after all commits, because a replayed response may refer to the commit of any call.
-    let mut responses: Vec<PendingResponse> = Vec::new();
     for call in 0..task.calls.len() {
-        responses.extend(builder.add_call(call));
+        builder.add_call(call);
     }
     builder.add_commits();
-    for response in &responses {
-        builder.add_response(response);
+    // Responses are added after all commits, because a replayed response may refer to the commit of any call.
+    for response in std::mem::take(&mut builder.responses) {
+        builder.add_response(&response);
     }
     builder.add_attempts();
     builder.add_report();
@@ -48,6 +47,8 @@ pub(in crate::import) fn build_trace(task: &Task, scenario: Scenario, source: Te
 }
 
 /// The order of events at one instant.
+///
+/// A request still leaves before it arrives, because [`CorrectedTimes`] puts its arrival at least 1 ns later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Phase {
     RequestArrives,
@@ -93,6 +94,7 @@ struct TraceBuilder<'a> {
     trace: Trace,
     call_contents: Vec<CallContent>,
     commits: Vec<Commit>,
+    responses: Vec<PendingResponse>,
     /// Messages are numbered as they are added, and renumbered at the end.
     message_count: u32,
     /// The messages of which the log has only the sending or only the arrival. The run's story says that the other end
@@ -118,6 +120,7 @@ impl<'a> TraceBuilder<'a> {
             trace,
             call_contents,
             commits: Vec::new(),
+            responses: Vec::new(),
             message_count: 0,
             half_logged: Vec::new(),
             events: Vec::new(),
@@ -137,46 +140,24 @@ impl<'a> TraceBuilder<'a> {
         self.events.push(PendingEvent { at, phase, kind });
     }
 
-    /// Adds a call's requests and notes their commits. Returns their responses.
-    fn add_call(&mut self, index: usize) -> Vec<PendingResponse> {
+    /// Adds a call's requests, and notes their commits and responses for later.
+    fn add_call(&mut self, index: usize) {
         let call = &self.task.calls[index];
         // The client received one response at most. It is attributed to a delivery whose status fits, if there is one.
         let received = received_response(call);
         // Every further delivery is shown as a copy of the first request.
         let mut first_request = None;
-        let mut responses = Vec::new();
         for (delivery_index, delivery) in call.deliveries.iter().enumerate() {
             let own_response = received.filter(|response| response.delivery_index == Some(delivery_index));
-            let received_at = own_response.map(|response| response.at);
-            let CorrectedTimes { arrived_at, responded_at, effect_times } =
-                CorrectedTimes::new(delivery, call.sent_at, received_at);
-
-            let request = self.add_request(index, first_request, Some(arrived_at));
+            let request = self.add_delivery(index, delivery, first_request, own_response);
             first_request.get_or_insert(request);
-
-            // If the service did not log the status of its response, the client's log supplies it.
-            let outcome = delivery.status.map(CallOutcome::Status).or(own_response.map(|response| response.outcome));
-            if let (Some(responded_at), Some(outcome)) = (responded_at, outcome) {
-                responses.push(PendingResponse {
-                    call: index,
-                    request,
-                    is_from_service: true,
-                    is_replay: delivery.is_replay,
-                    outcome,
-                    sent_at: responded_at,
-                    arrives_at: received_at,
-                });
-            }
-
-            let key = self.call_contents[index].key;
-            self.commits.extend(effect_times.into_iter().map(|at| Commit { at, request, key }));
         }
 
         // A call without a delivery still has a request, although no arrival was logged.
         let request = first_request.unwrap_or_else(|| self.add_request(index, None, None));
         // The client may have received a response that no delivery sent, such as a gateway's 504.
         if let Some(ReceivedResponse { at, outcome, delivery_index: None }) = received {
-            responses.push(PendingResponse {
+            self.responses.push(PendingResponse {
                 call: index,
                 request,
                 is_from_service: false,
@@ -186,7 +167,39 @@ impl<'a> TraceBuilder<'a> {
                 arrives_at: Some(at),
             });
         }
-        responses
+    }
+
+    /// Returns the delivery's request. `received` is this delivery's response, if the client logged it.
+    fn add_delivery(
+        &mut self,
+        call: usize,
+        delivery: &Delivery,
+        copy_of: Option<MessageId>,
+        received: Option<ReceivedResponse>,
+    ) -> MessageId {
+        // The service has its own clock, so its times are moved between the client's sending and receiving.
+        let received_at = received.map(|response| response.at);
+        let CorrectedTimes { arrived_at, responded_at, effect_times } =
+            CorrectedTimes::new(delivery, self.task.calls[call].sent_at, received_at);
+
+        let request = self.add_request(call, copy_of, Some(arrived_at));
+        let key = self.call_contents[call].key;
+        self.commits.extend(effect_times.into_iter().map(|at| Commit { at, request, key }));
+
+        // If the service did not log the status of its response, the client's log supplies it.
+        let outcome = delivery.status.map(CallOutcome::Status).or(received.map(|response| response.outcome));
+        if let (Some(responded_at), Some(outcome)) = (responded_at, outcome) {
+            self.responses.push(PendingResponse {
+                call,
+                request,
+                is_from_service: true,
+                is_replay: delivery.is_replay,
+                outcome,
+                sent_at: responded_at,
+                arrives_at: received_at,
+            });
+        }
+        request
     }
 
     fn add_message(&mut self, at: u64, phase: Phase, arrives_at: Option<u64>, payload: Payload) -> MessageId {
@@ -315,7 +328,7 @@ impl<'a> TraceBuilder<'a> {
         }
 
         self.trace.observe(Observed {
-            ledger_known: self.task.effect_visibility.shows_all_effects(),
+            ledger_known: self.task.effect_visibility.is_conclusive(),
             report_known: self.task.report.is_some(),
             // A log does not state the service's contract.
             promise_known: false,

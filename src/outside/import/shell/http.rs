@@ -1,14 +1,14 @@
 //! The request that `curl`, `wget`, `gh api`, `HTTPie` or PowerShell sends.
 //!
-//! For example, `curl -sSd item=tea shop.test/orders` is a `POST` with the body `{"item": "tea"}`. Clients differ in
-//! their short options: `-d` is a body for curl, but debug output for wget.
-//!
-//! A *cluster* is several short options in one word, as in `-sSd`.
+//! For example, `curl -sSd item=tea shop.test/orders` is a `POST` with the body `{"item": "tea"}`.
+
+mod options;
 
 use std::collections::VecDeque;
 
 use serde_json::{Map, Value};
 
+use self::options::{HttpClient, RequestPart, split_option};
 use super::ProgramKind;
 use super::arguments::{ComparedArguments, json_or_text};
 use super::hashtable;
@@ -19,112 +19,11 @@ use crate::import::access::Access;
 use crate::import::query;
 use crate::import::tool_kind::ToolKind;
 
-/// PowerShell's HTTP commands and their aliases, which include `curl` and `wget`. PowerShell ignores case.
-const POWERSHELL_CLIENTS: &str = "curl wget invoke-restmethod invoke-webrequest irm iwr";
 const METHODS: &str = "GET HEAD POST PUT PATCH DELETE OPTIONS";
 /// These headers say how to exchange a request, and not what it does, so a retry may change them.
 const TRANSPORT_HEADERS: &str = "accept accept-charset accept-encoding accept-language cache-control connection \
     content-encoding content-length content-type date expect keep-alive origin pragma prefer priority referer te \
     transfer-encoding user-agent";
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum HttpClient {
-    Curl,
-    /// The short options are read like curl's, with a few additions.
-    GhOrGlabApi,
-    Httpie,
-    Wget,
-    /// A command such as `Invoke-RestMethod`. The short options are read like curl's.
-    PowerShell,
-}
-
-impl HttpClient {
-    fn of_command(program: &str, arguments: &[String]) -> Option<Self> {
-        match program {
-            "curl" => Some(Self::Curl),
-            "wget" => Some(Self::Wget),
-            "gh" | "glab" if arguments.first().is_some_and(|word| word == "api") => Some(Self::GhOrGlabApi),
-            "http" | "https" | "xh" => Some(Self::Httpie),
-            // `curl` in lower case was matched above, as the real program. `Curl` is taken for PowerShell's alias.
-            _ if words::list_contains(POWERSHELL_CLIENTS, &program.to_lowercase()) => Some(Self::PowerShell),
-            _ => None,
-        }
-    }
-
-    /// `curl -G -d a=1` sends its data as the query of a `GET`. The `G` in `-dname=Gus` is not an option.
-    fn forces_get(self, word: &str, attached_value: Option<&str>) -> bool {
-        let is_cluster = self == Self::Curl && !word.starts_with("--");
-        let option_letters = &word[..word.len() - attached_value.map_or(0, str::len)];
-        word == "--get" || (is_cluster && option_letters.contains('G'))
-    }
-
-    /// Whether the short option with this letter takes a value. That value must be skipped even if it does not matter:
-    /// in `curl -o out.json shop.test`, `out.json` is not the URL.
-    fn takes_value(self, letter: char) -> bool {
-        // Each letter is one option, so "XHd" stands for `-X`, `-H` and `-d`.
-        let letters = match self {
-            Self::Curl | Self::GhOrGlabApi | Self::PowerShell => "XHdFouwmAbcerTxKEYyzUCD",
-            Self::Httpie => "aAopPs",
-            // wget reads `-nv` as `-n` with the value `v`.
-            Self::Wget => "aABDeiIlnoOPQRtTUwX",
-        };
-        letters.contains(letter)
-    }
-}
-
-/// The part of a request that an option sets.
-#[derive(Clone, Copy)]
-enum RequestPart {
-    Method,
-    Url,
-    Header,
-    /// A PowerShell hashtable of headers.
-    HeaderTable,
-    /// JSON, a form or text.
-    Body,
-    /// One `name=value`.
-    Field,
-    /// The template of what curl prints after the response.
-    WriteOut,
-    /// A value that does not change the request's meaning.
-    Other,
-}
-
-impl RequestPart {
-    /// `None` for an option that is not known to take a value.
-    fn set_by(option: &str, client: HttpClient) -> Option<Self> {
-        use HttpClient::{Curl, GhOrGlabApi, Httpie, PowerShell};
-
-        match (client, option) {
-            (Curl | GhOrGlabApi | PowerShell, "-X") => Some(Self::Method),
-            (Curl | GhOrGlabApi | PowerShell, "-H") => Some(Self::Header),
-            (Curl | GhOrGlabApi | PowerShell, "-d") => Some(Self::Body),
-            (Curl | GhOrGlabApi | PowerShell, "-F") | (GhOrGlabApi, "-f") => Some(Self::Field),
-            (Curl, "-w" | "--write-out") => Some(Self::WriteOut),
-            (GhOrGlabApi, "-q" | "-t" | "--jq") => Some(Self::Other),
-            // For HTTPie, these take no value, and only choose the body's encoding.
-            (Httpie, "--json" | "--form") => None,
-            // Any other short option, such as `-o`.
-            _ if option.len() == 2 => option.ends_with(|letter| client.takes_value(letter)).then_some(Self::Other),
-            _ => Self::set_by_long_option(option),
-        }
-    }
-
-    /// The long options of all clients share one list. Those with a single dash are PowerShell's, in any case.
-    fn set_by_long_option(option: &str) -> Option<Self> {
-        Some(match option.to_lowercase().as_str() {
-            "--request" | "--method" | "-method" => Self::Method,
-            "--url" | "-uri" => Self::Url,
-            "--header" => Self::Header,
-            "-headers" | "-header" => Self::HeaderTable,
-            "--json" | "--post-data" | "--post-file" | "--body-data" | "--input" | "--raw" | "-body" => Self::Body,
-            "--form" | "--form-string" | "--data-urlencode" | "--field" | "--raw-field" => Self::Field,
-            "--output" | "--user" | "--cookie" | "--cacert" | "--proxy" | "--auth" | "--timeout" => Self::Other,
-            _ if option.starts_with("--data") => Self::Body,
-            _ => return None,
-        })
-    }
-}
 
 #[derive(Debug, Default)]
 pub(super) struct HttpRequest {
@@ -281,23 +180,4 @@ impl HttpRequest {
 /// Whether a body is a form such as `a=1&b=2`. Prose, JSON and XML may contain `=` too.
 fn is_form(body: &str) -> bool {
     body.split_once('=').is_some_and(|(name, _)| !name.contains([' ', '{', '<']))
-}
-
-/// Splits a word into an option and its attached value. `--data=x` gives `--data` and `x`, `-XPOST` gives `-X` and
-/// `POST`, and `-sSd` gives only `-d`.
-fn split_option(word: &str, client: HttpClient) -> (String, Option<&str>) {
-    // PowerShell's `-Method` has one dash, like a cluster. So first check whether the whole word is a known option.
-    let is_single_option = word.starts_with("--") || RequestPart::set_by(word, client).is_some();
-    if is_single_option {
-        return match word.split_once('=') {
-            Some((option, value)) => (option.to_owned(), Some(value)),
-            None => (word.to_owned(), None),
-        };
-    }
-
-    // In a cluster, the first letter that takes a value takes the rest of the word.
-    match word.char_indices().find(|(_, letter)| client.takes_value(*letter)) {
-        Some((at, letter)) => (format!("-{letter}"), Some(&word[at + 1..]).filter(|value| !value.is_empty())),
-        None => (word.to_owned(), None),
-    }
 }

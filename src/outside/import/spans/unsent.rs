@@ -8,9 +8,8 @@ use std::collections::BTreeMap;
 use retryscope_core::model::number::counted;
 use retryscope_core::trace::Report;
 
-use super::annotations::InheritedAnnotations;
 use super::calls::CallNode;
-use super::tree::SpanTree;
+use super::tree::{SpanIndex, SpanTree};
 use crate::evidence::Fingerprint;
 
 pub(super) fn warning_about_unsent_tasks(tree: &SpanTree, nodes: &[CallNode]) -> Option<String> {
@@ -23,8 +22,10 @@ pub(super) fn warning_about_unsent_tasks(tree: &SpanTree, nodes: &[CallNode]) ->
         return None;
     }
 
-    let inherited = InheritedAnnotations::new(tree);
-    for id in nodes.iter().filter_map(|node| inherited.operation_id_hash(node.span)) {
+    // A call's task is named by the nearest span at or above it that has an ID.
+    let task_id = |span: SpanIndex| tree.spans[span].annotations.as_ref()?.operation_id_hash;
+    let nearest_with_id = tree.nearest_by_span(|span| task_id(span).is_some());
+    for id in nodes.iter().filter_map(|node| task_id(nearest_with_id.at_or_above(node.span)?)) {
         without_calls.remove(&id);
     }
     if without_calls.is_empty() {

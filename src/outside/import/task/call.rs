@@ -101,6 +101,11 @@ impl Call {
         self.outcome()?.status()
     }
 
+    /// Like `status`, but also counts a response that reached the client after its timeout.
+    pub(in crate::import) fn status_received_even_if_late(&self) -> Option<u16> {
+        self.late_response.or(self.end)?.outcome.status()
+    }
+
     pub(in crate::import) fn succeeded(&self) -> bool {
         self.outcome().is_some_and(CallOutcome::is_success)
     }

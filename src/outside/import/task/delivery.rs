@@ -44,9 +44,8 @@ pub(in crate::import) struct Delivery {
 }
 
 impl Delivery {
-    /// Whether the log has more than the response to judge its effects by, such as a database write.
-    pub(in crate::import) const fn has_effect_evidence(&self) -> bool {
-        self.effect_source.is_some()
+    pub(in crate::import) const fn has_certain_or_uncertain_effects(&self) -> bool {
+        !self.effect_times.is_empty() || self.uncertain_effects > 0
     }
 
     pub(in crate::import) fn are_writes_logged(&self) -> bool {

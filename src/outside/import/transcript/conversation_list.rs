@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::conversation::Conversation;
 use crate::evidence::Fingerprint;
-use crate::import::input::walk::RecordLocation;
+use crate::import::input::sink::RecordLocation;
 use crate::import::memory::MemoryUsage;
 
 /// The memory that the import needs to remember one line by its `uuid`.

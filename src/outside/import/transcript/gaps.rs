@@ -7,7 +7,7 @@
 //! There are three kinds of gap: a call that could not be read, a result whose call is missing, and a command such as
 //! `make` that ran again after a timeout, but has no recognised write.
 
-use super::{OrphanCallCounts, Transcripts};
+use super::{ConversationCountsByCall, Transcripts};
 use crate::import::options::TrackedOptions;
 
 impl Transcripts {
@@ -32,7 +32,7 @@ impl Transcripts {
     /// A session can continue in another file, so the call is first looked up in `calls`, which covers all files.
     pub(in crate::import) fn orphan_result_lines(
         &self,
-        calls: &OrphanCallCounts,
+        calls: &ConversationCountsByCall,
         options: &TrackedOptions,
     ) -> Vec<usize> {
         let mut lines = self.traced_steps.orphan_result_lines(options);

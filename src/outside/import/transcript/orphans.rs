@@ -3,8 +3,8 @@
 //! A *conversation* is one agent's messages in one file. A *session* can have several conversations, for example if it
 //! is resumed in a new file. One file may then end with a call, and the next file start with the result.
 //!
-//! [`OrphanCallCounts`] looks for the call in the other conversations. If the call is not found, the import warns,
-//! because it cannot check whether the agent repeated that call.
+//! This file looks for the call in the other conversations. If the call is not found, the import warns, because it
+//! cannot check whether the agent repeated that call.
 
 use std::collections::HashMap;
 
@@ -36,9 +36,9 @@ pub(super) fn is_summary(record: &Value) -> bool {
 ///
 /// The map is indexed by a *scoped id*: a hash of the call id and of the session in which to look for it.
 #[derive(Debug, Default)]
-pub(in crate::import) struct OrphanCallCounts(HashMap<Fingerprint, usize>);
+pub(in crate::import) struct ConversationCountsByCall(HashMap<Fingerprint, usize>);
 
-impl OrphanCallCounts {
+impl ConversationCountsByCall {
     pub(in crate::import) fn new<'a>(files: impl Iterator<Item = &'a Transcripts> + Clone) -> Self {
         let conversations = files.flat_map(|file| &file.conversations.all);
 

@@ -6,8 +6,9 @@
 
 use std::io::Read;
 
-use super::{Container, Parent, RecordSink, Walker};
+use super::{Container, Parent, Walker};
 use crate::import::input::kind::ExpectedContent;
+use crate::import::input::sink::RecordSink;
 use crate::import::input::stream::StreamError;
 
 /// The layout of the previous top-level value.

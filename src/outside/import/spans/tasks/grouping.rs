@@ -10,6 +10,7 @@
 //! The two orders are one task, because the second follows a failure. The two charges are another task, because the
 //! shop handled the same order twice.
 
+use super::redeliveries::mark_redelivered_messages;
 use super::{Level, TaskBuilder, TopTaskId, retry_location};
 use crate::evidence::Fingerprint;
 use crate::evidence::history::{self, LoggedCall, TaskMembership};
@@ -32,7 +33,7 @@ impl TaskBuilder<'_> {
             // A service's work runs twice if its caller retries, as with the two orders.
             Some(above) => self.mark_nested_reruns(&level.nodes, &mut calls, &above.memberships),
             // At the top level, work runs twice if a queue delivers a message twice.
-            None => self.mark_redelivered_messages(&level.nodes, &mut calls),
+            None => mark_redelivered_messages(self.tree, &level.nodes, &mut calls),
         }
         level.memberships = history::group_into_tasks(&calls);
 

@@ -54,7 +54,7 @@ fn object_ids_show_effects(first: &Write, repeat: &Write) -> bool {
     let (Some(response), Some(repeat_response)) = (&first.call.response, &repeat.call.response) else { return false };
     match response.same_object(repeat_response) {
         // Both name ticket 7, so the first call already had the result. An equal `authorId` does not show that, if a
-        // further id such as `commentId` differs.
+        // secondary id such as `commentId` differs.
         Some(true) => !response.differs_only_in_secondary_id(repeat_response),
         // They name tickets 7 and 8. If the tool creates things, each call made one.
         Some(false) => first.access == Access::Create,
