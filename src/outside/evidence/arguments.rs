@@ -14,6 +14,7 @@ mod labels;
 mod per_attempt;
 mod rewording;
 mod text_pair;
+mod without_ids;
 
 use std::sync::Arc;
 
@@ -24,7 +25,7 @@ pub(crate) use self::labels::{Label, LabelKind};
 pub(crate) use self::per_attempt::is_retry_setting;
 pub(super) use self::per_attempt::{is_job_execution_field, is_uuid_or_ulid};
 use super::payload::{self, Fingerprints};
-use super::{caller_ids, json_size, spelling};
+use super::{json_size, spelling};
 
 /// Longer arguments are stored in shortened form. Their hashes still cover the full text, but the test for a rewording
 /// sees only the shortened text.
@@ -76,7 +77,7 @@ impl Arguments {
     }
 
     fn without_made_up_ids(payload: &Value, tool_or_route: &str) -> Option<Arc<Self>> {
-        let without_ids = caller_ids::without_made_up_ids(payload, tool_or_route)?;
+        let without_ids = without_ids::without_made_up_ids(payload, tool_or_route)?;
         Some(Arc::new(Self::from_value(&without_ids)))
     }
 

@@ -17,36 +17,7 @@
 //! The rules are guesses. They may link a retry to a failed call, but a repeated value never counts as protection
 //! against duplicates.
 
-use serde_json::Value;
-
 use super::{fields, words};
-
-/// The last word of an ID's name.
-const ID_ENDINGS: [&str; 12] =
-    ["uuid", "guid", "uid", "oid", "id", "identifier", "reference", "ref", "number", "no", "key", "token"];
-/// Names for the caller. Directly before `id`, they name the caller itself, as in `client_id`.
-const CALLERS: &str = "client cli cl caller merchant partner sender";
-/// Other words which say that the service did not assign the ID.
-const CALLER_ASSIGNED: &str = "external ext custom unique local own our your out reference";
-/// Words which say that the ID belongs to a person, a place or an earlier object.
-const EXISTING_SUBJECTS: &str = "customer user account tenant recipient contact product item store channel field phone \
-    orig original parent previous old";
-/// Words for the request itself, which is new in any call.
-const REQUESTS: &str = "request req operation mutation";
-/// Verbs of calls that need an existing object.
-const ACTS_ON_EXISTING: &str = "cancel delete remove void revoke refund reverse update modify amend edit patch replace \
-    capture confirm approve reject close ship fulfill";
-const CREATING_VERBS: &str = "create place new insert post";
-/// In `create_label_for_order`, the words from here on do not name what is created.
-const PREPOSITIONS: &str = "for from to of on in with";
-/// Each ID is compared with every word of the call's name, so this limit keeps the time linear.
-const CALL_NAME_WORDS_MAX: usize = 32;
-
-/// A payload without its made-up IDs, or `None` if it has none. `call_name` is a tool, a route or a subcommand.
-pub(super) fn without_made_up_ids(payload: &Value, call_name: &str) -> Option<Value> {
-    let call_name = CallName::new(call_name);
-    call_name.has_made_up_id(payload).then(|| call_name.without_made_up_ids(payload))
-}
 
 /// Whether a field's name alone says that the caller makes up the value.
 pub(super) fn is_named_as_made_up(field: &str, call_name: &str) -> bool {
@@ -56,57 +27,22 @@ pub(super) fn is_named_as_made_up(field: &str, call_name: &str) -> bool {
 }
 
 /// The name of a tool, route or subcommand, as words in the singular: `["post", "order"]` for `POST /orders`.
-struct CallName {
+pub(super) struct CallName {
     words: Vec<String>,
 }
 
 impl CallName {
-    fn new(name: &str) -> Self {
+    pub(super) fn new(name: &str) -> Self {
+        /// In `create_label_for_order`, the words from here on do not name what is created.
+        const PREPOSITIONS: &str = "for from to of on in with";
+        /// Each ID is compared with every word of the call's name, so this limit keeps the time linear.
+        const CALL_NAME_WORDS_MAX: usize = 32;
+
         let words = words::split(name).into_iter().take_while(|word| !words::list_contains(PREPOSITIONS, word));
         Self { words: words.take(CALL_NAME_WORDS_MAX).map(|word| word.trim_end_matches('s').to_owned()).collect() }
     }
 
-    fn has_made_up_id(&self, value: &Value) -> bool {
-        match value {
-            Value::Object(members) => {
-                members.iter().any(|(name, member)| self.is_made_up_member(name, member) || self.has_made_up_id(member))
-            }
-            Value::Array(items) => items.iter().any(|item| self.has_made_up_id(item)),
-            Value::String(text) => pairs(text).any(|pair| self.is_made_up_id(pair.name, pair.value)),
-            _ => false,
-        }
-    }
-
-    fn without_made_up_ids(&self, value: &Value) -> Value {
-        match value {
-            Value::Object(members) => {
-                let kept = members.iter().filter(|(name, member)| !self.is_made_up_member(name, member));
-                kept.map(|(name, member)| (name.clone(), self.without_made_up_ids(member))).collect()
-            }
-            Value::Array(items) => items.iter().map(|item| self.without_made_up_ids(item)).collect(),
-            Value::String(text) => self.text_without_made_up_ids(text).into(),
-            other => other.clone(),
-        }
-    }
-
-    fn text_without_made_up_ids(&self, text: &str) -> String {
-        let mut kept = String::new();
-        let mut copied_until = 0;
-        for pair in pairs(text) {
-            // A signed query gets a new timestamp and signature with its new ID.
-            if self.is_made_up_id(pair.name, pair.value) || fields::is_volatile(pair.name) {
-                kept += &text[copied_until..pair.value_start];
-                copied_until = pair.value_start + pair.value.len();
-            }
-        }
-        kept + &text[copied_until..]
-    }
-
-    fn is_made_up_member(&self, name: &str, value: &Value) -> bool {
-        (value.is_string() || value.is_number()) && self.is_made_up_id(name, value.as_str().unwrap_or_default())
-    }
-
-    fn is_made_up_id(&self, name: &str, value: &str) -> bool {
+    pub(super) fn is_made_up_id(&self, name: &str, value: &str) -> bool {
         let Some((subject, ending)) = split_id_name(name) else { return false };
         let is_for_deduplication =
             subject.iter().any(|word| word.starts_with("dedup") || word.starts_with("idempoten"));
@@ -117,19 +53,31 @@ impl CallName {
         if self.may_name_existing_object(&subject) {
             return false;
         }
-        if is_named_as_callers_own(&subject, ending) {
-            return true;
-        }
+        is_named_as_callers_own(&subject, ending) || (self.names_new_object(name, &subject) && looks_random(value))
+    }
 
-        // In `place_order`, an `order_id` or a `request_id` is made up if its value looks random.
+    /// `place_order` creates two things that an ID can name: the order (`order_id`), and the exchange with the service
+    /// (`request_id`, `transaction_id` or `correlation_id`).
+    fn names_new_object(&self, name: &str, subject: &[String]) -> bool {
+        const CREATING_VERBS: &str = "create place new insert post";
+
         let created_noun = self.words.last();
-        let names_new_object = subject.last() == created_noun || fields::may_identify_request(name);
-        words::list_contains_any(CREATING_VERBS, &self.words) && names_new_object && looks_random(value)
+        words::list_contains_any(CREATING_VERBS, &self.words)
+            && (subject.last() == created_noun || fields::may_identify_request(name))
     }
 
     /// In `refund_order`, `client_order_id` names an existing order. But `client_refund_id` repeats the verb, so it
     /// names the new refund, and `client_request_id` is new too.
     fn may_name_existing_object(&self, subject: &[String]) -> bool {
+        /// Words which say that the ID belongs to a person, a place or an earlier object.
+        const EXISTING_SUBJECTS: &str = "customer user account tenant recipient contact product item store channel \
+            field phone orig original parent previous old";
+        /// Words for the request itself, which is new in any call. A `transaction`, by contrast, may already exist.
+        const REQUESTS: &str = "request req operation mutation";
+        /// Verbs of calls that need an existing object.
+        const ACTS_ON_EXISTING: &str = "cancel delete remove void revoke refund reverse update modify amend edit \
+            patch replace capture confirm approve reject close ship fulfill";
+
         if words::list_contains_any(EXISTING_SUBJECTS, subject) {
             return true;
         }
@@ -141,6 +89,11 @@ impl CallName {
 }
 
 fn is_named_as_callers_own(subject: &[String], ending: &str) -> bool {
+    /// Names for the caller.
+    const CALLERS: &str = "client cli cl caller merchant partner sender";
+    /// Other words which say that the service did not assign the ID.
+    const CALLER_ASSIGNED: &str = "external ext custom unique local own our your out reference";
+
     match subject {
         // A bare `reference` is made up, but a bare `id` need not be.
         [] => ending == "reference",
@@ -153,6 +106,9 @@ fn is_named_as_callers_own(subject: &[String], ending: &str) -> bool {
 /// Splits the name of an ID into its subject and its ending: `["client", "order"]` and `"id"` for `clientOrderId`.
 /// `None` for any other name.
 fn split_id_name(name: &str) -> Option<(Vec<String>, &'static str)> {
+    const ID_ENDINGS: [&str; 12] =
+        ["uuid", "guid", "uid", "oid", "id", "identifier", "reference", "ref", "number", "no", "key", "token"];
+
     // Most names fail this test, which needs no allocation.
     let may_be_id = ID_ENDINGS.iter().any(|ending| {
         let start = name.len().saturating_sub(ending.len());
@@ -174,24 +130,4 @@ fn looks_random(value: &str) -> bool {
     const CHANGES_MIN: usize = 4;
     let are_digits: Vec<bool> = value.bytes().filter(u8::is_ascii_alphanumeric).map(|it| it.is_ascii_digit()).collect();
     are_digits.windows(2).filter(|pair| pair[0] != pair[1]).count() >= CHANGES_MIN
-}
-
-/// `name=value` or `"name": "value"` in a URL, a form, JSON or code.
-struct NameValuePair<'a> {
-    name: &'a str,
-    value: &'a str,
-    /// The offset in the whole text.
-    value_start: usize,
-}
-
-fn pairs(text: &str) -> impl Iterator<Item = NameValuePair<'_>> {
-    const PADDING: [char; 4] = [' ', '"', '\'', '\\'];
-    let ends_word = |letter: char| !letter.is_ascii_alphanumeric() && letter != '_' && letter != '-';
-
-    memchr::memchr2_iter(b'=', b':', text.as_bytes()).filter_map(move |separator| {
-        let before = text[..separator].trim_end_matches(PADDING);
-        let after = text[separator + 1..].trim_start_matches(PADDING);
-        let name = before.rsplit(ends_word).next()?;
-        Some(NameValuePair { name, value: after.split(ends_word).next()?, value_start: text.len() - after.len() })
-    })
 }

@@ -25,6 +25,20 @@ use super::payload::Fingerprints;
 use super::{Fingerprint, Source};
 
 /// Assigns each call to a task. `calls` must be in sending order.
+///
+/// The most reliable passes come first, so that a weak rule cannot take a call that has a better match. A *scope* is a
+/// conversation, or else an OpenTelemetry trace.
+///
+/// | Pass | The later call | Certain link | Uncertain link |
+/// |---|---|---|---|
+/// | 1 | Has the same operation ID, or the same place in a job | `SameOperationId`, `JobRerun` | |
+/// | 2 | Has the same key | `SameKey` | |
+/// | 3 | Has the same payload and scope | `SamePayloadAfterFailure`, `SamePayloadWithoutFailure` | `PossibleRetry` |
+/// | 4 | Is next in the scope, and nothing tells it apart | `NextCallAfterFailure` | |
+/// | 5 | Has the same payload in another scope, within an hour | `SamePayloadAfterFailure` | |
+/// | 6 | Differs only in an ID such as `client_order_id` | | `NewMadeUpId` |
+/// | 7 | Is next in the scope, even with new words or another host | As in pass 4 | `Reworded`, `PossibleRetry` |
+/// | 8 | Is next in any scope, within five minutes | `NextCallAfterFailure` | `PossibleRetry` |
 pub(crate) fn group_into_tasks(calls: &[LoggedCall<'_>]) -> Vec<TaskMembership> {
     let mut history = History {
         calls,
@@ -36,22 +50,16 @@ pub(crate) fn group_into_tasks(calls: &[LoggedCall<'_>]) -> Vec<TaskMembership> 
         is_search_incomplete: vec![false; calls.len()],
     };
 
-    // The most reliable rules come first, so that a weak rule cannot take a call that has a better match.
+    // Passes 1 to 3 can link a call however it ended.
     history.link_by_operation_id_or_rerun();
     history.link_by_key();
-    // The same payload is sent twice in one scope: a conversation, or else an OpenTelemetry trace.
     history.link_by_content_within_scope();
 
-    // The other rules look for the retry of a failed call. It may be:
-    // 1. The next call on that route in its scope, if nothing in the log tells the two apart.
+    // Passes 4 to 8 look for the retry of a call whose client may have seen a failure.
     history.link_by_order_within_scope(SearchPass::CertainLinks);
-    // 2. A call with the same payload in another scope, within `PAYLOAD_WINDOW_NS` (an hour).
     history.link_by_content_across_scopes();
-    // 3. A call that differs only in a made-up ID, such as `client_order_id`.
     history.link_despite_new_ids();
-    // 4. Like 1, but reworded, or with another host, say. A payload that is not even a rewording is a new task.
     history.link_by_order_within_scope(SearchPass::AllLinks);
-    // 5. The next call on that route in any scope, within `RETRY_WINDOW_NS` (five minutes).
     history.link_by_order_across_scopes();
 
     let membership = |call| TaskMembership {
@@ -87,16 +95,17 @@ pub(crate) struct LoggedCall<'a> {
     pub key: Option<Fingerprint>,
     pub arguments: Option<&'a Arguments>,
 
-    // Where to look for another attempt.
-    /// The conversation, or else the OpenTelemetry trace. The retry of a failed call is first sought in this scope.
+    // Where to look for a retry if the call failed.
+    /// The conversation, or else the OpenTelemetry trace. It is searched first.
     pub scope: Fingerprint,
-    /// After a success, an equal call counts as a repeat only within this part of the log: one prompt of the
-    /// conversation, or else the whole trace. `None` for a tool that agents repeat on purpose.
-    pub repeat_scope: Option<Fingerprint>,
-    /// How long after a success an equal call in the same `repeat_scope` still counts as the same task.
-    pub repeat_window: u64,
-    /// Decides whether, and how certainly, the next call in another scope can be taken for the retry.
     pub expected_retry_location: RetryLocation,
+
+    // Where to look for a repeat if the call succeeded.
+    /// The stretch of the log in which an equal call is the same task. For `create_order` in a transcript, that is one
+    /// turn of the user. `None` for a tool that agents repeat on purpose, such as `update_status`.
+    pub repeat_scope: Option<Fingerprint>,
+    /// How soon that equal call must come: within a minute in a browser's HAR file, and at any time in other logs.
+    pub repeat_window: u64,
 
     // How the call went.
     pub sent_at: u64,
@@ -222,7 +231,7 @@ impl History<'_> {
     }
 
     /// Only such a call can still be taken for a retry by its content or its order.
-    fn has_no_link_or_operation_id(&self, index: usize) -> bool {
+    fn has_neither_link_nor_operation_id(&self, index: usize) -> bool {
         self.links[index].is_none() && self.calls[index].operation_id.is_none()
     }
 }

@@ -102,13 +102,6 @@ pub(super) struct GroupedCall {
     has_ended: bool,
 }
 
-impl GroupedCall {
-    /// Whether the call has an idempotency key that differs from its own `operation_id`.
-    pub(super) fn has_key_other_than(&self, operation_id: Fingerprint) -> bool {
-        self.key_or_operation_id != Some(operation_id)
-    }
-}
-
 #[derive(Debug, Default)]
 pub(super) struct Tasks {
     pub all: Vec<Task>,
@@ -173,6 +166,16 @@ impl Tasks {
             previous_call_with_key_failed,
         });
         self.all.len() - 1
+    }
+
+    /// A call's operation ID, unless the call or the first call of its task is known to have an idempotency key.
+    pub(super) fn operation_id_if_keyless(&self, call: usize) -> Option<Fingerprint> {
+        let call = &self.calls[call];
+        let first_identity = &self.all[call.task].identity;
+        let operation_id = first_identity.explicit_operation_id()?;
+        // All calls of a task share its ID, so any other value is a key. A retry's key that equals the ID is missed.
+        let call_has_key = call.key_or_operation_id != Some(operation_id);
+        if first_identity.key.is_some() || call_has_key { None } else { Some(operation_id) }
     }
 
     /// Records that the client saw a success, or else an ambiguous failure. Only a call's first ending counts.

@@ -9,7 +9,10 @@
 //! | `"to": "bob"` | | Yes | Yes |
 //! | `"body": "Order 17 was sent"` | Yes | Yes | |
 //! | `"body": "It is on its way"` | | Yes | |
-//! | `"body": "Order 18 has shipped"` | Yes | Yes | Yes |
+//! | `"body": "Order 18 has shipped"` | Yes | Yes | Yes, unless an equal `title` identifies the object |
+//! | An added or removed field | If it is a renamed text | Yes | |
+//!
+//! A few fields, such as `note` and `title`, have their own [`FieldRule`].
 
 use std::collections::HashSet;
 
@@ -35,8 +38,8 @@ struct RewordingComparison {
     has_match: bool,
     has_change: bool,
     has_conflict: bool,
-    /// Set on entering two objects with the same `title`. It stays set for all later fields, even outside those
-    /// objects.
+    /// Set on entering two objects with the same `title`. As a limitation, it is not cleared on leaving them. Fields
+    /// are visited in order of name, so an equal `issue.title` also covers `text`, but not `body`.
     has_seen_equal_title: bool,
 }
 
@@ -54,12 +57,10 @@ impl RewordingComparison {
                 self.has_match |= value.as_str().is_some_and(|text| !text.is_empty()) && added_values.contains(value);
                 continue;
             };
-            if may_change_in_retry(name, value, other) {
-                self.has_change |= value != other;
-            } else if name == "title" && is_other_title(value, other) {
-                self.has_conflict = true;
-            } else {
-                self.compare_values(value, other);
+            match field_rule(name, value, other) {
+                FieldRule::MayChangeFreely => self.has_change |= value != other,
+                FieldRule::TitleOfOtherObject => self.has_conflict = true,
+                FieldRule::CompareValues => self.compare_values(value, other),
             }
         }
     }
@@ -99,6 +100,27 @@ impl RewordingComparison {
     }
 }
 
+/// How to treat a field that both payloads have.
+enum FieldRule {
+    /// A `note`, a key or a `retry_count` does not identify the task, so it is never a match or a conflict.
+    MayChangeFreely,
+    /// Two titles have few words in common, as with "Login fails" and "Update the docs".
+    TitleOfOtherObject,
+    CompareValues,
+}
+
+fn field_rule(name: &str, first: &Value, second: &Value) -> FieldRule {
+    if may_change_in_retry(name, first, second) {
+        FieldRule::MayChangeFreely
+    } else if name == "title"
+        && !TextPair::new(&unquoted_text(first), &unquoted_text(second)).share_third_of_shorter_text()
+    {
+        FieldRule::TitleOfOtherObject
+    } else {
+        FieldRule::CompareValues
+    }
+}
+
 fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
     // A client may generate an id for each attempt, unless the id refers to something that exists. Examples are
     // `order_id` (an `ObjectId`) and `customer_id` (a `SharedDetail`).
@@ -107,11 +129,6 @@ fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
     let is_generated = first != second && [first, second].into_iter().all(is_uuid_or_ulid) && !names_existing_object();
     // The roles other than `Argument` are idempotency keys, and fields with names such as `timestamp` and `note`.
     is_generated || is_retry_setting(name) || fields::role(name) != fields::FieldRole::Argument
-}
-
-/// As a rule of thumb, two titles name different objects if they have few words in common.
-fn is_other_title(first: &Value, second: &Value) -> bool {
-    !TextPair::new(&unquoted_text(first), &unquoted_text(second)).share_third_of_shorter_text()
 }
 
 /// Whether the list `whole` has all the items of `part`, in any order. Any `part` but a list counts as one item.

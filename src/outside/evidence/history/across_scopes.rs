@@ -1,22 +1,21 @@
-//! `retryscope import` has found a failed call in a log, but no retry in the same *scope*: its conversation or its
-//! OpenTelemetry trace. This file is the last resort, and guesses among the next calls on that route in any trace.
+//! `retryscope import` has found no retry of a call in the same *scope*: its conversation or its OpenTelemetry trace.
+//! This file is the last resort, and guesses among the next calls on that route in any trace.
 //!
-//! For example, `POST /charges` fails, and the log has no key or payload. Two seconds later, another trace has a
-//! `POST /charges`. Their link depends on who logged the calls, and on whether the route has other traffic:
+//! For example, a log has no keys or payloads. Soon after one `POST /charges`, another trace has a second. The route is
+//! *busy* if even one further call at about that time could equally be the retry.
 //!
-//! | Logged by | On a quiet route | On a busy route |
+//! | The first call | Link on a quiet route | On a busy route |
 //! |---|---|---|
-//! | A billing job that failed and ran again | `NextCallAfterFailure`, which is certain | `PossibleRetry` |
-//! | A client with no known reason to retry in a new trace | `PossibleRetry` | `PossibleRetry` |
-//! | Only the server | `PossibleRetry` | No link |
+//! | Failed in a billing job that then ran again | `NextCallAfterFailure`, which is certain | `PossibleRetry` |
+//! | Failed in a client with no known reason to retry in a new trace | `PossibleRetry` | `PossibleRetry` |
+//! | Is only in the server's log, as a failure or a very slow success | `PossibleRetry` | No link |
 
-mod other_traffic;
-mod slow_success;
+mod outages;
 
 use std::collections::HashMap;
 
-use self::other_traffic::{Outages, has_only_route, is_route_busy};
-use self::slow_success::may_be_resent_after_timeout;
+use self::outages::Outages;
+use super::comparison::may_have_same_client_and_content;
 use super::order::CANDIDATES_MAX;
 use super::{History, LinkReason, LoggedCall, RetryLocation, known_to_differ};
 use crate::evidence::Fingerprint;
@@ -43,10 +42,8 @@ impl History<'_> {
         for calls_on_route in routes.values() {
             let outages = Outages::find(calls_on_route.iter().map(|index| &self.calls[*index]));
             for (position, &index) in calls_on_route.iter().enumerate() {
-                let call = &self.calls[index];
-                // Do not guess during an outage if the log shows only the call's route. Several callers fail at once
-                // then, so the next call is most likely somebody else's.
-                if has_only_route(call) && outages.any_is_near(call.sent_at) {
+                // If overlapping calls of two traces failed around this time, several callers are active.
+                if outages.prevent_guessing_retry_of(&self.calls[index]) {
                     continue;
                 }
                 // Only the next `CANDIDATES_MAX` calls are compared. This limit keeps the time linear.
@@ -69,10 +66,9 @@ impl History<'_> {
         }
 
         // Earlier passes have already linked most retries with the same key or payload. Those are no candidates.
-        let candidates = following
-            .iter()
-            .copied()
-            .filter(|later| self.has_no_link_or_operation_id(*later) && is_in_retry_window(call, &self.calls[*later]));
+        let candidates = following.iter().copied().filter(|later| {
+            self.has_neither_link_nor_operation_id(*later) && is_in_retry_window(call, &self.calls[*later])
+        });
         let first_match = candidates.clone().find_map(|later| {
             let reason = self.reason_to_link_across_scopes(index, later)?;
             Some((later, reason))
@@ -93,7 +89,6 @@ impl History<'_> {
         let earlier_call = &self.calls[earlier];
         let later_call = &self.calls[later];
         if earlier_call.succeeded {
-            // Only the server logged this success, so the client may never have received it.
             return may_be_resent_after_timeout(earlier_call, later_call).then_some(LinkReason::PossibleRetry);
         }
 
@@ -102,8 +97,9 @@ impl History<'_> {
             return None;
         }
 
-        // A retry is sent after the failure has ended, and has no other client, payload or `order.id`.
-        let reason = self.compare_as_unchanged_retry(earlier, later)?;
+        // A retry is sent after the failure has ended, and has no other client, payload or `order.id`. It is the
+        // `NextCallAfterFailure`, or only a `PossibleRetry` if a detail such as its host has changed.
+        let reason = self.compare_unless_payload_differs(earlier, later)?;
         Some(if is_typical_retry(earlier_call, later_call) { reason } else { LinkReason::PossibleRetry })
     }
 
@@ -117,6 +113,39 @@ impl History<'_> {
             self.is_search_incomplete[index] = true;
         }
     }
+}
+
+/// Whether the supposed `retry` of `call` may equally be somebody else's call. `other_candidates` are the other calls
+/// without a link that follow `call` on its route.
+///
+/// Suppose that `call` ends at 0 s, and `retry` is sent at 2 s. One other similar call by 2 s makes the route busy.
+///
+/// If the retry succeeded, the client has no reason for a third attempt, so a similar call soon afterwards is other
+/// traffic too. "Soon" is twice the gap before the retry, which is until 6 s in this example.
+fn is_route_busy<'a>(
+    call: &LoggedCall<'_>,
+    retry: &LoggedCall<'_>,
+    mut other_candidates: impl Iterator<Item = &'a LoggedCall<'a>>,
+) -> bool {
+    let gap = retry.sent_at.saturating_sub(call.ended_at);
+    let quiet_until = if retry.succeeded { retry.sent_at.saturating_add(gap.saturating_mul(2)) } else { retry.sent_at };
+    other_candidates.any(|other| other.sent_at <= quiet_until && may_have_same_client_and_content(call, other))
+}
+
+/// Whether a success in a server's log was so slow that its client may have given up. For example, it ran from 0 s to
+/// 40 s, and a similar request from 30 s to 31 s. That suggests a client timeout of 30 s.
+fn may_be_resent_after_timeout(success: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+    /// How many times longer than its successor a request must take to suggest that its client gave up.
+    const SLOW_FACTOR: u64 = 5;
+    /// No client is assumed to give up sooner than this.
+    const CLIENT_TIMEOUT_MIN_NS: u64 = SECOND_NS;
+
+    let duration = |call: &LoggedCall<'_>| call.ended_at.saturating_sub(call.sent_at);
+    let earliest_timeout = success.sent_at.saturating_add(CLIENT_TIMEOUT_MIN_NS);
+    let is_overtaken = (earliest_timeout..success.ended_at).contains(&later.sent_at);
+    let is_much_slower = duration(success) / SLOW_FACTOR >= duration(later);
+    let has_new_key = known_to_differ(success.key, later.key);
+    is_overtaken && is_much_slower && !has_new_key && may_have_same_client_and_content(success, later)
 }
 
 /// Only a typical retry can have a certain link.

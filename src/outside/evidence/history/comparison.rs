@@ -14,7 +14,7 @@ use crate::evidence::arguments::{Label, LabelKind};
 
 impl History<'_> {
     /// Applies the table above, and also checks the calls' times and keys.
-    pub(super) fn compare_as_unchanged_retry(&self, failed: usize, later: usize) -> Option<LinkReason> {
+    pub(super) fn compare_unless_payload_differs(&self, failed: usize, later: usize) -> Option<LinkReason> {
         let failed_call = &self.calls[failed];
         let later_call = &self.calls[later];
         if !may_follow_from_same_client(failed_call, later_call) {

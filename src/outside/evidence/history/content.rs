@@ -4,6 +4,9 @@
 //! For example, an order for a book times out, and the client orders that book again. In the same *scope* (one
 //! conversation, or else one OpenTelemetry trace), that is a retry however late it comes. In another scope, it must
 //! come within an hour.
+//!
+//! If the first order succeeded, an identical order in its scope is normally the same task too, even five minutes
+//! later. [`is_repeat_intended`] has the exceptions.
 
 use std::collections::HashMap;
 
@@ -36,7 +39,7 @@ impl History<'_> {
             let Some(content) = call.content_hash() else { continue };
             let match_hash = Fingerprint::of((call.route, call.client, content));
             if let Some(&earlier) = failed.get(&match_hash)
-                && self.has_no_link_or_operation_id(index)
+                && self.has_neither_link_nor_operation_id(index)
                 && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
                 && gap <= PAYLOAD_WINDOW_NS
                 && self.calls[earlier].scope != call.scope
@@ -57,7 +60,7 @@ impl History<'_> {
             let Some(request) = call.request_without_ids() else { continue };
             let match_hash = Fingerprint::of((call.client, request));
             if let Some(&earlier) = failed.get(&match_hash)
-                && self.has_no_link_or_operation_id(index)
+                && self.has_neither_link_nor_operation_id(index)
                 && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
                 // Within one scope, there is no time limit.
                 && (gap <= PAYLOAD_WINDOW_NS || self.calls[earlier].scope == call.scope)
@@ -101,11 +104,7 @@ fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Op
         return None;
     }
 
-    // The first order succeeded, and the same book is ordered much later, or for another prompt.
-    let is_much_later = later.sent_at.saturating_sub(earlier.ended_at) > later.repeat_window;
-    let is_repeated_on_purpose = earlier.repeat_scope.is_none();
-    let is_in_other_repeat_scope = earlier.repeat_scope != later.repeat_scope;
-    if earlier.succeeded && (is_much_later || is_repeated_on_purpose || is_in_other_repeat_scope) {
+    if earlier.succeeded && is_repeat_intended(earlier, later) {
         return None;
     }
 
@@ -119,4 +118,18 @@ fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Op
         // The client had its success, and made a new key for a new order.
         None
     }
+}
+
+/// Whether an identical call after a success is taken for a new task.
+fn is_repeat_intended(success: &LoggedCall<'_>, repeat: &LoggedCall<'_>) -> bool {
+    // A *repeat scope* is a stretch of the log in which an order is wanted only once. A tool that agents repeat on
+    // purpose, such as `update_status`, is given none.
+    let Some(repeat_scope) = success.repeat_scope else { return true };
+    // A new stretch starts with each trace, each turn of the user in a transcript, and each undo. So "order, cancel,
+    // order" has two intended orders.
+    if repeat.repeat_scope != Some(repeat_scope) {
+        return true;
+    }
+    // The window is one minute in a browser's HAR file, which may cover a whole session. Other logs have no limit.
+    repeat.sent_at.saturating_sub(success.ended_at) > repeat.repeat_window
 }

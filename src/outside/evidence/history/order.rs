@@ -1,15 +1,16 @@
-//! `retryscope import` has found a failed call in a log, and no later call with the same key or payload. This file
-//! looks for its retry by the order of the calls in its *scope*, which is one conversation or one OpenTelemetry trace.
+//! `retryscope import` has found a failed call in a log, but no key or payload has led to its retry. The retry may be
+//! reworded, or the log may have no payloads. This file goes by the order of the calls in the same *scope*, which is
+//! one conversation or one OpenTelemetry trace.
 //!
 //! For example, `send_email` times out. It waits in a queue of failed calls until another `send_email` in that
 //! conversation fits it. The search runs twice, so that an uncertain link cannot take a call that has a better match:
 //!
-//! | The later call | Link, from the strongest | Pass |
-//! |---|---|---|
-//! | Has nothing that tells it apart, as in a log without payloads | `NextCallAfterFailure` | Both |
-//! | Says "Order 17 is on its way" instead of "Order 17 has shipped" | `Reworded` | Second |
-//! | Has another host, or a new value in an attribute such as `client_order_id` | `PossibleRetry` | Second |
-//! | Has a new key, although this client keeps its key for retries | `PossibleRetry` | Second |
+//! | Payloads | The later call | Link, from the strongest | Pass |
+//! |---|---|---|---|
+//! | Not logged, or equal | Has nothing that tells it apart | `NextCallAfterFailure` | Both |
+//! | Different | Says "Order 17 is on its way" instead of "Order 17 has shipped" | `Reworded` | Second |
+//! | Not logged, or equal | Has another host, or a new `client_order_id` attribute | `PossibleRetry` | Second |
+//! | Not logged, or equal | Has a new key, although this client keeps its key for retries | `PossibleRetry` | Second |
 
 use std::cmp::Reverse;
 use std::collections::{HashMap, VecDeque};
@@ -45,7 +46,7 @@ impl History<'_> {
         let mut failed_by_route_and_scope: HashMap<Fingerprint, VecDeque<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let route_and_scope = Fingerprint::of((call.route, call.scope));
-            if self.has_no_link_or_operation_id(index)
+            if self.has_neither_link_nor_operation_id(index)
                 && let Some(failed) = failed_by_route_and_scope.get_mut(&route_and_scope)
             {
                 if let Some(Candidate { position, link }) = self.best_candidate(failed, index, pass) {
@@ -72,30 +73,35 @@ impl History<'_> {
     /// The call in `failed` that `later` most likely retries.
     fn best_candidate(&self, failed: &VecDeque<usize>, later: usize, pass: SearchPass) -> Option<Candidate> {
         let later_call = &self.calls[later];
-        let candidates = failed.iter().enumerate().filter_map(|(position, &earlier)| {
-            let earlier_call = &self.calls[earlier];
-            let link = match pass {
-                SearchPass::CertainLinks => {
-                    self.compare_as_unchanged_retry(earlier, later).filter(|link| link.is_certain())?
-                }
-                SearchPass::AllLinks => {
-                    if !has_other_payload(earlier_call, later_call) {
-                        self.compare_as_unchanged_retry(earlier, later)?
-                    } else if is_too_old_to_compare_words(failed, position) {
-                        return None;
-                    } else {
-                        compare_as_rewording(earlier_call, later_call)?
-                    }
-                }
-            };
-            Some(Candidate { position, link })
-        });
+        let candidates = (0..failed.len()).filter_map(|position| self.candidate_at(failed, position, later, pass));
 
         // Prefer the strongest link, then the most equal attributes such as `order.id`, and then the earliest failure.
         candidates.min_by_key(|candidate| {
             let earlier_call = &self.calls[failed[candidate.position]];
             (candidate.link, Reverse(count_equal_labels(earlier_call, later_call)), earlier_call.ended_at)
         })
+    }
+
+    /// Applies the table above to one failed call. `None` if no row of this pass fits.
+    fn candidate_at(
+        &self,
+        failed: &VecDeque<usize>,
+        position: usize,
+        later: usize,
+        pass: SearchPass,
+    ) -> Option<Candidate> {
+        let earlier = failed[position];
+        let accepts_uncertain_links = pass == SearchPass::AllLinks;
+        let link = if has_other_payload(&self.calls[earlier], &self.calls[later]) {
+            if !accepts_uncertain_links || is_too_old_to_compare_words(failed, position) {
+                return None;
+            }
+            compare_as_rewording(&self.calls[earlier], &self.calls[later])?
+        } else {
+            // This covers the three rows whose payloads are not logged, or equal.
+            self.compare_unless_payload_differs(earlier, later)?
+        };
+        (link.is_certain() || accepts_uncertain_links).then_some(Candidate { position, link })
     }
 
     /// Marks the failed calls that `later` may reword, but that were too old or too long to be compared in full.

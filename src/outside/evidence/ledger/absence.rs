@@ -3,10 +3,10 @@
 //! The lab groups requests into a task only if they have the same access token, and look alike. So a retry with a new
 //! token or new wording can become a task of its own, and only one of the two tasks needs an effect.
 //!
-//! For example, order 7 takes effect under the key `k1`, but its response is lost. The client refreshes its token and
-//! retries, and the service recognises `k1`. The lab lists that retry as a second task, which rightly has no effect.
+//! For example, under `lab --key order_id`, a request with `order_id=7` and the idempotency key `k1` takes effect, but
+//! its response is lost. The client refreshes its token and retries, and the service recognises `k1`. The retry is a
+//! second task, which rightly has no effect. Its reason is `SameOperationAsTaskWithEffect`.
 
-mod failure;
 mod success;
 
 use super::Delivery;
@@ -79,13 +79,13 @@ impl Judge<'_> {
         None
     }
 
-    /// Similar requests have the same route and payload, apart from free text such as a `note`. If a request has no
-    /// key, its operation ID serves as one.
+    /// `None` unless a counterpart took effect with the same key, operation ID, route and payload, apart from free text
+    /// such as a `note`. If a request has no key, its operation ID serves as one.
     fn explain_by_similar_request_with_same_key(&self, task: usize, role: Role) -> Option<AbsenceReason> {
         if !self.counterpart_took_effect(task, role, LinkRule::SimilarRequestWithSameKey) {
             return None;
         }
-        // That rule also compares the operation IDs. So if this task names order 7, its counterpart does too.
+        // Both name order 7 in the task field. The mock's fallback, which takes the customer for the ID, is not enough.
         if self.ledger.task_identity(task).has_explicit_operation_id() {
             return Some(AbsenceReason::SameOperationAsTaskWithEffect);
         }
@@ -100,6 +100,59 @@ impl Judge<'_> {
             Role::Original => self.retry_links.has_possible_retry_with_effect(task, link),
             Role::Retry => self.retry_links.has_possible_original_with_effect(task, link),
         }
+    }
+
+    fn explain_task_without_success(&self, task: usize) -> AbsenceReason {
+        // An order got a 401, and then took effect with credentials.
+        if self.was_resent_with_credentials_or_input(task) {
+            return AbsenceReason::SameOperationAsTaskWithEffect;
+        }
+        // An order got a 500, and then took effect with a new token but the same key.
+        if let Some(reason) = self.explain_by_similar_request_with_same_key(task, Role::Original) {
+            return reason;
+        }
+        // The count does not cover an endpoint such as `POST /login`, so no effect is expected there.
+        if self.has_uncounted_endpoint(task) {
+            return AbsenceReason::UncountedEndpoint;
+        }
+
+        // The loose matches come last, because they can only raise a doubt, and would also fit many of the tasks above.
+        if self.may_be_original_or_retry_of_task_with_effect(task) {
+            return AbsenceReason::Unknown(Doubt::PossibleRetry);
+        }
+        // A job may have run again, and sent a completed order with a new key or timestamp.
+        if self.is_rerun_of_task_with_effect(task) {
+            return AbsenceReason::Unknown(Doubt::PossibleRepeat);
+        }
+        AbsenceReason::Missing
+    }
+
+    /// Whether the service asked for something, and the request took effect when it was sent again. A 401 or 403 asks
+    /// for credentials. An MCP tool can ask for input, such as the user's confirmation of a payment.
+    fn was_resent_with_credentials_or_input(&self, original: usize) -> bool {
+        if !self.was_asked_for_credentials_or_input(original) {
+            return false;
+        }
+        let rule = if self.ledger.tasks.all[original].client_saw_rejection() {
+            // A 401 or 403 is a rejection, and the client that received it may have fetched a new token. The lab knows
+            // a caller only by its token, so it must accept any caller here. In return, even a `note` must be equal.
+            LinkRule::SameRouteAndPayload
+        } else {
+            // The service asked for input, or its 401 was lost. The client had no reason to change its token.
+            LinkRule::SimilarRequestFromSameCaller
+        };
+        self.retry_links.has_possible_retry_with_effect(original, rule)
+    }
+
+    fn may_be_original_or_retry_of_task_with_effect(&self, task: usize) -> bool {
+        // As the original: "a book" got a 500, and "one book" then took effect. Any later task may be the retry,
+        // unless it has another `order_id`, and also differs in its caller or in more than a `note` or a UUID.
+        if self.retry_links.any_possible_retry_took_effect(task) {
+            return true;
+        }
+        // As the retry: another task for the same `order_id` took effect, but its client saw no success. This task may
+        // retry that one, or be a separate operation such as a refund.
+        self.retry_links.has_possible_original_with_effect(task, LinkRule::SameOperationId)
     }
 
     /// The tasks that have no effect, and may have needed one.

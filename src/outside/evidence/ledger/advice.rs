@@ -1,7 +1,6 @@
 //! Facts about a client's behaviour, from which the lab chooses its advice.
 
 use super::Ledger;
-use crate::evidence::Fingerprint;
 use crate::evidence::tasks::Task;
 
 /// Whether two calls have the same operation ID: the value of the task field, such as `order_id`.
@@ -84,24 +83,8 @@ impl Ledger {
     /// Returns `None` if either call has no ID. Also returns `None` if the client sent an idempotency key, because
     /// the service is then expected to recognise the repeat by that key instead.
     pub(crate) fn compare_operation_ids(&self, [first, second]: [usize; 2]) -> Option<OperationIdComparison> {
-        let is_same = self.operation_id_if_keyless(first)? == self.operation_id_if_keyless(second)?;
+        let is_same = self.tasks.operation_id_if_keyless(first)? == self.tasks.operation_id_if_keyless(second)?;
         Some(if is_same { OperationIdComparison::Same } else { OperationIdComparison::Different })
-    }
-
-    /// The value of a call's task field, unless the call or the first call of its task is known to have a key.
-    fn operation_id_if_keyless(&self, call: usize) -> Option<Fingerprint> {
-        let call = &self.tasks.calls[call];
-        let first_call_of_task = self.task_identity(call.task);
-        if first_call_of_task.key.is_some() {
-            return None;
-        }
-
-        // All calls of the task have the same task field, such as `order_id=7`.
-        let task_field = first_call_of_task.explicit_operation_id()?;
-        // A retry may have added a key. For a retry, the ledger keeps only one value: its key, or else its task field.
-        // So an added key `k1` shows, but an added key `7` looks like no key.
-        let has_added_key = call.has_key_other_than(task_field);
-        if has_added_key { None } else { Some(task_field) }
     }
 
     /// Whether two calls come from the same caller, judging by their credentials.

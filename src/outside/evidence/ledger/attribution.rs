@@ -12,13 +12,12 @@
 
 mod candidates;
 mod certainty;
-mod lone_request;
 
 use std::collections::HashSet;
 
 use self::candidates::{CandidateRank, Candidates};
 use super::effects::EffectCause;
-use super::{Delivery, DeliveryId, Effect, Ledger};
+use super::{Delivery, DeliveryId, Effect, Ledger, ReturnedObject};
 use crate::evidence::{Doubt, Fingerprint, Outcome, Remark};
 
 /// The most effects taken from one count. A number that jumps further is not counting rows.
@@ -34,7 +33,8 @@ pub(super) struct Attribution {
     /// The first delivery of the current batch.
     pub batch_start: DeliveryId,
     pub batch_has_several_tasks: bool,
-    /// Whether the service has been seen to write after responding.
+    /// Whether the service has been seen to write after responding. The only signs are a response that reports pending
+    /// work, such as a 202, and a count that rises while no delivery is running. A timeout is not a sign.
     pub service_writes_late: bool,
     /// The endpoints, such as `PUT /orders/ID`, that were credited with an effect without any guess.
     pub endpoints_with_certain_effect: HashSet<Fingerprint>,
@@ -109,8 +109,7 @@ impl Ledger {
         // yet explains the count better.
         let is_first_success = self.candidate_rank(id) == CandidateRank::FirstSuccess;
         if !is_first_success {
-            // But under `--expect`, crediting a duplicate to a lost task would give the right total, and a false pass.
-            return self.has_expect_option() && self.is_lone_duplicate(id);
+            return self.must_credit_repeat_at_once(id);
         }
         if self.attribution.batch_has_one_task_and_no_late_writes() {
             return true;
@@ -120,12 +119,36 @@ impl Ledger {
         self.endpoint_has_credited_effect(task)
     }
 
+    /// Under `--expect`, a successful repeat does not wait if its task ran alone, and it looks like a second write:
+    ///
+    /// | Batch | Delivery | Response | Count afterwards |
+    /// |---|---|---|---|
+    /// | 1 | Lamp | 500 | 0 |
+    /// | 2 | Book | Order 1, but the response is lost | 1 |
+    /// | 3 | The book's retry | Order 2 | 2 |
+    ///
+    /// If the retry waited, the lamp would get the effect as the better candidate. Without `--expect`, that guess makes
+    /// the verdict unknown. But `--expect 2` would pass this run, with two books and no lamp.
+    fn must_credit_repeat_at_once(&self, repeat: DeliveryId) -> bool {
+        if !self.has_expect_option() || !self.attribution.batch_has_one_task_and_no_late_writes() {
+            return false;
+        }
+
+        let Delivery { call, returned_object, .. } = self.deliveries[repeat];
+        match returned_object {
+            // The first attempt got order 1, and the retry got order 2.
+            ReturnedObject::DiffersFromEarlier => true,
+            ReturnedObject::SameAsEarlier | ReturnedObject::OfOtherTask => false,
+            // The response shows nothing, but a retry without its original key probably wrote again.
+            ReturnedObject::NothingToCompare => !self.tasks.calls[call].reuses_first_calls_key,
+        }
+    }
+
     /// Credits every remaining effect, and starts the next batch.
     fn close_batch(&mut self) {
         while self.attribution.uncredited_effects > 0 {
-            // If the whole batch is one bulk request, such as an order for three books, it may have all three effects.
-            // Otherwise, each effect goes to the best candidate that is left. Roughly, a task without an effect comes
-            // first, even after a 500. Then come the repeats in this batch, and then rejections and likely reads.
+            // `CandidateRank` orders the candidates. An order whose task has no effect yet beats a repeat, even if it
+            // got a 500. A repeat in this batch beats a rejected request.
             match self.lone_bulk_request().or_else(|| self.take_best_candidate()) {
                 Some(cause) => self.credit_counted_effect(cause),
                 None => self.credit_without_candidate(),
@@ -135,6 +158,22 @@ impl Ledger {
         self.record_batch_for_verdict();
         self.attribution.batch_start = self.deliveries.len();
         self.attribution.batch_has_several_tasks = false;
+    }
+
+    /// Under `--expect`, a batch's only delivery gets all of the batch's effects if it may be a bulk request.
+    ///
+    /// For example, an order for a lamp has timed out. One request for two books then raises the count by two, and is
+    /// credited at once with the first effect. The lamp must not get the second.
+    fn lone_bulk_request(&self) -> Option<DeliveryId> {
+        // If the service is known to write after it responds, the effect may really be the lamp's.
+        if !self.has_expect_option() || self.attribution.service_writes_late {
+            return None;
+        }
+
+        let id = self.attribution.batch_start;
+        let [lone_delivery] = &self.deliveries[id..] else { return None };
+        // The run must already have shown that one request can have several effects.
+        (lone_delivery.effects > 0 && self.any_request_had_several_effects()).then_some(id)
     }
 
     /// There are more effects than candidates, so assume that the latest delivery with an effect had several.

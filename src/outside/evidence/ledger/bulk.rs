@@ -9,6 +9,13 @@
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
 use crate::evidence::Outcome;
 
+/// How strongly the run suggests that a repeat's effect is really an item of another task.
+enum ItemSign {
+    Absent,
+    Weak,
+    Strong,
+}
+
 impl Ledger {
     /// Whether the effect that is about to be credited to this delivery may be an item, rather than a duplicate.
     pub(super) fn may_be_further_bulk_item(&self, id: DeliveryId) -> bool {
@@ -28,7 +35,16 @@ impl Ledger {
         }
 
         // The delivery is a repeat, because another delivery of its task has taken effect.
-        self.may_be_item_of_same_task(first_write, delivery) || self.may_be_item_of_other_task(delivery)
+        if self.may_be_item_of_same_task(first_write, delivery) {
+            return true;
+        }
+        match self.sign_of_other_tasks_item(delivery) {
+            ItemSign::Absent => false,
+            // Without `--expect`, a possible item only makes the verdict unknown. But `--expect 4` accepts a total of
+            // four, so three items and a duplicate that is mistaken for an item could pass.
+            ItemSign::Weak => !self.has_expect_option(),
+            ItemSign::Strong => true,
+        }
     }
 
     fn may_be_item_of_same_task(&self, first_write: &Delivery, repeat: &Delivery) -> bool {
@@ -47,8 +63,7 @@ impl Ledger {
     /// Two copies of one request ran at once, and the count rose by two. Is there any sign that one copy wrote both the
     /// book and the lamp, while the service deduplicated the other copy?
     fn one_copy_may_have_both_effects(&self, first: &Delivery, second: &Delivery) -> bool {
-        // Under `--expect 2`, a second effect is intended if the run has had only one so far. This sign never
-        // excuses an effect beyond the number that the user has stated.
+        // `--expect 2` is itself such a sign, as long as the run has had fewer than two effects.
         let user_expects_more_effects = self.expect_option().is_some_and(|intended| self.total_effects < intended);
         // If both responses name order 1, one of them is probably a replay.
         let got_same_object = second.response.names_same_object(&first.response);
@@ -60,26 +75,29 @@ impl Ledger {
 
     /// Suppose that the repeat overlaps with another task, and the count rises by two. The lab guesses one effect for
     /// each. But if the other task is a bulk request, both effects may be its items.
-    fn may_be_item_of_other_task(&self, repeat: &Delivery) -> bool {
+    fn sign_of_other_tasks_item(&self, repeat: &Delivery) -> ItemSign {
+        // Only a guess can have given this task the effect of another. The lab guesses if tasks overlap, and also if
+        // the service may have written after it responded.
+        if !self.task_results[repeat.task].was_credited_by_guess {
+            return ItemSign::Absent;
+        }
         // The other tasks are not inspected. If this task is a bulk request, the lab assumes that they may be too.
         let other_tasks_may_be_bulk = self.is_bulk_request(repeat.task);
-        // Without `--expect N`, a possible item only makes the verdict unknown. With it, a duplicate that is mistaken
-        // for an item could pass.
-        let accepts_weak_signs = !self.has_expect_option();
 
         // Order 2 after order 1 is almost always a duplicate, although a service may give even a replay a new id.
         if repeat.returned_object == ReturnedObject::DiffersFromEarlier {
-            return accepts_weak_signs && other_tasks_may_be_bulk && self.attribution.batch_has_several_tasks;
+            let may_overlap_bulk_request = other_tasks_may_be_bulk && self.attribution.batch_has_several_tasks;
+            return if may_overlap_bulk_request { ItemSign::Weak } else { ItemSign::Absent };
         }
-        // Only a guess can have given this task the effect of another.
-        if !self.task_results[repeat.task].was_credited_by_guess {
-            return false;
-        }
+
         if other_tasks_may_be_bulk || self.any_request_had_several_effects() {
-            return true;
+            ItemSign::Strong
+        } else if self.attribution.service_writes_late && self.any_bulk_request_took_effect {
+            // The service may still be adding the items of an earlier request.
+            ItemSign::Weak
+        } else {
+            ItemSign::Absent
         }
-        // A service that writes after it responds may still be adding the items of an earlier request.
-        accepts_weak_signs && self.attribution.service_writes_late && self.any_bulk_request_took_effect
     }
 
     pub(super) fn is_bulk_request(&self, task: TaskId) -> bool {

@@ -1,8 +1,13 @@
 //! A response that is marked as a replay shows that an earlier request took effect. This file credits that effect, if
 //! the ledger does not have it yet.
 //!
-//! For example, an order gets 504, which leaves its effect unknown. Its retry gets order 1 with the header
-//! `Idempotent-Replayed: true`. So the task has one effect, which the first request caused.
+//! For example, an order gets a response with the header `Idempotent-Replayed: true`:
+//!
+//! | The lab has | Before the replay | The replay reveals |
+//! |---|---|---|
+//! | A count | The order took effect in an earlier run, and not in this one | That run's effect |
+//! | No count | The order got 504, which left its effect unknown | Its first effect |
+//! | No count | Key `k1` got order 1, and key `k2` got 504 | A second effect, if `k2` now gets order 2 |
 
 use super::effects::EffectCause;
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject};
@@ -42,22 +47,21 @@ impl Ledger {
         if response.status == Some(202) {
             return false;
         }
-        // A replay can overtake the original's response, which will credit the effect when it arrives. This test is
-        // coarse: if only another task is running, the effect stays unknown unless a later response shows it.
-        let task_has_other_delivery = self.task_results[task].deliveries.len() > 1;
-        let run_has_pending_response = !self.is_idle();
-        let original_may_be_pending = task_has_other_delivery && run_has_pending_response;
-        !original_may_be_pending
+        // A replay can overtake the original's response, which will credit the effect when it arrives. So the original
+        // must not be running. The ledger knows how many deliveries are running, but not which. If only another task's
+        // is, the effect therefore stays unknown, unless a later response shows it.
+        let is_tasks_only_delivery = self.task_results[task].deliveries.len() == 1;
+        is_tasks_only_delivery || self.is_idle()
     }
 
-    /// Whether the replay shows another object under another key. For example, key k1 returns order 1. Key k2 first
-    /// gets 504, and then a replay of order 2.
+    /// Whether the replay shows another object under another key.
     fn reveals_second_effect(&self, replay: DeliveryId) -> bool {
         let Delivery { call, task, response, .. } = self.deliveries[replay];
         // `first_success` includes replays. If it is this very replay, there is no earlier object to compare with.
         let Some(earlier_success) = self.task_results[task].first_success.filter(|first| *first != replay) else {
             return false;
         };
+        // If a call has no key, the service may deduplicate it by its operation ID, which then serves as its key.
         let key_has_no_credited_effect =
             self.tasks.calls[call].key_or_operation_id.is_some() && !self.has_effect_under_same_key(call);
         key_has_no_credited_effect && response.names_other_object(&self.deliveries[earlier_success].response)

@@ -3,25 +3,16 @@
 //!
 //! For example, an order fails, and the client resends it to a backup URL. The route differs, but
 //! `SameKeyAndPayloadOnAnyRoute` *links* the two tasks.
+//!
+//! Each check of the verdict picks the rule that its claim needs. For example, `absence_reason` needs a strict rule to
+//! say that two tasks are one operation. To say only that they may be, even `AnyTask` can be enough.
 
 use crate::evidence::{Fingerprint, Identity};
 
-/// Which parts of two requests must be equal. An empty cell is not compared, and neither is a field like `timestamp`.
+/// Which parts of two requests must be equal. Each variant describes the retry that it catches.
 ///
-/// | Rule                           | Caller | Route         | Key        | Operation ID | Payload                 |
-/// |--------------------------------|--------|---------------|------------|--------------|-------------------------|
-/// | `AnyTask`                      |        |               |            |              |                         |
-/// | `AnyTaskWithoutOperationId`    |        |               |            | Not in retry |                         |
-/// | `SameOperationId`              |        |               |            | Yes          |                         |
-/// | `SimilarRequest`               |        | Yes           |            |              | Without free text       |
-/// | `SameRouteAndPayload`          |        | Yes           |            |              | Yes                     |
-/// | `SimilarRequestFromSameCaller` | Yes    | Yes           |            |              | Without free text       |
-/// | `SameExceptUuids`              | Yes    | Yes           |            |              | Without UUIDs and times |
-/// | `SimilarRequestWithSameKey`    |        | Yes           | Key, or ID | If any       | Without free text       |
-/// | `SameKeyAndPayloadOnAnyRoute`  | Yes    |               | Key, or ID |              | Yes                     |
-/// | `SameCallerAndKey`             | Yes    | Without ids   | Yes        | If any       |                         |
-///
-/// The *caller* is known by its access token. Each variant describes the retry that it catches.
+/// *Similar* requests have the same route and payload, apart from free text such as a `note`. The *caller* is known by
+/// its access token. No rule compares a field such as `timestamp`.
 #[derive(Clone, Copy, Hash)]
 pub(super) enum LinkRule {
     /// The retry has changed beyond recognition.
@@ -40,7 +31,7 @@ pub(super) enum LinkRule {
     SameExceptUuids,
     /// The retry has a refreshed token, but has kept its key.
     SimilarRequestWithSameKey,
-    /// The retry goes to a backup URL.
+    /// The same caller sends the retry to a backup URL. It keeps its key, or else its operation ID.
     SameKeyAndPayloadOnAnyRoute,
     /// The retry keeps its key, but rewords its payload from "a book" to "one book".
     SameCallerAndKey,
@@ -63,17 +54,19 @@ impl LinkRule {
     /// A value that is equal for linked tasks. `None` if the request lacks the key or ID that this rule needs.
     pub(super) fn fingerprint(self, identity: &Identity) -> Option<Fingerprint> {
         let Identity { caller, route, endpoint, key, operation_id, payload, outline, .. } = *identity;
+        let payload_with_free_text = payload.stable;
+        // This leaves out clock readings too. UUIDs in the path are kept, but not those in the query.
+        let route_and_payload_without_uuids = outline.without_uuids;
+
         let shared = match self {
             // These two compare nothing. `fingerprint_as_retry` checks that the retry has no ID.
             Self::AnyTask | Self::AnyTaskWithoutOperationId => Fingerprint::of(()),
             Self::SameOperationId => Fingerprint::of(operation_id?),
             // The *essential* payload is the payload without its free text.
             Self::SimilarRequest => identity.route_and_essential_payload(),
-            // `stable` leaves out fields such as `timestamp`.
-            Self::SameRouteAndPayload => Fingerprint::of((route, payload.stable)),
+            Self::SameRouteAndPayload => Fingerprint::of((route, payload_with_free_text)),
             Self::SimilarRequestFromSameCaller => Fingerprint::of((caller, identity.route_and_essential_payload())),
-            // This ignores the UUIDs in the query too, but not those in the path.
-            Self::SameExceptUuids => Fingerprint::of((caller, outline.without_uuids)),
+            Self::SameExceptUuids => Fingerprint::of((caller, route_and_payload_without_uuids)),
             Self::SimilarRequestWithSameKey => {
                 // If a request has no key, the service may deduplicate it by its operation ID.
                 let deduplication_key = identity.key_or_operation_id()?;

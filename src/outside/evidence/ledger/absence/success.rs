@@ -29,8 +29,8 @@ impl Judge<'_> {
 
         // 2. The service took it for another task. This can end in calling the task lost, so the lab must first have
         //    seen that its count can rise at all.
-        let count_works = !self.ledger.endpoints_with_credited_effect.is_empty();
-        if count_works && (shares_key || self.got_response_of_other_task(task)) {
+        let count_has_risen = !self.ledger.endpoints_with_credited_effect.is_empty();
+        if count_has_risen && (shares_key || self.got_response_of_other_task(task)) {
             return self.explain_confusion_with_other_task(task);
         }
 
@@ -43,6 +43,7 @@ impl Judge<'_> {
         AbsenceReason::Unknown(Doubt::CountIncomplete)
     }
 
+    /// An endpoint is *uncounted* if it succeeds without ever raising the count, as `POST /login` does beside orders.
     fn looks_like_read(&self, task: usize) -> bool {
         // Only writes need deduplication, so a request that got a replay is taken for a write.
         let got_replay = self.got_only_marked_replays(task) || self.got_response_of_other_task(task);
@@ -74,11 +75,15 @@ impl Judge<'_> {
         if self.ledger.task_identity(task).operation_id.is_some() {
             return self.retry_links.has_possible_original_with_effect(task, LinkRule::SameOperationId);
         }
-        // There is no ID to compare, so any failed task could be the original. "A book" may have failed before this
-        // task began, even if a third attempt at it succeeded later.
-        let follows_failure = self.ledger.tasks.all[task].began_while_other_task_awaited_retry;
-        // Or "a book" was still running then. It took effect, but its client never received a success.
-        follows_failure || self.retry_links.has_possible_original_with_effect(task, LinkRule::AnyTask)
+
+        // There is no ID to compare, so any failed task could be the original. If "a book" had failed when this task
+        // began, that is enough, even if a third attempt at it succeeded later.
+        if self.ledger.tasks.all[task].began_while_other_task_awaited_retry {
+            return true;
+        }
+        // "A book" may also have failed only after this task began. It counts if it took effect, and its client never
+        // received a success.
+        self.retry_links.has_possible_original_with_effect(task, LinkRule::AnyTask)
     }
 
     /// For example, this task orders "a book" and is delayed. The client times out, and "one book" takes effect first.
@@ -104,7 +109,8 @@ impl Judge<'_> {
         if self.is_rerun_of_task_with_effect(task) {
             return Doubt::PossibleRepeat;
         }
-        // Another task with this key may have received the response, and the count has missed that task's effect.
+        // A shared key gets past step 2 only if the count has never risen. The other task with this key may have
+        // received the original response, in which case the count has missed its effect.
         if self.ledger.tasks.any_other_task_has_same_key(task) && self.run_has_non_replay_success {
             return Doubt::CountIncomplete;
         }

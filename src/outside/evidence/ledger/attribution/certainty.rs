@@ -3,11 +3,13 @@
 //!
 //! | The effect goes to | The credit is | The verdict |
 //! |---|---|---|
-//! | An order that ran alone | Certain | Relies on it |
+//! | An order that has just run alone | Certain | Relies on it |
+//! | The same, but the service has made *late writes* | A guess | Relies on it, unless the run has a sign against it |
 //! | An order that succeeded beside another order | A guess | Relies on it, unless the run has a sign against it |
 //! | An order that got a 400 beside another order | An implausible guess | Gets `Doubt::Attribution` |
 //!
-//! Deliveries that overlap in time form a *batch*, whose effects the lab can only count together.
+//! Deliveries that overlap in time form a *batch*, whose effects the lab can only count together. A late write
+//! comes after its response, as with "202 Accepted". If a service makes those, a new effect may be an older request's.
 
 use super::candidates::CandidateRank;
 use crate::evidence::ledger::{Delivery, DeliveryId, Ledger};
@@ -29,10 +31,20 @@ impl Ledger {
             self.task_results[task].was_credited_by_guess = true;
         }
 
-        // A guess deserves more trust if the delivery has just got a 201 than if it got a 500.
+        // A success that came just before the credit confirms it: a guess deserves more trust after a 201 than a 500.
         if is_in_current_batch && response.outcome == Outcome::Success {
             self.task_results[task].success_confirms_effect = true;
         }
+    }
+
+    /// A success or a replay that comes after the credit confirms it too. For example, an order is credited despite its
+    /// 500, and its retry then gets a replay. Call this for every response.
+    pub(in crate::evidence::ledger) fn note_whether_response_confirms_credit(&mut self, id: DeliveryId) {
+        let Delivery { task, response, .. } = self.deliveries[id];
+        let task_result = &mut self.task_results[task];
+        // A replayed 202 only shows that the work was queued.
+        let is_done = matches!(response.outcome, Outcome::Success | Outcome::Replay) && response.status != Some(202);
+        task_result.success_confirms_effect |= is_done && task_result.effects > 0;
     }
 
     /// Whether a task's first effect is about to go to a delivery that seems to have written nothing. The effect may
@@ -49,15 +61,6 @@ impl Ledger {
             CandidateRank::ResponseDeniesEffect => !self.attribution.batch_has_one_task_and_no_late_writes(),
             _ => false,
         }
-    }
-
-    /// If a task has been credited by a guess, and then gets a success or a replay, the guess was probably right.
-    pub(in crate::evidence::ledger) fn note_whether_response_confirms_credit(&mut self, id: DeliveryId) {
-        let Delivery { task, response, .. } = self.deliveries[id];
-        let task_result = &mut self.task_results[task];
-        // A replayed 202 only shows that the work was queued.
-        let is_done = matches!(response.outcome, Outcome::Success | Outcome::Replay) && response.status != Some(202);
-        task_result.success_confirms_effect |= is_done && task_result.effects > 0;
     }
 
     /// Saves two facts about the batch. The verdict uses them to check whether a wrong guess has hidden a lost write.

@@ -2,7 +2,7 @@
 //!
 //! For example, "a book" times out, and the client then orders "one book". Was that a retry or a second order? If the
 //! client intended one effect, the run's total of effects decides the verdict either way. But no intended number can
-//! say whether queued work will still take effect, so that doubt remains.
+//! say whether queued work will still take effect, so that doubt remains at least until the lab has waited for it.
 //!
 //! The number comes from the user's `--expect`, or from a run without a fault. `--expect` settles more doubts.
 
@@ -32,8 +32,9 @@ impl Judge<'_> {
         match doubt {
             // The client may have meant one order or two. The intended number settles that.
             Doubt::PossibleRetry | Doubt::PossibleRepeat | Doubt::ChangedPayload | Doubt::SeveralEffects => false,
-            // The responses report more writes than were counted. That alone no longer discredits the count, whose
-            // reliability is checked separately.
+            // The responses report more writes than were counted. But they may be misleading, as when a replay gets a
+            // new id, and the count can now be checked against the intended number. `warn_if_total_may_mislead` runs
+            // next, and restores the doubt about such ids if the count may lag, or an effect was credited by a guess.
             Doubt::CountIncomplete => false,
             // The total differs from a fault-free run's. The comparison with the intended number replaces that.
             Doubt::CountDiffers => false,

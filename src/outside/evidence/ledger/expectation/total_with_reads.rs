@@ -1,9 +1,11 @@
-//! The lab knows how many effects the client intended, but has no count, and takes each task's success for an effect.
-//! Its total may then include reads.
+//! The lab knows how many effects the client intended, from `--expect` or else from a run without a fault. But it has
+//! no count, and takes each task's success for an effect. Its total may then include reads.
 //!
-//! For example, `POST /search` and `POST /orders` both succeed under `--expect 1`. The total is 2, although the client
-//! placed one order. Such a total is too weak to decide a verdict. So the verdict that was inferred from the requests
-//! stays, unless the intended number calls it into question. In that case, the lab asks the user for a count.
+//! Such a total is too weak to decide a verdict. So the verdict that was inferred from the requests stays, unless the
+//! intended number calls it into question.
+//!
+//! For example, `POST /search` and `POST /orders` each succeed once, which looks like a pass with a total of 2. Under
+//! `--expect 2`, the pass stays. Under `--expect 1`, the verdict becomes unknown, and the lab asks for a count.
 
 use retryscope_core::trace::Verdict;
 

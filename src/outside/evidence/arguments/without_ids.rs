@@ -1,0 +1,75 @@
+//! Removes the IDs that a caller made up from a payload, so that a retry with new IDs equals its first attempt.
+//!
+//! For example, `{"client_order_id": "a1", "item": "book"}` becomes `{"item": "book"}`. Inside a text, only the value
+//! is removed: `client_order_id=a1&item=book` becomes `client_order_id=&item=book`.
+
+use serde_json::Value;
+
+use crate::evidence::caller_ids::CallName;
+use crate::evidence::fields;
+
+/// `None` if the payload has no made-up ID. `call_name` is a tool, a route or a subcommand.
+pub(super) fn without_made_up_ids(payload: &Value, call_name: &str) -> Option<Value> {
+    let call = CallName::new(call_name);
+    has_made_up_id(&call, payload).then(|| strip_value(&call, payload))
+}
+
+fn has_made_up_id(call: &CallName, value: &Value) -> bool {
+    match value {
+        Value::Object(members) => {
+            members.iter().any(|(name, member)| is_made_up_member(call, name, member) || has_made_up_id(call, member))
+        }
+        Value::Array(items) => items.iter().any(|item| has_made_up_id(call, item)),
+        Value::String(text) => pairs(text).any(|pair| call.is_made_up_id(pair.name, pair.value)),
+        _ => false,
+    }
+}
+
+fn strip_value(call: &CallName, value: &Value) -> Value {
+    match value {
+        Value::Object(members) => {
+            let kept = members.iter().filter(|(name, member)| !is_made_up_member(call, name, member));
+            kept.map(|(name, member)| (name.clone(), strip_value(call, member))).collect()
+        }
+        Value::Array(items) => items.iter().map(|item| strip_value(call, item)).collect(),
+        Value::String(text) => strip_text(call, text).into(),
+        other => other.clone(),
+    }
+}
+
+fn strip_text(call: &CallName, text: &str) -> String {
+    let mut kept = String::new();
+    let mut copied_until = 0;
+    for pair in pairs(text) {
+        // A signed query gets a new timestamp and signature with its new ID.
+        if call.is_made_up_id(pair.name, pair.value) || fields::is_volatile(pair.name) {
+            kept += &text[copied_until..pair.value_start];
+            copied_until = pair.value_start + pair.value.len();
+        }
+    }
+    kept + &text[copied_until..]
+}
+
+fn is_made_up_member(call: &CallName, name: &str, value: &Value) -> bool {
+    (value.is_string() || value.is_number()) && call.is_made_up_id(name, value.as_str().unwrap_or_default())
+}
+
+/// `name=value` or `"name": "value"` in a URL, a form, JSON or code.
+struct NameValuePair<'a> {
+    name: &'a str,
+    value: &'a str,
+    /// The offset in the whole text.
+    value_start: usize,
+}
+
+fn pairs(text: &str) -> impl Iterator<Item = NameValuePair<'_>> {
+    const PADDING: [char; 4] = [' ', '"', '\'', '\\'];
+    let ends_word = |letter: char| !letter.is_ascii_alphanumeric() && letter != '_' && letter != '-';
+
+    memchr::memchr2_iter(b'=', b':', text.as_bytes()).filter_map(move |separator| {
+        let before = text[..separator].trim_end_matches(PADDING);
+        let after = text[separator + 1..].trim_start_matches(PADDING);
+        let name = before.rsplit(ends_word).next()?;
+        Some(NameValuePair { name, value: after.split(ends_word).next()?, value_start: text.len() - after.len() })
+    })
+}
