@@ -1,4 +1,4 @@
-//! `retryscope guard` stands between an MCP client and its server. The coordinator takes each of the client's requests
+//! `retryscope guard` stands between an MCP client and its server. The coordinator takes a request for a guarded write
 //! from its arrival to its reply. It records each step in the journal, and then tells the proxy what to send.
 //!
 //! For example, a client sends an email, times out and retries:
@@ -38,57 +38,6 @@ pub(super) use self::settings::Settings;
 use super::decision::NewRequest;
 use super::record::{CallId, Timestamp};
 use super::store::{Durability, JournalStore, JournalUpdate};
-
-/// A request without a reply.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct PendingRequest<Message> {
-    request_id: String,
-    client_message: Message,
-    /// The tool and the arguments that the client asks for.
-    incoming: NewRequest,
-    /// When the client is presumed to give up. If the client disconnects, the deadline is set to a past time.
-    client_deadline: Timestamp,
-    /// Keeps a passed deadline from being reported to the journal twice.
-    is_deadline_handled: bool,
-    /// The call that the request waits for. This is `None` until the request is sent or joins a call.
-    binding: Option<CallBinding>,
-}
-
-impl<Message> PendingRequest<Message> {
-    fn is_bound_to(&self, call: CallId) -> bool {
-        self.binding.is_some_and(|binding| binding.send_id.call == call)
-    }
-
-    /// Whether the guard is holding the request back, without having sent it or joined it to a call.
-    #[cfg(test)]
-    const fn is_delayed(&self) -> bool {
-        self.binding.is_none()
-    }
-
-    /// Whether the request has been sent to the server, and waits for the response.
-    fn is_in_flight(&self) -> bool {
-        self.has_role(RequestRole::Sender)
-    }
-
-    fn has_role(&self, role: RequestRole) -> bool {
-        self.binding.is_some_and(|binding| binding.role == role)
-    }
-
-    /// Whether this request was sent as `send_id`. This stays true after the server has responded.
-    fn is_sender_of(&self, send_id: SendId) -> bool {
-        self.binding.is_some_and(|binding| {
-            binding.send_id == send_id
-                && matches!(binding.role, RequestRole::Sender | RequestRole::ResentWithoutUsableResponse)
-        })
-    }
-
-    /// The proxy hands the receipt back once it has written the reply, and `client_learns` is recorded only then.
-    fn into_reply(self, answer: ReplyContent, client_learns: ClientLearns) -> ProxyAction<Message> {
-        let receipt =
-            ReplyReceipt { request_id: self.request_id, client_deadline: self.client_deadline, client_learns };
-        ProxyAction::Reply { message: self.client_message, answer, receipt }
-    }
-}
 
 /// `Message` is the proxy's form of a request. The coordinator never reads it, and only hands it back.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -203,6 +152,7 @@ impl<Message: Clone> Coordinator<Message> {
     /// A write to an idempotent tool is safe to repeat, so the proxy *relays* it straight to the server, and only calls
     /// this before and after. The write may undo earlier calls, so their stored results become out of date.
     pub(super) fn note_relayed_write(&mut self, store: &mut impl JournalStore) {
+        // This fact must not be lost. If the journal fails, the flag stays set until a transaction has recorded it.
         self.has_unrecorded_relayed_write = true;
         self.flush_backlog(store, Durability::SurvivesPowerLoss);
     }
@@ -213,6 +163,50 @@ impl<Message: Clone> Coordinator<Message> {
     /// folder" in the same working directory ends that period early.
     pub(super) fn note_relayed_success(&mut self, store: &mut impl JournalStore, sent_at: Timestamp) {
         let update = JournalUpdate::end_warning_periods_after_write(Some(self.settings.client.directory), sent_at);
-        self.commit_unless_backlogged(store, update);
+        // Losing this update only causes needless warnings.
+        self.commit_or_drop_if_backlogged(store, update);
+    }
+}
+
+/// A request without a reply.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct PendingRequest<Message> {
+    request_id: String,
+    client_message: Message,
+    /// The tool and the arguments that the client asks for.
+    incoming: NewRequest,
+    /// When the client is presumed to give up. If the client disconnects, the deadline is set to a past time.
+    client_deadline: Timestamp,
+    /// Keeps a passed deadline from being reported to the journal twice.
+    is_deadline_handled: bool,
+    /// The call that the request waits for. This is `None` until the request is sent or joins a call.
+    binding: Option<CallBinding>,
+}
+
+impl<Message> PendingRequest<Message> {
+    fn is_bound_to(&self, call: CallId) -> bool {
+        self.binding.is_some_and(|binding| binding.send_id.call == call)
+    }
+
+    /// Whether the guard is holding the request back, without having sent it or joined it to a call.
+    #[cfg(test)]
+    const fn is_delayed(&self) -> bool {
+        self.binding.is_none()
+    }
+
+    /// Whether the request has been sent to the server, and waits for the response.
+    fn is_in_flight(&self) -> bool {
+        self.has_role(RequestRole::Sender)
+    }
+
+    fn has_role(&self, role: RequestRole) -> bool {
+        self.binding.is_some_and(|binding| binding.role == role)
+    }
+
+    /// The proxy hands the receipt back once it has written the reply, and `client_learns` is recorded only then.
+    fn into_reply(self, answer: ReplyContent, client_learns: ClientLearns) -> ProxyAction<Message> {
+        let receipt =
+            ReplyReceipt { request_id: self.request_id, client_deadline: self.client_deadline, client_learns };
+        ProxyAction::Reply { message: self.client_message, answer, receipt }
     }
 }

@@ -36,7 +36,7 @@ pub(super) struct DecisionInput<'a> {
     pub(super) client: Client,
     pub(super) safety: SafetyOptions,
     /// Whether there is time to wait for the end of another call.
-    pub(super) can_wait: bool,
+    pub(super) has_time_to_wait: bool,
     /// The call that this request has already waited for, without getting a result that it could use. This is `None`
     /// unless the guard is deciding on the request a second time.
     pub(super) already_awaited_call: Option<CallId>,

@@ -20,7 +20,6 @@ mod origin;
 mod resolution;
 mod retention;
 mod state;
-mod stop;
 mod warnings;
 
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -70,8 +69,8 @@ pub(super) struct Record {
     pub(super) answer_digests: Option<String>,
     /// The idempotency key, as JSON. If the guard resends the call, it uses this key again.
     pub(super) key: Option<String>,
-    /// Whether a person has already found once that a send under `key` had no effect. After a second such finding, the
-    /// guard uses another key, because the service may be replaying a stored error.
+    /// Whether `key` is on its second chance, after a person found that a send under it had no effect. If that happens
+    /// again, the guard changes the key, because the service may be replaying a stored error.
     pub(super) has_key_failed_before: bool,
 
     // Which client made the call.
@@ -107,11 +106,12 @@ pub(super) struct Record {
     /// When the result reached the client.
     pub(super) client_saw_result_at: Option<Timestamp>,
 
-    // Warnings to clients about this call.
-    pub(super) warnings_given: Vec<Warning>,
-    /// The end of the *warning period*, in which a repeat first gets a warning. It starts when the client gets a reply
-    /// that invites a retry, such as an error. See [`delivery`].
+    // Whether a possible retry gets a warning.
+    /// A reply that invites a retry, such as "disk full", starts a *warning period* of 10 minutes, in which a repeat
+    /// needs a warning. This is `None` if no period has started, or if it was called off.
     pub(super) warning_period_ends_at: Option<Timestamp>,
+    /// Who has already had a warning, in that period or after a timeout, and so normally needs no second one.
+    pub(super) warnings_given: Vec<Warning>,
 
     // Limits on replaying the result.
     pub(super) replay_limit: ReplayLimit,
@@ -142,7 +142,7 @@ impl Record {
                 State::Unknown
             }
             // The user has pressed the client's Stop button, perhaps after the effect. `Unknown` makes a person check.
-            // An error needs no such arm: if it needs a person, `record_outcome` has already stored it as `Unknown`.
+            // The stored state stays `Stopped`, because that tells the sending guard to cancel the call at the server.
             State::Stopped if self.needs_person_instead_of_warning() => State::Unknown,
             state => state,
         }
@@ -163,6 +163,7 @@ impl Record {
         self.replay_limit = ReplayLimit::Outdated;
     }
 
+    /// The guard `process` sends the call, and from now on waits for the server.
     pub(super) fn begin_send(&mut self, process: GuardProcessId) {
         self.state = State::Running;
         self.sending_process = process;

@@ -151,9 +151,9 @@ impl<Message> Admission<'_, Message> {
         }
 
         // Before it warns, the guard may wait for a running call to end. It must stop before the client times out.
-        let can_wait = self.now < new_request.arrived_at + self.settings.wait_max_micros();
+        let has_time_to_wait = self.now < new_request.arrived_at + self.settings.wait_max_micros();
         let already_awaited_call = self.request.binding.map(|binding| binding.send_id.call);
-        DecisionInput { new_request, client: self.settings.client, safety, can_wait, already_awaited_call }
+        DecisionInput { new_request, client: self.settings.client, safety, has_time_to_wait, already_awaited_call }
     }
 }
 

@@ -21,7 +21,7 @@ impl<Message: Clone> Coordinator<Message> {
 
     /// Commits the update, but drops it if there is already a backlog. This keeps frequent updates from growing the
     /// backlog without limit. Use it only if losing the update cannot let a duplicate through.
-    pub(super) fn commit_unless_backlogged(&mut self, store: &mut impl JournalStore, update: JournalUpdate) {
+    pub(super) fn commit_or_drop_if_backlogged(&mut self, store: &mut impl JournalStore, update: JournalUpdate) {
         if self.uncommitted_backlog.is_empty() {
             self.commit_or_queue(store, Durability::SurvivesProcessCrash, [update]);
         }

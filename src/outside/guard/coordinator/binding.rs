@@ -53,6 +53,11 @@ impl CallBinding {
         Self { send_id, call_started_at: record.started_at, request_number, role, sharing }
     }
 
+    /// Whether the request itself went to the server as `send_id`.
+    pub(super) fn was_sent_as(self, send_id: SendId) -> bool {
+        self.send_id == send_id && self.role != RequestRole::Joiner
+    }
+
     /// How the text of a reply refers to the call.
     pub(super) const fn call_label(self) -> CallLabel {
         CallLabel { call: self.send_id.call, sent_at: self.call_started_at }

@@ -1,12 +1,21 @@
 //! The server has responded to a message from the guard, a *send*. Which of the client's requests get that response?
 //!
-//! For example, request 1 was sent as call 7, and an identical request 2 waits for the same call. When the server
-//! responds "email sent", the guard records that in the journal, and replies to both requests.
+//! For example, request 1 was sent as call 7, so it is the *sender*. An identical request 2 has only *joined* that
+//! call, and waits for it. When the server responds "email sent", the guard records that, and replies to both requests.
 
 use super::{CallBinding, Coordinator, PendingRequest, ProxyAction, ReplyContent, RequestRole, SendId};
 use crate::guard::decision::ResultSharing;
 use crate::guard::record::{MessageNumber, RecordChange, SendOutcome, State, Timestamp};
 use crate::guard::store::{Durability, JournalStore, JournalUpdate};
+
+/// What the end of a send means for a request that has no reply yet.
+enum NextStep {
+    KeepWaiting,
+    Reply,
+    /// The request may not have this response. [`Coordinator::reconsider_waiting_requests`] will decide on it afresh,
+    /// and normally warns its client of a possible duplicate.
+    DecideAgain,
+}
 
 impl<Message: Clone> Coordinator<Message> {
     /// Records the end of a [`ProxyAction::Send`], and returns the replies to the requests that waited for it, even if
@@ -20,7 +29,7 @@ impl<Message: Clone> Coordinator<Message> {
         now: Timestamp,
     ) -> Vec<ProxyAction<Message>> {
         let state = outcome.state();
-        let requests_to_answer = self.take_requests_to_answer(send_id, state, response);
+        let requests_to_answer = self.end_waits(send_id, state, response);
 
         // If no client waits, the journal has the only copy of the result, so it must survive a power loss.
         let is_awaited = requests_to_answer.iter().any(|pending| now < pending.client_deadline);
@@ -44,40 +53,27 @@ impl<Message: Clone> Coordinator<Message> {
         replies
     }
 
-    /// A send has ended in `state`. Removes and returns the requests that get their reply now.
-    fn take_requests_to_answer(
-        &mut self,
-        send_id: SendId,
-        state: State,
-        response: Option<&str>,
-    ) -> Vec<PendingRequest<Message>> {
-        let gets_reply = |pending: &mut PendingRequest<Message>| {
-            pending.binding.is_some_and(|binding| next_step(binding, send_id, state, response) == NextStep::Reply)
-        };
-        let requests_to_answer = self.pending.extract_if(.., gets_reply).collect();
-
-        // A `Sender` counts as in flight, and would never get its new decision.
-        for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
-            if binding.role == RequestRole::Sender
-                && next_step(*binding, send_id, state, response) == NextStep::DecideAgain
-            {
-                binding.role = RequestRole::ResentWithoutUsableResponse;
+    /// Applies the [`NextStep`] of every pending request. Removes and returns those that get their reply now.
+    fn end_waits(&mut self, send_id: SendId, state: State, response: Option<&str>) -> Vec<PendingRequest<Message>> {
+        let mut requests_to_answer = Vec::new();
+        for mut pending in std::mem::take(&mut self.pending) {
+            match next_step(pending.binding, send_id, state, response) {
+                NextStep::KeepWaiting => self.pending.push(pending),
+                NextStep::Reply => requests_to_answer.push(pending),
+                NextStep::DecideAgain => {
+                    pending.stop_waiting_for_own_send();
+                    self.pending.push(pending);
+                }
             }
         }
         requests_to_answer
     }
 }
 
-#[derive(PartialEq, Eq)]
-enum NextStep {
-    KeepWaiting,
-    Reply,
-    /// The request stays pending for [`Coordinator::reconsider_waiting_requests`], which normally gives it a warning.
-    DecideAgain,
-}
+/// `binding` names the send that the request waits for, if any. `state` says how `ended_send` has ended.
+fn next_step(binding: Option<CallBinding>, ended_send: SendId, state: State, response: Option<&str>) -> NextStep {
+    let Some(binding) = binding else { return NextStep::KeepWaiting };
 
-/// What becomes of a waiting request once `ended_send` has ended in `state`. `binding` says what the request waits for.
-fn next_step(binding: CallBinding, ended_send: SendId, state: State, response: Option<&str>) -> NextStep {
     // With `--trust-keys`, a retry is resent under the first idempotency key, so a call can have several sends. The
     // success of any send settles the call, but an error from send 1 does not end a wait for send 2.
     let has_call_succeeded = binding.send_id.call == ended_send.call && state.is_success();
@@ -92,12 +88,23 @@ fn next_step(binding: CallBinding, ended_send: SendId, state: State, response: O
 
     match binding.sharing {
         ResultSharing::Allowed => NextStep::Reply,
-        // For example, `set_light(on)` timed out, `set_light(off)` followed, and this request resent the first call.
-        // It may receive an error from its own send, but never a success. The server may only have replayed that
-        // success, with the light still off.
+        // Sharing is denied if the call's result may not be true for this request. For example, `set_light(on)` timed
+        // out, `set_light(off)` followed, and this request resent the first call. A success may be only a replay, with
+        // the light still off. So the request may receive nothing but a failure of its own send.
         ResultSharing::Denied => {
             let has_own_send_failed = binding.role == RequestRole::Sender && !state.may_be_success();
             if has_own_send_failed { NextStep::Reply } else { NextStep::DecideAgain }
+        }
+    }
+}
+
+impl<Message> PendingRequest<Message> {
+    /// A sender must give up its role, because the guard never reconsiders a request that is still at the server.
+    fn stop_waiting_for_own_send(&mut self) {
+        if let Some(binding) = &mut self.binding
+            && binding.role == RequestRole::Sender
+        {
+            binding.role = RequestRole::ResentWithoutUsableResponse;
         }
     }
 }

@@ -26,7 +26,7 @@ impl<Message: Clone> Coordinator<Message> {
         let change = RecordChange::BackgroundTaskPolled { process, client_deadline, lifetime_micros };
         // Polls are frequent, and would flood the backlog. Without this update, the client's deadline is not extended.
         // The guard may then think that the client has given up, and take its next call for a possible retry.
-        self.commit_unless_backlogged(store, JournalUpdate::new(self.task_selector(task_id), change));
+        self.commit_or_drop_if_backlogged(store, JournalUpdate::new(self.task_selector(task_id), change));
     }
 
     /// Records that the client no longer waits for a task.

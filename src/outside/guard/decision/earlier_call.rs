@@ -23,7 +23,7 @@ pub(in crate::guard) struct EarlierCall {
 
 impl EarlierCall {
     /// Whether the server is working on the call, either before its response or in a background task.
-    pub(super) fn is_server_still_working(&self, now: Timestamp) -> bool {
+    pub(super) fn is_running_or_has_active_task(&self, now: Timestamp) -> bool {
         match self.current_state {
             State::Running => true,
             // The guard sees a background task end only if the client keeps asking for its result. So a task that

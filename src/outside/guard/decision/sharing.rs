@@ -39,7 +39,9 @@ pub(super) fn may_share_result(request: &NewRequest, client: &Client, earlier: &
         // Another write, such as "set off", may have undone the earlier call.
         ReplayLimit::Outdated => false,
         // The result must be recent, or still to come. Yesterday's backup must not stand in for today's.
-        ReplayLimit::Until(end) => earlier.is_server_still_working(request.arrived_at) || request.arrived_at < end,
+        ReplayLimit::Until(end) => {
+            earlier.is_running_or_has_active_task(request.arrived_at) || request.arrived_at < end
+        }
     }
 }
 

@@ -17,78 +17,25 @@
 //! `Join` and `Resend` also say whether the new request may receive call 7's success (`Allowed`), or gets a warning in
 //! its place (`Denied`).
 
+mod fixtures;
 mod warnings;
 
+use self::fixtures::{
+    NOW, OTHER_GUARD, call_whose_client_lacks_outcome, call_with_seen_result, client, client_of,
+    delivered_error_without_cause, running_and_awaited, seen_and_in_warning_period, seen_and_past_warning_period,
+    unseen_and_possibly_undone, unseen_and_too_old_to_replay, with_record_change,
+};
 use super::Decision::{Join, RefuseUntilResolved, Replay, Resend, Wait};
 use super::ResultSharing::{Allowed, Denied};
 use super::earlier_call::PRESUMED_TASK_DURATION;
 use super::*;
-use crate::guard::environment::Environment;
-use crate::guard::record::{END_OF_TIME, GuardProcessId, RecordedDirectory, RecordedEnvironment, ReplayLimit, State};
+use crate::guard::record::State;
 
 const SEND_AS_NEW_WRITE: Decision =
     Decision::SendAsNewWrite(Predecessors { continued_call: None, previous_poll: None });
 const DEFAULT_SAFETY: SafetyOptions = SafetyOptions { trust_keys: false, is_strict: false };
 /// `--trust-keys`: the server honours keys, so a call without a result can be resent.
 const TRUSTING: SafetyOptions = SafetyOptions { trust_keys: true, ..DEFAULT_SAFETY };
-/// When the new request arrives, in microseconds. The origin is arbitrary, so earlier times may be negative.
-const NOW: Timestamp = 100;
-
-// Each client runs its own guard process. The first one sent call 7.
-const FIRST_GUARD: GuardProcessId = 1;
-const OTHER_GUARD: GuardProcessId = 2;
-
-fn client_of(database: &str) -> Client {
-    let salt = 1;
-    Client {
-        process: FIRST_GUARD,
-        directory: 1,
-        environment: Environment::new([("DSN".into(), database.into())], salt),
-    }
-}
-
-/// The client that made call 7.
-fn client() -> Client {
-    client_of("staging")
-}
-
-/// A call whose client does not know what happened. By default, the client has also stopped waiting for it.
-fn call_whose_client_lacks_outcome(current_state: State) -> EarlierCall {
-    let record = Record {
-        id: 7,
-        arguments_digest: "same".into(),
-        key: Some("1".to_owned()),
-        directory: RecordedDirectory::Known(client().directory),
-        environment: RecordedEnvironment::Known(client().environment.salted_hash()),
-        state: current_state,
-        latest_request_process: client().process,
-        response_overdue_at: END_OF_TIME,
-        // The result is still recent enough to be replayed.
-        replay_limit: ReplayLimit::Until(NOW + 1),
-        ..Record::default()
-    };
-    EarlierCall { record, current_state, is_awaited_by_client: false }
-}
-
-/// A call whose client knows what happened, because it has read a clear result.
-fn call_with_seen_result(state: State) -> EarlierCall {
-    with_record_change(call_whose_client_lacks_outcome(state), |record| record.client_saw_result_at = Some(50))
-}
-
-/// A call whose client has got the outcome, but may still retry. It got "disk full", or a success so late that it may
-/// already have timed out. The *warning period* is the time after a reply in which the guard expects such a retry.
-fn in_warning_period(state: State) -> EarlierCall {
-    with_record_change(call_with_seen_result(state), |record| record.warning_period_ends_at = Some(NOW + 1))
-}
-
-fn after_warning_period(state: State) -> EarlierCall {
-    with_record_change(call_with_seen_result(state), |record| record.warning_period_ends_at = Some(NOW))
-}
-
-fn with_record_change(mut earlier: EarlierCall, change: impl FnOnce(&mut Record)) -> EarlierCall {
-    change(&mut earlier.record);
-    earlier
-}
 
 fn withhold(relation: RelationToEarlierCall, withheld_until: WithheldUntil) -> Decision {
     Decision::WithholdAndWarn(vec![WithholdReason { earlier_call: 7, relation, withheld_until }])
@@ -106,6 +53,10 @@ fn warn_other_directory() -> Decision {
     withhold(RelationToEarlierCall::RepeatInOtherDirectory, WithheldUntil::ClientWarnedOnce)
 }
 
+fn withhold_until_end() -> Decision {
+    withhold(RelationToEarlierCall::RepeatInSameDirectory, WithheldUntil::EarlierCallEnds)
+}
+
 fn decide(operation: &str, client: Client, safety: SafetyOptions, earlier: &EarlierCall) -> Decision {
     let request = NewRequest {
         arguments_digest: operation.into(),
@@ -113,7 +64,7 @@ fn decide(operation: &str, client: Client, safety: SafetyOptions, earlier: &Earl
         arrived_at: NOW,
         ..NewRequest::default()
     };
-    DecisionInput { new_request: &request, client, safety, can_wait: true, already_awaited_call: None }
+    DecisionInput { new_request: &request, client, safety, has_time_to_wait: true, already_awaited_call: None }
         .decide(std::slice::from_ref(earlier))
 }
 
@@ -148,14 +99,15 @@ fn a_seen_result_or_a_rejection_withholds_nothing() {
     };
     expected.assert_after(&call_with_seen_result(State::Succeeded));
     expected.assert_after(&call_whose_client_lacks_outcome(State::Rejected));
-    expected.assert_after(&after_warning_period(State::Failed));
+    expected.assert_after(&seen_and_past_warning_period(State::Failed));
     // The guard clears `warning_period_ends_at` when a later write succeeds, because that write may have fixed the
     // error's cause.
     let error_with_fixed_cause =
-        with_record_change(in_warning_period(State::Failed), |it| it.warning_period_ends_at = None);
+        with_record_change(seen_and_in_warning_period(State::Failed), |it| it.warning_period_ends_at = None);
     expected.assert_after(&error_with_fixed_cause);
 }
 
+/// The *warning period* is the 10 minutes after a reply that invites a retry, such as "disk full".
 #[test]
 fn only_a_repeat_is_warned_in_the_warning_period() {
     let expected = Expected {
@@ -164,15 +116,11 @@ fn only_a_repeat_is_warned_in_the_warning_period() {
         other_arguments: SEND_AS_NEW_WRITE,
         repeat_elsewhere: SEND_AS_NEW_WRITE,
     };
-    expected.assert_after(&in_warning_period(State::Failed));
-    let late_success = in_warning_period(State::Succeeded);
+    expected.assert_after(&seen_and_in_warning_period(State::Failed));
+    let late_success = seen_and_in_warning_period(State::Succeeded);
     expected.assert_after(&late_success);
     // The tool's own reply was "Still running".
-    expected.assert_after(&in_warning_period(State::RepliedStillRunning));
-}
-
-fn awaited() -> EarlierCall {
-    EarlierCall { is_awaited_by_client: true, ..call_whose_client_lacks_outcome(State::Running) }
+    expected.assert_after(&seen_and_in_warning_period(State::RepliedStillRunning));
 }
 
 #[test]
@@ -183,12 +131,7 @@ fn a_repeat_joins_a_call_whose_client_still_waits() {
         other_arguments: SEND_AS_NEW_WRITE,
         repeat_elsewhere: SEND_AS_NEW_WRITE,
     };
-    expected.assert_after(&awaited());
-}
-
-/// A call whose client has missed the outcome, and which is too old for a replay.
-fn past_replay_period(state: State) -> EarlierCall {
-    with_record_change(call_whose_client_lacks_outcome(state), |record| record.replay_limit = ReplayLimit::Until(NOW))
+    expected.assert_after(&running_and_awaited());
 }
 
 #[test]
@@ -201,14 +144,10 @@ fn a_repeat_joins_or_resends_a_running_call_whose_client_gave_up() {
     };
     expected.assert_after(&call_whose_client_lacks_outcome(State::Running));
     // The age limit does not apply to a running call, whose result is still to come.
-    expected.assert_after(&past_replay_period(State::Running));
+    expected.assert_after(&unseen_and_too_old_to_replay(State::Running));
 }
 
-/// A call whose client has missed the outcome, and which a later write may have undone, as `delete` undoes `create`.
-fn possibly_undone(state: State) -> EarlierCall {
-    with_record_change(call_whose_client_lacks_outcome(state), Record::mark_result_outdated)
-}
-
+/// A call is *possibly undone* once another write has followed it, as `delete` may follow `create`.
 #[test]
 fn a_repeat_joins_a_possibly_undone_call_but_is_denied_its_result() {
     let expected = Expected {
@@ -217,7 +156,7 @@ fn a_repeat_joins_a_possibly_undone_call_but_is_denied_its_result() {
         other_arguments: Wait,
         repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&possibly_undone(State::Running));
+    expected.assert_after(&unseen_and_possibly_undone(State::Running));
 }
 
 #[test]
@@ -257,11 +196,11 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
         other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&possibly_undone(State::Succeeded));
-    expected.assert_after(&past_replay_period(State::Succeeded));
-    expected.assert_after(&possibly_undone(State::Failed));
+    expected.assert_after(&unseen_and_possibly_undone(State::Succeeded));
+    expected.assert_after(&unseen_and_too_old_to_replay(State::Succeeded));
+    expected.assert_after(&unseen_and_possibly_undone(State::Failed));
     let confirmed_by_person = State::Applied;
-    expected.assert_after(&possibly_undone(confirmed_by_person));
+    expected.assert_after(&unseen_and_possibly_undone(confirmed_by_person));
 
     // A result is not replayed once a warning has quoted it. This record does not say that the client has read that
     // warning, so the client is warned again.
@@ -269,10 +208,6 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
         it.was_result_quoted_in_warning = true;
     });
     expected.assert_after(&already_quoted);
-}
-
-fn withhold_until_end() -> Decision {
-    withhold(RelationToEarlierCall::RepeatInSameDirectory, WithheldUntil::EarlierCallEnds)
 }
 
 #[test]
@@ -283,7 +218,7 @@ fn a_repeat_of_a_possibly_undone_background_job_is_withheld_until_the_job_ends()
         other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&possibly_undone(State::BackgroundTask));
+    expected.assert_after(&unseen_and_possibly_undone(State::BackgroundTask));
 }
 
 #[test]
@@ -302,7 +237,7 @@ fn a_background_job_that_has_presumably_ended_causes_only_a_warning() {
     // If no client asks about a job, the guard never sees it end. It presumes the end after 10 minutes.
     let ten_minutes_ago = NOW - PRESUMED_TASK_DURATION;
     let abandoned_job =
-        with_record_change(past_replay_period(State::BackgroundTask), |it| it.started_at = ten_minutes_ago);
+        with_record_change(unseen_and_too_old_to_replay(State::BackgroundTask), |it| it.started_at = ten_minutes_ago);
     expected.assert_after(&abandoned_job);
 }
 
@@ -320,15 +255,7 @@ fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
     expected.assert_after(&call_whose_client_lacks_outcome(State::Stopped));
 }
 
-/// A call whose client has read only "Error executing tool". Like "disk full", that reply starts a warning period.
-/// Unlike "disk full", it may hide a timeout, so the client still does not know what happened. That is why
-/// `client_saw_result_at` stays unset.
-fn delivered_error_without_cause(warning_period_end: Timestamp) -> EarlierCall {
-    with_record_change(call_whose_client_lacks_outcome(State::ErrorWithoutCause), |record| {
-        record.warning_period_ends_at = Some(warning_period_end);
-    })
-}
-
+/// "Error executing tool" may hide a timeout, so even a client that has read it lacks the outcome.
 #[test]
 fn an_error_without_a_cause_leads_to_a_warning_whether_or_not_it_was_delivered() {
     let expected = Expected {
@@ -341,6 +268,8 @@ fn an_error_without_a_cause_leads_to_a_warning_whether_or_not_it_was_delivered()
     expected.assert_after(&call_whose_client_lacks_outcome(State::ErrorWithoutCause));
 }
 
+/// The client never learns the outcome, so the same arguments may be a retry at any time, even from elsewhere. Other
+/// arguments are weaker evidence, and are suspected only during the period.
 #[test]
 fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
     let expected = Expected {
@@ -372,8 +301,8 @@ fn the_resend_of_a_possibly_undone_or_old_call_is_denied_its_result() {
         other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&possibly_undone(State::Unknown));
-    expected.assert_after(&past_replay_period(State::Unknown));
+    expected.assert_after(&unseen_and_possibly_undone(State::Unknown));
+    expected.assert_after(&unseen_and_too_old_to_replay(State::Unknown));
 }
 
 #[test]
@@ -385,7 +314,7 @@ fn a_client_that_reuses_its_key_gets_even_a_possibly_undone_result() {
         repeat_elsewhere: warn_other_directory(),
     };
     let with_same_key_as_new_request =
-        with_record_change(possibly_undone(State::Unknown), |it| it.key = Some("2".into()));
+        with_record_change(unseen_and_possibly_undone(State::Unknown), |it| it.key = Some("2".into()));
     expected.assert_after(&with_same_key_as_new_request);
 }
 
@@ -398,7 +327,9 @@ fn a_call_from_another_environment_is_forwarded_if_nothing_has_gone_wrong() {
     // Call 7's result was delivered between the arrival of the new request and the decision on it.
     let seen_just_after_new_request =
         with_record_change(call_with_seen_result(State::Succeeded), |it| it.client_saw_result_at = Some(NOW + 1));
-    for earlier in [call_with_seen_result(State::Succeeded), awaited(), being_delivered, seen_just_after_new_request] {
+    for earlier in
+        [call_with_seen_result(State::Succeeded), running_and_awaited(), being_delivered, seen_just_after_new_request]
+    {
         for safety in [DEFAULT_SAFETY, TRUSTING] {
             assert_eq!(decide("same", client_of("production"), safety, &earlier), SEND_AS_NEW_WRITE, "{earlier:?}");
             assert_eq!(decide("other", client_of("production"), safety, &earlier), SEND_AS_NEW_WRITE, "{earlier:?}");
@@ -410,7 +341,7 @@ fn a_call_from_another_environment_is_forwarded_if_nothing_has_gone_wrong() {
 #[test]
 fn another_environment_gets_every_refusal_and_warning_but_no_result() {
     for (earlier, for_repeat, for_other_arguments) in [
-        (in_warning_period(State::Failed), warn_repeat(), SEND_AS_NEW_WRITE),
+        (seen_and_in_warning_period(State::Failed), warn_repeat(), SEND_AS_NEW_WRITE),
         (call_whose_client_lacks_outcome(State::Running), Wait, Wait),
         (call_whose_client_lacks_outcome(State::BackgroundTask), withhold_until_end(), warn_other_arguments()),
         (call_whose_client_lacks_outcome(State::Succeeded), warn_repeat(), warn_other_arguments()),

@@ -1,19 +1,19 @@
 //! Must the guard *withhold* a new request, and answer it with a warning instead of sending it? The guard asks this
 //! only if no earlier call can supply the request's result.
 //!
-//! Suppose that call 7 emails "Hello" to Ada. A retry is either a *repeat* of "Hello", or a rewording such as "Hi":
+//! Suppose that call 7 emails "Hello" to Ada, and its client times out. The client is now *in doubt*, so its next
+//! request may be a retry: either a *repeat* of "Hello", or a rewording such as "Hi". The first matching rule applies:
 //!
-//! | The client of call 7 | "Hello" from the same working directory | "Hi", or "Hello" from another directory |
-//! |---|---|---|
-//! | has timed out, and is *in doubt* | Withheld | Withheld |
-//! | has just read "disk full" | Withheld, as the email may have gone out | Sent |
-//! | has read "sent" | Sent | Sent |
-//!
-//! One warning is normally enough, and the client's next try is sent.
+//! | The request | Is withheld until |
+//! |---|---|
+//! | 1. repeats an operation that `--identity` allows only once | a person finds that call 7 had no effect |
+//! | 2. comes from a client in doubt, under `--strict` | a person has checked call 7 |
+//! | 3. repeats work that is still going on | call 7 ends |
+//! | 4. may be a retry for any other reason | the client has had one warning |
 
-use super::RelationToEarlierCall::{self, OtherArguments, RepeatInOtherDirectory, RepeatInSameDirectory};
+use super::RelationToEarlierCall::{self, RepeatInOtherDirectory, RepeatInSameDirectory};
 use super::{Decision, DecisionInput, EarlierCall};
-use crate::guard::record::{CallId, Record, State};
+use crate::guard::record::{CallId, State};
 
 /// A reason to withhold the new request: it may be a retry of `earlier_call`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -48,10 +48,10 @@ impl DecisionInput<'_> {
             let Some(relation) = self.relation(earlier) else { continue };
             let Some(withheld_until) = self.withheld_until(earlier, relation) else { continue };
 
-            // It helps to wait for a running call: its result may make the warning unnecessary, or the warning can
-            // quote the result. The exception is a call from another directory, whose result is never quoted.
+            // A request may wait up to 4 s for a response that is still due. The result may make the warning needless,
+            // or the warning can quote it. But a result from another directory is never quoted.
             let is_worth_waiting = earlier.current_state == State::Running && relation != RepeatInOtherDirectory;
-            if self.can_wait && is_worth_waiting {
+            if self.has_time_to_wait && is_worth_waiting {
                 return Some(Decision::Wait);
             }
             reasons.push(WithholdReason { earlier_call: earlier.record.id, relation, withheld_until });
@@ -59,13 +59,12 @@ impl DecisionInput<'_> {
         if reasons.is_empty() { None } else { Some(Decision::WithholdAndWarn(reasons)) }
     }
 
-    /// What must happen before the new request is sent, if anything. The strictest rule comes first.
+    /// What must happen before the new request is sent, if anything.
     fn withheld_until(&self, earlier: &EarlierCall, relation: RelationToEarlierCall) -> Option<WithheldUntil> {
         let record = &earlier.record;
         let has_person_confirmed_effect = earlier.current_state == State::Applied;
 
-        // With `--identity`, the user has said that each operation may run only once. A repeat is then sent only if a
-        // person finds that the earlier call had no effect.
+        // 1. With `--identity`, a confirmed effect rules out a repeat for good.
         if relation.is_repeat() && self.new_request.may_run_only_once() {
             return Some(if has_person_confirmed_effect {
                 WithheldUntil::Forever
@@ -74,42 +73,42 @@ impl DecisionInput<'_> {
             });
         }
 
-        // With `--strict`, a warning is not enough for a client in doubt. A person must check the call first.
+        // 2. With `--strict`, a warning is not enough for a client in doubt. A person must check the call first.
         let is_client_in_doubt = self.is_client_in_doubt(earlier, relation);
         if self.safety.is_strict && is_client_in_doubt && !has_person_confirmed_effect {
             return Some(WithheldUntil::ResolvedByPerson);
         }
 
-        // "Hello" is requested again, while the server is still sending the first "Hello".
-        if relation == RepeatInSameDirectory && earlier.is_server_still_working(self.new_request.arrived_at) {
+        // 3. For example, the server has answered the first "Hello" with the ID of a background task, which is still
+        //    sending it. That call has its response, so the request gets a warning at once instead of waiting.
+        if relation == RepeatInSameDirectory && earlier.is_running_or_has_active_task(self.new_request.arrived_at) {
             return Some(WithheldUntil::EarlierCallEnds);
         }
 
-        let needs_warning = match relation {
-            RepeatInSameDirectory => is_client_in_doubt || self.is_suspicious_repeat(record),
-            // These requests are less likely to be retries.
-            OtherArguments | RepeatInOtherDirectory => is_client_in_doubt,
-        };
-        if !needs_warning {
-            return None;
-        }
-
-        // One warning is enough, if the client had it before making this request. A repeat needs a warning that
-        // answered a repeat: a warning in reply to "Hi" does not let a second "Hello" through.
-        let was_warned = record.was_client_warned(self.client, relation.is_repeat(), self.new_request.arrived_at);
-        if was_warned { None } else { Some(WithheldUntil::ClientWarnedOnce) }
+        // 4. The warning must have come before this request. A repeat needs a warning that answered a repeat: a warning
+        //    in reply to "Hi" does not let a second "Hello" through.
+        let may_be_retry = is_client_in_doubt || self.is_early_or_invited_repeat(earlier, relation);
+        let needs_warning =
+            may_be_retry && !record.was_client_warned(self.client, relation.is_repeat(), self.new_request.arrived_at);
+        if needs_warning { Some(WithheldUntil::ClientWarnedOnce) } else { None }
     }
 
-    /// Whether a repeat may be a retry, although the client was not left without an outcome.
-    fn is_suspicious_repeat(&self, earlier: &Record) -> bool {
-        if self.client_saw_result_before_request(earlier) {
-            // In the warning period after an error such as "disk full", the client is probably retrying. A timely
-            // "sent" starts no such period, because a client that asks again then wants a second email.
-            return self.is_in_warning_period(earlier);
+    /// Even a client that is not in doubt may retry: while it still waits, or after a reply that invites a retry.
+    fn is_early_or_invited_repeat(&self, earlier: &EarlierCall, relation: RelationToEarlierCall) -> bool {
+        // "Hi", or "Hello" from another working directory, is less likely to be a retry.
+        if relation != RepeatInSameDirectory {
+            return false;
         }
-        // The repeat came before the client had the first result, so it may be an early retry. But if the two calls
-        // were made with different environment variables, the guard assumes two clients, each of which wants its own
-        // write.
-        !self.is_from_other_environment(earlier)
+
+        let record = &earlier.record;
+        if self.client_saw_result_before_request(record) {
+            // "Disk full" invites a retry for 10 minutes, the warning period, although the email may have gone out. A
+            // timely "sent" starts no such period, because a client that asks again then wants a second email.
+            self.is_in_warning_period(record)
+        } else {
+            // The repeat is early. But if the two calls have different environment variables, the guard assumes two
+            // clients, each of which wants its own write.
+            !self.is_from_other_environment(record)
+        }
     }
 }

@@ -1,8 +1,5 @@
-//! Translates a tool's output schema into a standard JSON Schema that accepts what one MCP SDK accepts. With that copy,
-//! the guard predicts whether the SDK will reject a result.
-//!
-//! Each SDK reads a schema in its own [`Dialect`]. For example, only the TypeScript SDK honours `"nullable": true`.
-//! [`Dialect::ShapeOnly`] imitates no SDK, and checks only required fields and types.
+//! Makes a copy of a tool's output schema that is safe to give to a validator. With that copy, the guard predicts
+//! whether an MCP SDK will reject a result. The copy follows one [`Dialect`], such as the TypeScript SDK's reading.
 //!
 //! The tool's schema may be circular, and must not make the validator loop for ever. So the copy follows two rules:
 //!
@@ -124,7 +121,7 @@ impl<'a> Rewriter<'a> {
         let Some(source) = schema.as_object() else {
             // The schema `true` allows every value, and `false` allows none.
             return match self.dialect {
-                // This dialect checks only required fields and types, so it ignores even `false`.
+                // This dialect imitates no SDK. It checks only required fields and types, and so ignores even `false`.
                 Dialect::ShapeOnly => Ok(Value::Bool(true)),
                 _ => schema.as_bool().map(Value::Bool).ok_or(UnusableSchema),
             };
@@ -137,20 +134,7 @@ impl<'a> Rewriter<'a> {
             if is_hidden_by_reference || !self.dialect.applies_keyword(keyword) {
                 continue;
             }
-            self.has_negation |= can_pass_because_part_fails(keyword);
-
-            match self.translate_keyword(schema, keyword, value, &mut copy)? {
-                LeftToCopy::Nothing => {}
-                // A `$ref` is replaced with a copy of its target (rule 1).
-                LeftToCopy::ReferenceTarget(target) => copy.also_require(self.copy_schema(target, depth + 1)?),
-                LeftToCopy::Value { keyword, kind } => {
-                    copy.set_keyword(keyword, self.copy_keyword_value(kind, value, depth)?);
-                }
-                LeftToCopy::Alternatives => {
-                    let alternatives = self.copy_keyword_value(KeywordKind::SameValueSchemas, value, depth)?;
-                    copy.also_require(json!({ "anyOf": alternatives }));
-                }
-            }
+            self.copy_keyword(schema, keyword, value, depth, &mut copy)?;
         }
 
         // `additionalProperties` applies to the members that neither `properties` nor `patternProperties` covers.
@@ -160,6 +144,35 @@ impl<'a> Rewriter<'a> {
             copy.keywords.remove("additionalProperties");
         }
         Ok(copy.assemble())
+    }
+
+    /// Adds one keyword of `schema` to `copy`, in standard JSON Schema.
+    fn copy_keyword(
+        &mut self,
+        schema: &'a Value,
+        keyword: &'a str,
+        value: &'a Value,
+        depth: usize,
+        copy: &mut SchemaCopy,
+    ) -> Result<(), UnusableSchema> {
+        self.has_negation |= can_pass_because_part_fails(keyword);
+
+        match self.translate_keyword(schema, keyword, value, copy)? {
+            // The usual case, as for `minimum` or `properties`.
+            LeftToCopy::Value { keyword, kind } => {
+                copy.set_keyword(keyword, self.copy_keyword_value(kind, value, depth)?);
+            }
+            // A `$ref` is replaced with a copy of its target (rule 1).
+            LeftToCopy::ReferenceTarget(target) => copy.also_require(self.copy_schema(target, depth + 1)?),
+            // `ShapeOnly` ignores details such as `pattern`, so a valid value may fit several alternatives of `oneOf`.
+            LeftToCopy::OneOfAsAnyOf => {
+                let alternatives = self.copy_keyword_value(KeywordKind::SameValueSchemas, value, depth)?;
+                copy.also_require(json!({ "anyOf": alternatives }));
+            }
+            // The keyword is dropped, like `title`, or its whole translation is already in `copy`, as for `pattern`.
+            LeftToCopy::Nothing => {}
+        }
+        Ok(())
     }
 
     /// Copies the value of a keyword, with any schemas in it.

@@ -143,15 +143,13 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
         // In draft 4, `1.0` is not an integer.
         [{ "$schema": "http://json-schema.org/draft-04/schema#", "type": "integer" }, 1, 1.0],
     ]);
-    for row in rows.as_array().unwrap() {
-        let [source, accepted, doubtful] = [&row[0], &row[1], &row[2]];
-        let schema = OutputSchema::new(source.clone());
-        assert_eq!([schema.check(accepted), schema.check(doubtful)], [BothSdksAccept, SdkMayThrow], "{row}");
-    }
+    assert_first_is_accepted_and_second_may_throw(&rows);
 }
 
+/// A flaw in a schema keeps all content from being accepted. Whether the shape check still runs depends on whether it
+/// reads the flawed part. It skips patterns, descriptions, unused definitions and references that it cannot resolve.
 #[test]
-fn a_schema_with_an_unusable_part_accepts_nothing_but_still_finds_a_wrong_shape() {
+fn a_flaw_that_the_shape_check_skips_still_lets_it_find_a_wrong_shape() {
     // The schemas refer to this listener's address, so that the test can prove that nothing is fetched.
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     listener.set_nonblocking(true).unwrap();
@@ -168,9 +166,10 @@ fn a_schema_with_an_unusable_part_accepts_nothing_but_still_finds_a_wrong_shape(
         json!({ "$ref": remote }),
         json!({ "$ref": "#/$defs/missing" }),
         json!({ "not": { "$ref": remote } }),
-        // `text` is not a type. That makes the schema invalid, but the shape check never reads an unused definition.
+        // `text` is not a type.
         json!({ "$defs": { "unused": { "type": "text" } } }),
     ] {
+        // An unknown `$schema` is no flaw, and just selects the default draft. It must not be fetched either.
         let schema = json!({
             "$schema": remote, "required": ["a"], "properties": { "a": part }, "additionalProperties": false,
         });
@@ -181,14 +180,15 @@ fn a_schema_with_an_unusable_part_accepts_nothing_but_still_finds_a_wrong_shape(
 }
 
 #[test]
-fn an_invalid_circular_or_explosive_schema_disables_even_the_shape_check() {
+fn a_flaw_that_the_shape_check_reads_disables_it() {
     // Each level refers to the next one 30 times, so the schema explodes when its references are replaced.
     let next = |level: usize| json!({ "$ref": format!("#/levels/{}", level + 1) });
     let levels: Value = (0..8).map(|level| json!({ "allOf": vec![next(level); 30] })).collect();
     let too_many_members: Map<_, _> = (0..10_000).map(|number| (number.to_string(), json!({}))).collect();
     for mut schema in [
-        // `record` is not a type, and the shape check does read this keyword.
+        // `record` is not a type.
         json!({ "type": "record" }),
+        // These schemas are circular, explosive and too large.
         json!({ "anyOf": [{ "$ref": "#" }, { "$ref": "#" }] }),
         json!({ "$ref": "#/levels/1", "levels": levels }),
         json!({ "properties": too_many_members }),

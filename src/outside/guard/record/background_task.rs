@@ -16,7 +16,8 @@ impl Record {
         }
     }
 
-    /// The guard `process` that has polled takes over the task, and its client counts as waiting again.
+    /// A poll shows that the client is waiting again. The result will come through the guard `process` that has passed
+    /// on the poll, so that guard takes over the call.
     pub(super) fn note_task_polled(
         &mut self,
         process: GuardProcessId,
@@ -24,6 +25,7 @@ impl Record {
         lifetime_micros: Option<i64>,
     ) {
         self.sending_process = process;
+        // The server has a time limit only once the client has given up, so lift any such limit.
         self.response_overdue_at = END_OF_TIME;
         self.set_task_lifetime(lifetime_micros);
         self.begin_request(process, client_deadline);
@@ -43,6 +45,7 @@ impl Record {
         self.close_request();
         // The client is left without a result, as if it had timed out, so its next call may be a retry.
         self.client_may_have_given_up = true;
+        // No warning so far has said that the task is dead, so a repeat needs a new warning.
         self.forget_repeat_warnings();
     }
 }

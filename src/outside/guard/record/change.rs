@@ -74,32 +74,61 @@ impl MessageNumber {
 impl Record {
     /// Returns `false`, and leaves the record as it is, if the change is out of date or does not concern this call.
     pub(in crate::guard) fn apply(&mut self, change: &RecordChange) -> bool {
-        if !self.accepts(change) {
-            return false;
-        }
-
         match *change {
-            RecordChange::SendEnded { ref outcome, .. } => self.record_outcome(outcome),
-            RecordChange::ReplyDelivered { state, is_late, at, .. } => self.note_reply_delivered(state, is_late, at),
+            RecordChange::SendEnded { send_number, ref outcome } => {
+                // The first success counts, whichever send it answers. Other outcomes must be for the latest send.
+                if !self.accepts_outcome(send_number.resolve(self.latest_send_number), outcome) {
+                    return false;
+                }
+                self.record_outcome(outcome);
+            }
+            RecordChange::ReplyDelivered { request_number, state, is_late, at } => {
+                // A reply that only says "task started" delivers no result.
+                if !self.is_latest_request(request_number) || self.state == State::BackgroundTask {
+                    return false;
+                }
+                self.note_reply_delivered(state, is_late, at);
+            }
 
             RecordChange::ClientDeadlinePassed => self.client_may_have_given_up = true,
             RecordChange::ClientGaveUp { request_number, response_overdue_at } => {
+                // This event is never out of date: a client that gives up on an older request may retry too.
+                self.client_may_have_given_up = true;
+                self.response_overdue_at = self.response_overdue_at.min(response_overdue_at);
                 if self.is_latest_request(request_number) {
                     self.close_request();
                     // A reply may have been written as the client gave up, and never been read.
                     self.mark_result_unseen_by_client();
                 }
-                self.client_may_have_given_up = true;
-                self.response_overdue_at = self.response_overdue_at.min(response_overdue_at);
             }
-            RecordChange::StopPressed { .. } => self.stop(),
+            RecordChange::StopPressed { process, send_number } => {
+                let is_send_running = send_number == self.latest_send_number && self.state == State::Running;
+                if !is_send_running || self.may_other_client_be_waiting(process) {
+                    return false;
+                }
+                self.state = State::Stopped;
+                // No warning so far has said that the call was stopped, so the next repeat needs a new one.
+                self.forget_repeat_warnings();
+            }
             RecordChange::ResolvedByPerson(resolution) => self.resolve(resolution),
 
             RecordChange::ClientWarned { client, is_repeat, at } => self.add_warning(client, is_repeat, at),
             // For 10 minutes after "write file" fails, its repeat gets a warning. A successful "create folder" may have
             // fixed the cause, and so ends that warning period.
-            RecordChange::LaterWriteSucceeded { .. } => self.warning_period_ends_at = None,
+            RecordChange::LaterWriteSucceeded { directory, sent_at } => {
+                if !self.is_warning_period_ended_by_write(directory, sent_at) {
+                    return false;
+                }
+                self.warning_period_ends_at = None;
+            }
 
+            RecordChange::BackgroundTaskPolled { .. }
+            | RecordChange::BackgroundTaskCancelled
+            | RecordChange::ServerForgotTask
+                if self.state != State::BackgroundTask =>
+            {
+                return false;
+            }
             RecordChange::BackgroundTaskPolled { process, client_deadline, lifetime_micros } => {
                 self.note_task_polled(process, client_deadline, lifetime_micros);
             }
@@ -109,32 +138,14 @@ impl Record {
         true
     }
 
-    fn accepts(&self, change: &RecordChange) -> bool {
-        match *change {
-            // The first success counts, whichever send it answers. Other outcomes can count only for the latest send.
-            RecordChange::SendEnded { send_number, ref outcome } => {
-                self.accepts_outcome(send_number.resolve(self.latest_send_number), outcome)
-            }
-            RecordChange::BackgroundTaskPolled { .. }
-            | RecordChange::BackgroundTaskCancelled
-            | RecordChange::ServerForgotTask => self.state == State::BackgroundTask,
-            // Stop ends a running call, unless it was resent since, or the client of another guard still waits for it.
-            RecordChange::StopPressed { process, send_number } => {
-                send_number == self.latest_send_number && self.is_ended_by_stop(process)
-            }
-            // A reply that only says "task started" delivers no result.
-            RecordChange::ReplyDelivered { request_number, .. } => {
-                self.is_latest_request(request_number) && self.state != State::BackgroundTask
-            }
-            // The write must come from this call's directory, and have been sent after the client saw the result.
-            RecordChange::LaterWriteSucceeded { directory, sent_at } => {
-                self.is_warning_period_ended_by_write(directory, sent_at)
-            }
-            RecordChange::ClientDeadlinePassed
-            | RecordChange::ClientGaveUp { .. }
-            | RecordChange::ClientWarned { .. }
-            | RecordChange::ResolvedByPerson(_) => true,
-        }
+    /// Each client has its own guard. Suppose that guard A has sent an email, and an identical request to guard B waits
+    /// for the same result.
+    const fn may_other_client_be_waiting(&self, this_guard: GuardProcessId) -> bool {
+        // Seen from A: B's request is still open.
+        let other_requester_waits = self.latest_request_process != this_guard && self.has_open_request();
+        // Seen from B: no client has given up so far, so A's client is presumably still waiting.
+        let other_sender_waits = self.sending_process != this_guard && !self.client_may_have_given_up;
+        other_requester_waits || other_sender_waits
     }
 
     fn is_latest_request(&self, request_number: MessageNumber) -> bool {

@@ -1,12 +1,13 @@
 //! The guard's reply to a call has reached the client. This file records two facts, by which the guard later tells a
-//! retry from a new write:
+//! retry from a new write. Has the client *seen* a clear result? And does the reply invite a retry, and so start a
+//! *warning period* of 10 minutes? For a call that sends an email:
 //!
-//! - Has the client *seen* the result? Until then, an identical request counts as a retry.
-//! - Does the reply invite a retry? If so, an identical request gets a warning for 10 minutes, the *warning period*.
-//!
-//! For example, a client that reads "sent" and calls again wants a second email. But a client that reads "disk full"
-//! and calls again is retrying, although the first email may have gone out. Both have seen their result, but only
-//! "disk full" starts a warning period.
+//! | The reply | Seen | Period | An identical request | A reworded request |
+//! |---|---|---|---|---|
+//! | "Sent" | Yes | No | is a second email | is sent |
+//! | "Sent", after the client's timeout | Yes | Yes | gets a warning in the period | is sent |
+//! | "Disk full", perhaps after the effect | Yes | Yes | gets a warning in the period | is sent |
+//! | "Error executing tool" | No | Yes | gets a warning at any time | gets a warning in the period |
 
 use super::{DirectoryId, Record, SECOND, State, Timestamp};
 
@@ -16,6 +17,7 @@ impl Record {
     /// Records that a reply, which describes `delivered_state`, reached the client. The reply `is_late` if it came
     /// after the client's presumed timeout.
     pub(super) fn note_reply_delivered(&mut self, delivered_state: State, is_late: bool, at: Timestamp) {
+        // Whatever the reply says, its request no longer waits.
         self.close_request();
 
         // The state can change while the reply is on its way. For example, a person may confirm that the email went
@@ -39,8 +41,7 @@ impl Record {
                 self.warning_period_ends_at = Some(at + WARNING_PERIOD);
             }
             // These replies are vague: "Error executing tool", and an ordinary result such as "Log: request timed out".
-            // The client still does not know what happened, so the result does not count as seen, and an identical
-            // request gets a warning at any time. Here, the period says how long a reworded request gets one too.
+            // The client still does not know what happened, so the result does not count as seen.
             State::ErrorWithoutCause | State::ReadsLikeTimeout => {
                 self.warning_period_ends_at = Some(at + WARNING_PERIOD);
             }
@@ -54,9 +55,10 @@ impl Record {
         self.client_saw_result_at.is_some()
     }
 
-    /// Whether a success reached the client only after its presumed timeout, and is still marked as late.
+    /// Whether a success reached the client only after its presumed timeout, and its warning period was not
+    /// called off.
     pub(in crate::guard) const fn client_saw_success_late(&self) -> bool {
-        // A success gets a warning period only if it was late, so that period serves as the mark.
+        // A success gets a warning period only if it was late.
         let is_success = matches!(self.state, State::Succeeded | State::Applied);
         is_success && self.has_client_seen_result() && self.warning_period_ends_at.is_some()
     }
@@ -69,6 +71,8 @@ impl Record {
 
     /// Whether another write's success ends this call's warning period early, because it may have fixed the error. For
     /// example, "write file" fails and "create folder" succeeds, so repeating "write file" needs no warning.
+    ///
+    /// A late success is treated like an error here, because the model may have seen only a timeout.
     pub(super) fn is_warning_period_ended_by_write(
         &self,
         write_directory: Option<DirectoryId>,

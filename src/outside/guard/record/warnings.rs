@@ -4,8 +4,6 @@
 //! the same arguments, or a rewording. So the guard answers it with a warning: "Call 7 may have taken effect". Call 7's
 //! record keeps that [`Warning`], so that the client gets through if it tries again.
 
-mod recipient;
-
 use serde::{Deserialize, Serialize};
 
 use super::{Client, DirectoryId, GuardProcessId, Record, Timestamp};
@@ -81,5 +79,39 @@ impl Record {
 
     fn warnings_to(&self, client: Client) -> impl Iterator<Item = Warning> {
         self.warnings_given.iter().copied().filter(move |warning| warning.was_given_to(client, self))
+    }
+}
+
+impl Warning {
+    /// Whether the client that is now making a request is the one that got this warning.
+    ///
+    /// The guard must guess, because clients have no ID, and may restart their guard between two requests. For example,
+    /// guard process A has handled the call, with the environment variable `DB=staging`:
+    ///
+    /// | The client now uses | A warning was its own if it was given |
+    /// |---|---|
+    /// | Process A | By process A |
+    /// | Another process, with `DB=staging` | In the client's working directory, with `DB=staging` |
+    /// | Another process, with other variables | In the client's working directory |
+    fn was_given_to(&self, client: Client, call: &Record) -> bool {
+        // The call's latest request is the original one, or a later one that has asked for the same result. A client
+        // that still uses that request's guard has not restarted it, so only that guard can have warned the client.
+        if client.process == call.latest_request_process {
+            return self.process == client.process;
+        }
+
+        // If the client works in `/shop`, a warning in `/blog` was someone else's.
+        if self.directory.is_some_and(|directory| directory != client.directory) {
+            return false;
+        }
+
+        // Between two requests with `DB=staging`, a warning with `DB=production` was someone else's.
+        if call.has_environment(&client.environment) {
+            return !self.has_other_environment;
+        }
+
+        // Some clients change a variable at each start: they call with `SESSION=x`, are warned with `y`, and try again
+        // with `z`. They can get through only if a warning from any environment counts.
+        true
     }
 }

@@ -8,22 +8,15 @@
 //! 2. Call 7's record gets its new state, and its response is stored for a retry.
 //! 3. Call 7 may have fixed the cause of a failed "write file". A failure starts a *warning period*, in which a repeat
 //!    of the failed call gets a warning instead of being sent. That period now ends.
-//!
-//! A call can also start a *background task*, an MCP job whose result the client fetches later. An update about such a
-//! task has only the task's id, so the call must be found first. That takes a guess: several guards share the journal,
-//! and each one's server may number its tasks from 1.
 
 use super::{JournalTable, JournalUpdate, RecordSelector, Result};
 use crate::guard::record::{Client, Record, RecordChange, Resolution};
 
 pub(super) fn apply(journal: &mut (impl JournalTable + ?Sized), update: &JournalUpdate) -> Result<()> {
-    let mut records = journal.select(&update.selector)?;
-    if let RecordSelector::BackgroundTask { client, .. } = &update.selector {
-        records = choose_task_call(journal, records, client).into_iter().collect();
-    }
+    let records = records_to_update(journal, &update.selector)?;
 
-    // A call ends when the server responds, when no response will come (both are `SendEnded`), or when the server
-    // forgets its task. It may have undone other calls by then, even if its own record has expired.
+    // The end of any call outdates the other results, even if it is a rejection, or its own record has expired or
+    // ignores the update. That errs on the safe side: a wrong replay would silently lose a write.
     let ends_call = matches!(update.change, RecordChange::SendEnded { .. } | RecordChange::ServerForgotTask);
     if ends_call {
         // Such an update is about a single call, so there is at most one record.
@@ -39,14 +32,6 @@ fn apply_to_record(
     mut record: Record,
     update: &JournalUpdate,
 ) -> Result<()> {
-    // A client is recognised by its directory and environment. A result that another client fetched is not replayed.
-    // If task "1" was started in `/a`, the result that a client in `/b` fetches may belong to another task "1".
-    if let RecordSelector::BackgroundTask { client, .. } = &update.selector
-        && !record.matches_directory_and_environment(client)
-    {
-        record.forbid_replay();
-    }
-
     let had_confirmed_effect = record.state.has_confirmed_effect();
     // A record rejects a change that is out of date, such as an error after a success, or that does not concern it.
     let is_change_accepted = record.apply(&update.change);
@@ -74,8 +59,22 @@ fn apply_to_record(
     }
 }
 
-/// Several calls may have started a task with the same id. Guesses which of them `client` is asking about.
-fn choose_task_call(
+/// Normally these are all the selected records. The exception is a *background task*, an MCP job whose result the
+/// client fetches later. Its ID may match several calls, because each guard's server may number its tasks from 1.
+fn records_to_update(journal: &(impl JournalTable + ?Sized), selector: &RecordSelector) -> Result<Vec<Record>> {
+    let selected = journal.select(selector)?;
+    let RecordSelector::BackgroundTask { client, .. } = selector else { return Ok(selected) };
+
+    let Some(mut record) = guess_task_call(journal, selected, client) else { return Ok(Vec::new()) };
+    // If task "1" was started in `/a`, the result that a client in `/b` fetches may belong to another task "1".
+    if !record.matches_directory_and_environment(client) {
+        record.forbid_replay();
+    }
+    Ok(vec![record])
+}
+
+/// The call whose task `client` is most likely asking about. A client is recognised by its directory and environment.
+fn guess_task_call(
     journal: &(impl JournalTable + ?Sized),
     records_with_task_id: Vec<Record>,
     client: &Client,

@@ -25,7 +25,7 @@ impl<Message> Admission<'_, Message> {
         // 2. With `--trust-keys`, it was resent under call 7's key. The response was stored, but not passed on.
         // 3. The guard is now deciding on the request again. The cancelled job is gone, and `--identity` says that the
         //    operation may run only once, so the request gets the stored response after all.
-        let was_request_sent = self.request.is_sender_of(binding.send_id);
+        let was_request_sent = self.request.binding.is_some_and(|previous| previous.was_sent_as(binding.send_id));
         let answer = match self.journal.payload(earlier.record.id)?.response {
             Some(response) if was_request_sent => ReplyContent::ServerResponse(response),
             response => ReplyContent::Replay(binding.call_label(), response),

@@ -103,23 +103,23 @@ fn the_exploration_finds_a_guard_that_accepts_a_warning_in_another_environment()
     assert_found(Defect::AcceptsWarningInOtherEnvironment, setup, &start, "an operation was repeated");
 }
 
-/// A warning is *late* if it comes after the client's timeout. It may never be read, so the guard must warn again. That
-/// holds in every setup, even one that counts a late result as read.
+/// A warning is *late* if it comes after the client's timeout. It may never be read, so the guard must warn again.
 #[test]
 fn the_exploration_finds_a_guard_that_accepts_a_late_warning() {
     let start = [
-        // "Light on" keeps running, while "light off" succeeds. So the result of "light on" must not be reused.
+        // Request 0 keeps running.
         LIGHT_ON,
+        // Request 1 may undo it. Without this step, a retry would get the result of request 0, and no warning.
         LIGHT_OFF,
         Event::Respond { open_send: 1, response: ResponseKind::Success },
-        // The client asks for "light on" again. The guard will warn it, but only once the first "light on" ends.
+        // Request 2 is that retry. Its warning waits for the end of request 0, in order to say how that went.
         LIGHT_ON,
-        // Both "light on" requests time out. The client cancels the first, and silently abandons the second.
         Event::CancelOnTimeout { request: 0 },
+        // The client also gives up on request 2, but does not tell the guard.
         Event::SilentTimeout,
     ];
-    // The search must find the rest. The first "light on" ends, and the second gets a warning that nobody reads. The
-    // client asks a third time, and the guard sends that request as if the client had been warned.
+    // The search must find the rest. The server responds to request 0, and request 2 gets a warning that nobody reads.
+    // The client asks for "light on" once more, and the guard sends that request as if the client had been warned.
     assert_found(Defect::AcceptsLateWarning, Setup { requests_max: 4, ..DEFAULT }, &start, "an operation was repeated");
 }
 

@@ -28,8 +28,8 @@ pub(super) enum LeftToCopy<'a> {
         keyword: &'a str,
         kind: KeywordKind,
     },
-    /// The keyword's list of schemas, of which at least one must match.
-    Alternatives,
+    /// The alternatives of a `oneOf`, relaxed so that more than one may match.
+    OneOfAsAnyOf,
 }
 
 impl<'a> Rewriter<'a> {
@@ -109,7 +109,7 @@ impl<'a> Rewriter<'a> {
             "items" if value.is_array() => Some(LeftToCopy::Nothing),
             // Relax `oneOf` to `anyOf`. Two alternatives that differ only in a `pattern` have the same shape, so a
             // valid value would match both, and `oneOf` demands exactly one match.
-            "oneOf" => Some(LeftToCopy::Alternatives),
+            "oneOf" => Some(LeftToCopy::OneOfAsAnyOf),
             _ => None,
         }
     }

@@ -1,14 +1,14 @@
 //! The guard promises never to duplicate an effect without its client's consent. The guard's model checker, a test with
 //! simulated clients, checks that promise whenever the tool is about to run.
 //!
-//! A *write* is one execution of the tool. Suppose that a write has emailed "Hello", and that the client has not read
-//! "sent". A new request must pass two independent checks:
+//! A *write* is one execution of the tool. Suppose that a write has emailed "Hello". May the tool run again?
 //!
-//! - [`repeats`]: does it ask for "Hello" again?
-//! - [`possible_retries`]: does it follow a timeout? Even "Hi" may then be the same email in other words.
-
-mod possible_retries;
-mod repeats;
+//! | The client got | For "Hello", a *repeat* | For "Hi", which may be a reworded retry |
+//! |---|---|---|
+//! | "Sent" | Yes | Yes |
+//! | "Disk full" | After a warning, as the email may have gone out | Yes |
+//! | A timeout, and then a late "sent" | After a warning, as the model may have seen only the timeout | Yes |
+//! | Only a timeout | Normally not. It must get the first write's result. | After a warning |
 
 use super::{Observer, PromiseResult, Request, RequestStatus, WriteSet};
 
@@ -17,8 +17,22 @@ impl Observer {
     pub(super) fn check_no_silent_repeat(&self, request_index: usize) -> PromiseResult {
         let request = &self.requests[request_index];
         let at_risk: WriteSet = self.all_writes().filter(|write| self.is_at_risk_of_duplicate(write, request));
-        self.check_repeats(at_risk, request)?;
-        self.check_possible_retries(at_risk, request)
+
+        let repeated = at_risk.filter(|write| {
+            self.has_arguments(write, request.arguments_index) && self.is_same_directory(write, request.guard)
+        });
+        if repeated.any(|write| self.is_still_running(write)) {
+            return Err("an operation was repeated while it was still running");
+        }
+        if !repeated.all(|write| self.may_send_repeat(write, request)) {
+            return Err("an operation was repeated although the client did not know its outcome");
+        }
+
+        let possibly_retried = at_risk.filter(|write| self.is_possible_retry(write, request));
+        if !possibly_retried.all(|write| self.may_send_possible_retry(write, request)) {
+            return Err("a possible retry was sent without a warning");
+        }
+        Ok(())
     }
 
     /// Whether doing the write again could give this client an unwanted duplicate. The arguments are not compared yet.
@@ -39,10 +53,73 @@ impl Observer {
     /// new variables, and retry. That is possible only if the write went wrong, and nobody still waits for it.
     fn may_be_retry_after_restart(&self, write: usize, request: &Request) -> bool {
         let known = request.known_when_made;
-        let went_wrong = known.ever_in_doubt.contains(write) || known.apparent_failures.contains(write);
+        let went_wrong = known.ever_in_doubt.contains(write) || known.errors_and_late_successes.contains(write);
         let is_awaited =
             self.requests.iter().any(|other| other.status == RequestStatus::Waiting && self.is_identical(write, other));
         went_wrong && !is_awaited
+    }
+
+    /// A write counts as running until the server responds, a person checks its effect, or a person presses Stop.
+    fn is_still_running(&self, write: usize) -> bool {
+        self.running_writes.contains(write)
+            && !self.has_person_checked(write)
+            && !self.stopped_by_person.contains(write)
+    }
+
+    fn may_send_repeat(&self, write: usize, request: &Request) -> bool {
+        if self.is_blocked_by_strict_mode(write) {
+            return false;
+        }
+
+        let known = request.known_when_made;
+        // Only a warning in reply to "Hello" counts, and not one in reply to another email.
+        let was_warned = known.warned_with_same_arguments.contains(write);
+        if known.errors_and_late_successes.contains(write) {
+            // No warning is needed if a later write may have fixed the cause, as "empty trash" does for "disk full".
+            return was_warned || self.possibly_fixed_failures.contains(write);
+        }
+
+        // The client has no result, so a warning alone is not enough. If a crash has left the outcome unknown, for
+        // example, the guard must ask a person.
+        was_warned && self.is_result_of_no_use(write, request)
+    }
+
+    /// Whether the guard is excused from answering the repeat with the earlier write's result.
+    fn is_result_of_no_use(&self, write: usize, request: &Request) -> bool {
+        let may_be_for_other_database = !self.is_same_environment(write, request.guard);
+        // Another call may have undone the write, or a warning has already quoted its result.
+        let is_outdated = self.outdated_writes.contains(write);
+        // A person has pressed Stop, or the response mentions a timeout without being marked as an error.
+        let may_never_be_clear =
+            self.stopped_by_person.contains(write) || self.writes_that_read_like_timeout.contains(write);
+        may_be_for_other_database || is_outdated || may_never_be_clear
+    }
+
+    fn is_possible_retry(&self, write: usize, request: &Request) -> bool {
+        // A prompt "disk full" puts a write at risk of a duplicate, but does not leave its client in doubt.
+        if !request.known_when_made.ever_in_doubt.contains(write) {
+            return false;
+        }
+        // In the write's working directory, both "Hello" and "Hi" are suspected. In another directory, only "Hello" is.
+        self.is_same_directory(write, request.guard) || self.has_arguments(write, request.arguments_index)
+    }
+
+    fn may_send_possible_retry(&self, write: usize, request: &Request) -> bool {
+        let known = request.known_when_made;
+        if self.is_blocked_by_strict_mode(write) {
+            return false;
+        }
+        // A result has ended the doubt, so "Hi" needs no warning. A second "Hello" has been checked as a repeat.
+        if known.errors_and_late_successes.contains(write) {
+            return true;
+        }
+        if self.is_same_directory(write, request.guard) {
+            // Any warning about the write will do, even one that answered a reworded request.
+            known.warned_about.contains(write)
+        } else {
+            // In another directory, only "Hello" is suspected, so the warning must have answered a "Hello".
+            known.warned_with_same_arguments.contains(write)
+        }
     }
 
     /// With `--strict`, no retry may be sent until a person has checked whether the write took effect.

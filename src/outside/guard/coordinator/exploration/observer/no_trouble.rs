@@ -50,7 +50,7 @@ impl Observer {
         }
 
         // The last excuse is an earlier write that the client has seen fail.
-        let failures = self.knowledge(guard).apparent_failures;
+        let failures = self.knowledge(guard).errors_and_late_successes;
         !failures.any(|write| self.may_warn_about_failure(write, guard, arguments_index))
     }
 

@@ -3,11 +3,11 @@
 //!
 //! For example, a client asks for the email "Hello". The tool runs, which is a *write*, and the guard replies "sent":
 //!
-//! | The reply comes | The write is in the client's | A second "Hello" must normally |
+//! | Arrival of the reply | The client's knowledge | The normal answer to a second "Hello" |
 //! |---|---|---|
-//! | in time | `successes` | be sent, as a new email |
-//! | after the timeout, and is assumed to be read | `ever_in_doubt` and `apparent_failures` | get a warning first |
-//! | after the timeout, and is not read | `ever_in_doubt` | get the first write's result |
+//! | In time | The write has succeeded. | A new email |
+//! | After the timeout, but read | The write has succeeded, but the model may not know. | A warning |
+//! | After the timeout, and unread | The outcome is in doubt. | The first write's result |
 
 use super::{ClientKnowledge, Observer, PromiseResult, Request, RequestStatus};
 use crate::guard::coordinator::ReplyContent;
@@ -23,7 +23,8 @@ impl Observer {
         self.check_no_result_from_other_environment(index, answer)?;
 
         // A warning can quote an earlier result, such as "sent". A client that reads it and still asks again wants a
-        // second email, so that result is now *outdated*: the guard must no longer reuse it.
+        // second email. The guard must stop reusing the result as soon as it quotes it, even if the warning goes
+        // unread.
         self.outdated_writes.extend(self.results_quoted_in_warning(index, answer));
 
         let conveyed = self.knowledge_from_reply(index, answer)?;
@@ -37,8 +38,8 @@ impl Observer {
             RequestStatus::TimedOut if self.setup.assumes_late_replies_are_read => {
                 request.learn_from_late_reply(conveyed);
             }
-            // The reply counts as unread.
-            _ => {}
+            // The reply is unread. After a timeout, the client keeps the doubt that was noted when it timed out.
+            RequestStatus::TimedOut | RequestStatus::JustAnswered | RequestStatus::Done => {}
         }
         Ok(())
     }
@@ -47,15 +48,17 @@ impl Observer {
 impl Request {
     /// The client reads a reply after its timeout. By then, it may already have reported that timeout to its model.
     fn learn_from_late_reply(&mut self, reply: ClientKnowledge) {
+        // The timeout has left the write in doubt, and that fact stays on record.
         let mut ever_in_doubt = self.knowledge_gained.ever_in_doubt;
         ever_in_doubt.extend(reply.ever_in_doubt);
 
         // To a model that has seen only the timeout, even a write that returned "sent" looks like a failure.
-        let mut apparent_failures = reply.apparent_failures;
-        apparent_failures.extend(reply.successes);
+        let mut errors_and_late_successes = reply.errors_and_late_successes;
+        errors_and_late_successes.extend(reply.successes);
 
         // A late warning is dropped. If the model missed it, the next retry would be a silent duplicate, so the guard
         // must warn again.
-        self.knowledge_gained = ClientKnowledge { apparent_failures, ever_in_doubt, ..ClientKnowledge::default() };
+        self.knowledge_gained =
+            ClientKnowledge { errors_and_late_successes, ever_in_doubt, ..ClientKnowledge::default() };
     }
 }

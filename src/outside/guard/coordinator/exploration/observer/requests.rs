@@ -88,6 +88,6 @@ impl Observer {
         // A reply is noted as soon as the guard sends it, so erase any result. A warning stays noted even if the client
         // drops it, because the guard cannot make a client read it.
         knowledge_gained.successes = WriteSet::NONE;
-        knowledge_gained.apparent_failures = WriteSet::NONE;
+        knowledge_gained.errors_and_late_successes = WriteSet::NONE;
     }
 }

@@ -1,4 +1,5 @@
-//! The simulated server of the guard's model checker, a test that tries every order of a few events.
+//! The simulated server of the guard's model checker, a test that tries every order of a few events. It has no
+//! real tool, and only notes the facts by which the guard is judged.
 //!
 //! For example, the server receives `create(a)` and runs the tool, which is *write* 0. It later responds "created". It
 //! then receives `delete(a)`, which is write 1. Write 0 is now *outdated*: it may have been undone, so the guard must
@@ -6,6 +7,19 @@
 
 use super::{Observer, Request, Write};
 use crate::guard::record::CallId;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in super::super) enum ResponseKind {
+    Success,
+    /// An error before any effect, such as invalid arguments.
+    Rejection,
+    /// An error such as "no such folder", which may have followed an effect.
+    OrdinaryError,
+    /// A result that mentions a timeout but is not marked as an error, such as "Saved the note 'Request timed out'".
+    ReadsLikeTimeout,
+    /// An error such as "timed out", which leaves the outcome unknown.
+    AmbiguousError,
+}
 
 impl Observer {
     /// The server receives a request, which the guard's journal lists as `call`. Returns the index of the write that
@@ -42,17 +56,18 @@ impl Observer {
     /// Returns the index of the new write.
     fn run_tool(&mut self, request: usize, call: CallId, key: Option<String>) -> usize {
         let Request { arguments_index, guard, .. } = self.requests[request];
+        let earlier_writes = self.all_writes();
         let new_write = self.writes.len();
         self.running_writes.insert(new_write);
         self.requests[request].has_executed = true;
 
-        // The new write may undo every earlier one.
-        self.outdated_writes = self.all_writes();
+        // The new write may undo or replace every earlier one, even an earlier write of the same call.
+        self.outdated_writes = earlier_writes;
 
         // Suppose that the client has seen "write file" fail, and that this write is "create folder". If it succeeds,
         // `respond` notes that the failure is possibly fixed, and "write file" may then be repeated without a warning.
         let failures_it_may_fix =
-            self.knowledge(guard).apparent_failures.filter(|write| self.is_same_directory(write, guard));
+            self.knowledge(guard).errors_and_late_successes.filter(|write| self.is_same_directory(write, guard));
 
         self.writes.push(Write {
             call,
@@ -80,31 +95,23 @@ impl Observer {
         write.is_rejected = response == ResponseKind::Rejection && is_only_request;
         match response {
             ResponseKind::Success => self.possibly_fixed_failures.extend(write.failures_it_may_fix),
+            // The guard may warn about this write, but needs no person.
             ResponseKind::ReadsLikeTimeout => self.writes_that_read_like_timeout.insert(index),
+            // Only this response always leaves the outcome unknown. After such trouble, the checker allows the guard
+            // to delay requests, and to ask a person.
             ResponseKind::AmbiguousError => self.has_had_trouble = true,
             ResponseKind::Rejection | ResponseKind::OrdinaryError => {}
         }
         response.text(index)
     }
 
+    /// Spares all the writes of `call`, and not only the one that the server is handling.
+    ///
     /// A call has a second write if it was sent again after a person had found no effect. The journal keeps one result
     /// for both, so a late response to the first write must not make the second outdated.
     fn mark_other_calls_outdated(&mut self, call: CallId) {
         self.outdated_writes.extend(self.all_writes().filter(|write| self.writes[write].call != call));
     }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in super::super) enum ResponseKind {
-    Success,
-    /// An error before any effect, such as invalid arguments.
-    Rejection,
-    /// An error such as "no such folder", which may have followed an effect.
-    OrdinaryError,
-    /// A result that mentions a timeout but is not marked as an error, such as "Saved the note 'Request timed out'".
-    ReadsLikeTimeout,
-    /// An error such as "timed out", which leaves the outcome unknown.
-    AmbiguousError,
 }
 
 impl ResponseKind {

@@ -2,7 +2,8 @@
 //! clients, must not demand more than a guard can know.
 //!
 //! Each of two clients has its own guard, number 0 or 1. The guards share a journal, in which clients have no ID. For
-//! example, if a client in `/shop` reads "sent", that also counts for a client in `/blog`. A warning to it does not.
+//! example, if the client in `/shop` reads "sent", the client in `/blog` is taken to know that result too. But if the
+//! client in `/shop` gets a warning, the client in `/blog` still needs its own.
 //!
 //! [`ClientKnowledge`] holds a set of *writes*, or executions of the tool, for each kind of outcome and warning.
 
@@ -17,7 +18,7 @@ impl Observer {
             let knowledge_gained = request.knowledge_gained;
             // The journal says that a result was delivered, but not to whom. So an outcome counts for both clients.
             known.successes.extend(knowledge_gained.successes);
-            known.apparent_failures.extend(knowledge_gained.apparent_failures);
+            known.errors_and_late_successes.extend(knowledge_gained.errors_and_late_successes);
             known.ever_in_doubt.extend(knowledge_gained.ever_in_doubt);
 
             // A warning counts only for a client that may have got it.
@@ -32,19 +33,20 @@ impl Observer {
     }
 
     /// Whether the client of `guard` may be the one that `warning_guard` has warned about `write`. The two must have
-    /// the same working directory, and their environment variables decide the rest:
+    /// the same working directory. Their environment variables, A or B, decide the rest. Each simulated client keeps
+    /// its variables, but a guard cannot tell two clients from one that has restarted with new variables:
     ///
-    /// | At the write | At the warning | Now | May it be the warned client? |
+    /// | The writer has | The warned client has | This client has | Does the warning count? |
     /// |---|---|---|---|
     /// | A | A | A | Yes |
-    /// | A | B | A | No. This client has kept its variables, so B was someone else. |
-    /// | A | Any | Not A | Yes. A client that changes a variable at each restart would otherwise never get through. |
+    /// | A | B | A | No. This looks like the writer, so the warning went to someone else. |
+    /// | A | A or B | B | Yes, or a client that changes a variable at each restart would never get through. |
     fn may_be_warned_client(&self, guard: usize, warning_guard: usize, write: usize) -> bool {
         if self.directory(warning_guard) != self.directory(guard) {
             return false;
         }
-        let has_changed_since_write = self.environment(guard) != self.writes[write].environment;
-        let is_unchanged_since_warning = self.environment(guard) == self.environment(warning_guard);
-        is_unchanged_since_warning || has_changed_since_write
+        let differs_from_writer = self.environment(guard) != self.writes[write].environment;
+        let matches_warned_client = self.environment(guard) == self.environment(warning_guard);
+        matches_warned_client || differs_from_writer
     }
 }

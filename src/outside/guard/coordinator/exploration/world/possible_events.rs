@@ -1,13 +1,15 @@
 //! The guard's model checker is a test that tries every order of a few events. This file answers: what can happen next?
 //!
-//! For example, a client has made one *request*, and its guard has sent it on. That message is an *open send*
-//! until the server responds. The server's execution of the tool is a *write*, and the entry in the guard's journal is
-//! a *call*.
+//! For example, a client has asked for "light on", and its guard has passed that request to the server:
 //!
-//! Now a second request can arrive, the guard can crash, the client can give up, the server can respond in several
-//! ways, or a person can declare whether the write took effect.
+//! | Who acts next | Possible events |
+//! |---|---|
+//! | The client | It makes a second request, or gives up on the first. |
+//! | The guard | It reconsiders its unanswered requests, or crashes. |
+//! | The server | It responds to the *open send*, the guard's message that has no response yet. |
+//! | A person | They say whether the *write*, the execution of the tool, took effect. |
 
-use super::{ARGUMENTS, CLIENT_TIMEOUT, Question, World};
+use super::{ARGUMENTS, CLIENT_TIMEOUT, Question, RequestIndex, World};
 use crate::guard::coordinator::PendingRequest;
 use crate::guard::coordinator::exploration::Event;
 use crate::guard::coordinator::exploration::observer::{RequestStatus, ResponseKind};
@@ -28,7 +30,7 @@ impl World {
             events.extend(RESOLUTIONS.map(|resolution| Event::ResolveInForm { request, resolution }));
         }
 
-        if self.can_make_request() || self.may_send_pending_request() {
+        if self.can_make_request() || self.may_send_unanswered_request() {
             self.add_guard_events(&mut events);
             self.add_cancellations_and_timeouts(&mut events);
             self.add_responses(&mut events);
@@ -44,10 +46,14 @@ impl World {
         self.observer.requests.len() < self.setup.requests_max
     }
 
-    /// A request is *pending* until it is answered or cancelled. Unless it is in flight, it may yet be sent. For
-    /// example, a retry that waits for an earlier call may be sent if that call turns out to have had no effect.
-    fn may_send_pending_request(&self) -> bool {
-        self.guards.iter().flat_map(|guard| &guard.pending).any(|request| !request.is_in_flight())
+    /// A retry that the guard has not sent may yet be sent, as when the earlier write turns out to have had no effect.
+    fn may_send_unanswered_request(&self) -> bool {
+        self.unanswered_requests().any(|request| !request.is_in_flight())
+    }
+
+    /// The requests to which a guard still owes a reply, even if their clients have silently timed out.
+    fn unanswered_requests(&self) -> impl Iterator<Item = &PendingRequest<RequestIndex>> {
+        self.guards.iter().flat_map(|guard| &guard.pending)
     }
 
     fn add_guard_events(&self, events: &mut Vec<Event>) {
@@ -56,7 +62,7 @@ impl World {
                 events.extend((0..ARGUMENTS.len()).map(|arguments_index| Event::Request { guard, arguments_index }));
             }
             if self.guards[guard].pending_count() > 0 {
-                // The guard reconsiders its waiting requests.
+                // The guard reconsiders its unanswered requests.
                 events.push(Event::Poll { guard });
             }
             // To keep the search finite, only a guard that has never restarted gets `Event::Crash`.
@@ -80,9 +86,9 @@ impl World {
             events.push(Event::SilentTimeout);
         }
 
-        // A guard delays a possible retry for a few seconds, in case the earlier call ends. `ReachWaitLimit` moves the
-        // clock to the end of that delay.
-        let has_delayed_request = self.guards.iter().flat_map(|guard| &guard.pending).any(PendingRequest::is_delayed);
+        // A guard delays its decision on a possible retry for a few seconds, in case the earlier write ends.
+        // `ReachWaitLimit` moves the clock to the end of that delay.
+        let has_delayed_request = self.unanswered_requests().any(PendingRequest::is_delayed);
         if has_delayed_request && !self.has_reached_wait_limit {
             events.push(Event::ReachWaitLimit);
         }
@@ -102,8 +108,12 @@ impl World {
         }
     }
 
-    /// A *resend* reuses an earlier write's idempotency key, so the server replays that write's success. After "light
-    /// on" and "light off", a resent "light on" succeeds with the light still off, and the guard must not pass that on.
+    /// With `--trust-keys`, a success can be misleading:
+    ///
+    /// 1. "Light on" times out, and "light off" follows.
+    /// 2. A second "light on" looks like a retry, so the guard *resends* the first, with the same idempotency key.
+    /// 3. The server replays its first success, with the light still off. The guard must not pass that on.
+    ///
     /// Errors are not tried, because they would not make the client believe that the light is on.
     fn add_replayed_successes(&self, events: &mut Vec<Event>) {
         let resends = (0..self.open_sends.len()).filter(|index| self.open_sends[*index].is_resend);
