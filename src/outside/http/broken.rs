@@ -1,7 +1,7 @@
 //! Responses that break off in their body: the client gets the status, the headers and a part of the body, and then the
 //! connection ends.
 //!
-//! That happens in two ways. The lab injects it as a fault by tripping a [`ResponseBreaker`], or an upstream service's
+//! That happens in two ways. The lab injects it as a fault with a [`ResponseBreaker`], or an upstream service's
 //! response really breaks off, and the proxy reproduces that for its client with [`reproduce_break`].
 
 use std::error::Error;
@@ -42,11 +42,11 @@ impl ResponseBreaker {
     }
 
     /// Makes the response end in the middle of its next piece of data.
-    pub(crate) fn trip(&self) {
+    pub(crate) fn cut_when_sent(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
 
-    pub(crate) fn is_tripped(&self) -> bool {
+    pub(crate) fn will_cut(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
 
@@ -69,7 +69,7 @@ pub(crate) fn reproduce_break(mut head: Parts, received: Bytes, error: BoxError)
 
 /// Whether a reply is known to break off. Call it in the handler of its request.
 pub(crate) fn is_broken(reply: &Reply) -> bool {
-    is_reproduced_break(reply) || ResponseBreaker::current().is_some_and(|breaker| breaker.is_tripped())
+    is_reproduced_break(reply) || ResponseBreaker::current().is_some_and(|breaker| breaker.will_cut())
 }
 
 /// Whether [`reproduce_break`] has made this reply.
@@ -137,7 +137,7 @@ impl Body for OutgoingBody {
                 Some(Err(error)) => self.fail_after_next_flush(error),
                 // Send the first half of this frame, and then close the connection. If there is no data to send, as at
                 // the end of the body, the next iteration goes straight to waiting for the flush.
-                frame if self.breaker.is_tripped() => {
+                frame if self.breaker.will_cut() => {
                     self.fail_after_next_flush(early_close());
                     if let Some(data) = frame.and_then(|frame| frame.ok()?.into_data().ok()) {
                         return Poll::Ready(Some(Ok(Frame::data(data.slice(..data.len() / 2)))));

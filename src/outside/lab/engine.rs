@@ -10,6 +10,7 @@ mod ending;
 mod hooks;
 pub(super) mod key;
 mod masking;
+mod payments;
 mod puts;
 mod quiet_period;
 mod state;
@@ -48,7 +49,7 @@ use parking_lot::{Mutex, MutexGuard};
 use retryscope_core::model::{AgentId, Fault, Time};
 use retryscope_core::sim::live::{CALLS_MAX, Charge, FaultSchedule, Full, KEYS_MAX, Live, Query};
 use retryscope_core::trace::record::LINES_MAX;
-use retryscope_core::trace::{ChargeId, Report, Response, Trace};
+use retryscope_core::trace::{Report, Response, Trace};
 use tokio::sync::{Notify, oneshot};
 
 pub(super) use self::at_most_once::AtMostOnceViolation;
@@ -59,6 +60,8 @@ pub use self::deprecated::aliases::*;
 pub use self::hooks::CallHooks;
 pub use self::invalid::InvalidRequests;
 pub(super) use self::judgement::{Judgement, NEVER_RETRIED, TRY_RESET, is_mock};
+pub use self::payments::charge_id;
+pub(crate) use self::payments::parse_charge_id_only;
 pub(super) use self::puts::UrlWrite;
 pub(super) use self::repeats::RepeatedEffect;
 pub(super) use self::retry::{DefectKind, RetryDefect};
@@ -111,6 +114,13 @@ pub(crate) enum CallEnd {
     /// The client gets a response, which may refer to a charge.
     Responded { response: Response, charge: Option<Charge> },
     /// The client gets no response, and its connection must be reset.
+    ResetConnection,
+}
+
+/// How a submitted lookup ends for its client.
+pub(crate) enum LookupEnd {
+    Found { count: usize, first_page: Vec<Charge> },
+    ServiceError,
     ResetConnection,
 }
 
@@ -189,6 +199,32 @@ impl Engine {
         self.update(|state| (state.run_number == run).then(|| change(state)))
     }
 
+    /// Processes events as they fall due. Never returns.
+    pub async fn run_clock(&self) {
+        loop {
+            let wait = self.update(|state| {
+                state.clock_wakes_at = state.simulator.next_wake();
+                // The run's clock counts only whole milliseconds. Wait 1 ms longer, so that the event is surely due.
+                state.clock_wakes_at.map(|at| Duration::from_millis(at.since(state.simulator.now()).as_ms() + 1))
+            });
+            let rescheduled = self.0.rescheduled.notified();
+            match wait {
+                Some(wait) => _ = tokio::time::timeout(wait, rescheduled).await,
+                None => rescheduled.await,
+            }
+        }
+    }
+
+    /// Replaces the wall clock with a manual one set to `at`, and processes the events due by then.
+    pub fn set_time(&self, at: Time) {
+        self.lock().manual_time = Some(at);
+        // `update` processes the due events, even if there is nothing to change.
+        self.update(|_| ());
+    }
+}
+
+// The requests and the report of a client.
+impl Engine {
     /// Submits a call and waits for the response. Dropping the future records a client disconnect.
     pub(crate) async fn submit(&self, call: Call, hooks: CallHooks) -> Result<CallEnd, CallError> {
         let (respond, response) = oneshot::channel();
@@ -202,13 +238,7 @@ impl Engine {
     }
 
     /// Queries the ledger and waits for the result. Dropping the future records a client disconnect.
-    ///
-    /// | Result | Meaning |
-    /// |---|---|
-    /// | `Ok(Some(Some((count, first_page))))` | The lookup succeeded. |
-    /// | `Ok(Some(None))` | The service answered with an error. |
-    /// | `Ok(None)` | There is no response, and the connection must be reset. |
-    pub async fn lookup(&self, query: Query) -> CallResult<LookupResponse> {
+    pub(crate) async fn submit_lookup(&self, query: Query) -> Result<LookupEnd, Full> {
         let (respond, response) = oneshot::channel();
         let (run, lookup) = self.update(|state| {
             state.start_clock();
@@ -221,7 +251,22 @@ impl Engine {
             state.simulator.hang_up_lookup(lookup);
         };
         let _guard = DisconnectGuard { engine: self, run, on_drop };
-        Ok(response.await.ok())
+        Ok(match response.await {
+            Ok(Some((count, first_page))) => LookupEnd::Found { count, first_page },
+            Ok(None) => LookupEnd::ServiceError,
+            Err(_sender_dropped) => LookupEnd::ResetConnection,
+        })
+    }
+
+    /// Queries the ledger and waits for the result, which [`CallResult`] and [`LookupResponse`] describe. Dropping the
+    /// future records a client disconnect.
+    // This is the released form of `submit_lookup`.
+    pub async fn lookup(&self, query: Query) -> CallResult<LookupResponse> {
+        Ok(match self.submit_lookup(query).await? {
+            LookupEnd::Found { count, first_page } => Some(Some((count, first_page))),
+            LookupEnd::ServiceError => Some(None),
+            LookupEnd::ResetConnection => None,
+        })
     }
 
     /// Resends a call's lost response, if there is one. An MCP client asks for this when it reconnects after its stream
@@ -240,22 +285,6 @@ impl Engine {
         });
     }
 
-    /// A charge of the mock payment API, as its client sees it. The trace has the same charge with secrets masked.
-    pub(crate) fn find_charge(&self, select: impl FnOnce(&Live) -> Option<ChargeId>) -> Option<Charge> {
-        let state = self.lock();
-        state.unmasked_charge(select(&state.simulator)?)
-    }
-
-    /// Refuses further confirmations of a Stripe `PaymentIntent`. Returns false if it is already charged.
-    pub(crate) fn cancel_intent(&self, intent: &str) -> bool {
-        self.update(|state| state.simulator.cancel_intent(intent))
-    }
-
-    /// Whether the run is ending or has ended.
-    pub(crate) fn is_closing(&self) -> bool {
-        self.lock().current_run.is_closed
-    }
-
     /// Records the client's reported status.
     pub fn report(&self, report: Report) {
         self.update(|state| {
@@ -265,7 +294,10 @@ impl Engine {
             state.simulator.report(AgentId::default(), report);
         });
     }
+}
 
+// Setting up faults and runs.
+impl Engine {
     /// *Arms* a fault, which means that the next call will get it. If the fault's plan covers several calls, only its
     /// first entry is used.
     pub fn arm(&self, fault: &Fault) {
@@ -314,7 +346,10 @@ impl Engine {
         let mut state = self.lock();
         state.current_run.expects_earlier_writes_again = state.has_write_in_earlier_run;
     }
+}
 
+// Reading the current run.
+impl Engine {
     /// The number of the current run, which each reset increments.
     pub(crate) fn run_number(&self) -> u32 {
         self.lock().run_number
@@ -323,6 +358,11 @@ impl Engine {
     /// The number of the current run. This is the released name of `run_number`.
     pub fn run(&self) -> u32 {
         self.run_number()
+    }
+
+    /// Whether the run is ending or has ended.
+    pub(crate) fn is_closing(&self) -> bool {
+        self.lock().current_run.is_closed
     }
 
     /// Reads the current run and its time, under the engine's lock.
@@ -344,39 +384,9 @@ impl Engine {
         })
     }
 
-    /// Takes the next number for the Stripe mock's `request-id` header. Numbers start at 1, and continue across runs.
-    pub fn number_request(&self) -> u64 {
-        let mut state = self.lock();
-        state.request_ids_issued += 1;
-        state.request_ids_issued
-    }
-
     /// The Unix time of the run's first request, in seconds.
     pub fn began_unix_s(&self) -> u64 {
         self.lock().current_run.started_unix_s
-    }
-
-    /// Replaces the wall clock with a manual one set to `at`, and processes the events due by then.
-    pub fn set_time(&self, at: Time) {
-        self.lock().manual_time = Some(at);
-        // `update` processes the due events, even if there is nothing to change.
-        self.update(|_| ());
-    }
-
-    /// Processes events as they fall due. Never returns.
-    pub async fn run_clock(&self) {
-        loop {
-            let wait = self.update(|state| {
-                state.clock_wakes_at = state.simulator.next_wake();
-                // The run's clock counts only whole milliseconds. Wait 1 ms longer, so that the event is surely due.
-                state.clock_wakes_at.map(|at| Duration::from_millis(at.since(state.simulator.now()).as_ms() + 1))
-            });
-            let rescheduled = self.0.rescheduled.notified();
-            match wait {
-                Some(wait) => _ = tokio::time::timeout(wait, rescheduled).await,
-                None => rescheduled.await,
-            }
-        }
     }
 }
 
@@ -407,20 +417,4 @@ impl<F: Fn(&mut EngineState)> Drop for DisconnectGuard<'_, F> {
     fn drop(&mut self) {
         self.engine.update_if_current_run(self.run, &self.on_drop);
     }
-}
-
-/// Parses `ch_12`, but not the id of a payment intent.
-pub(crate) fn parse_charge_id_only(text: &str) -> Option<ChargeId> {
-    if text.starts_with("ch_") { charge_id(text) } else { None }
-}
-
-/// Parses `ch_12`, or `pi_12` for a payment intent.
-pub fn charge_id(text: &str) -> Option<ChargeId> {
-    let digits = text.strip_prefix("ch_").or_else(|| text.strip_prefix("pi_"))?;
-    if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
-        return None;
-    }
-    // The first charge is `ch_1`.
-    let index = digits.parse::<u32>().ok()?.checked_sub(1)?;
-    Some(ChargeId::from_index(index))
 }

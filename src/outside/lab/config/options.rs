@@ -79,7 +79,7 @@ impl Options {
     }
 
     /// Whether the user has selected the writes of `--any-path` with `--match`.
-    pub(crate) const fn has_user_selected_mock_writes(&self) -> bool {
+    pub(crate) const fn has_any_path_with_match(&self) -> bool {
         !self.any_path_writes.is_empty()
     }
 

@@ -122,7 +122,7 @@ impl EngineState {
         } else if self.is_any_path {
             // With `--any-path`, a mock accepts every request, and cannot tell a login from an order. But if the user
             // has selected the writes with `--match`, a fault can hit nothing else.
-            options.has_user_selected_mock_writes()
+            options.has_any_path_with_match()
         } else {
             // The default mock is a payment API, in which every call asks for a charge.
             true

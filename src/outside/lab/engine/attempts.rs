@@ -2,11 +2,12 @@
 //!
 //! 1. Request 1 sends `{"to": "ann", "text": "hi"}` and gets a 503, so it *awaits a retry*.
 //! 2. Request 2 sends only `{"to": "ann"}`. It may be a defective retry or another task, so it raises a *suspicion*.
-//! 3. Request 3 repeats request 1 in full, which makes it a *complete* retry.
+//! 3. Request 3 repeats request 1 in full, which makes it a *complete* retry. So request 2 was probably another task,
+//!    and its suspicion is cleared.
 //! 4. Request 3 succeeds. Request 1 is now *resolved*, and no later request is compared with it.
 //!
-//! This file decides when to compare: when a request arrives ([`RecentAttempts::add`]), and when one fails
-//! ([`RecentAttempts::end`]). The comparisons of steps 2 and 3 are in [`matching`].
+//! A suspicion is `Possible`, `Likely`, `AlmostCertain` or `Certain`. Step 3 does not clear a `Certain` one, which
+//! request 2 would raise if it had the idempotency key of request 1.
 
 mod entry;
 mod handle;
@@ -78,25 +79,30 @@ impl RecentAttempts {
         self.suspicions.revise_after_response(id, ending);
         if let Some(index) = self.entries.iter().position(|entry| entry.id == id) {
             self.entries[index].ending = Some(ending);
-            // If this request has failed, look for its retry among the requests that have already arrived. After a
-            // timeout, the retry can arrive before the lab notices the failure.
-            for later in index + 1..self.entries.len() {
-                // Check this each time, because a comparison can resolve the request.
-                if self.entries[index].awaits_retry() {
-                    self.record_if_retry(later, &[index], hints);
-                }
-            }
+            self.find_retries_that_arrived_early(index, hints);
         }
-
-        // A complete retry that succeeds resolves its first attempt. Any request that was suspected while this retry
-        // was in flight was probably another task.
         if ending == AttemptEnding::Succeeded {
-            for first_attempt in self.entries.iter_mut().filter(|entry| entry.complete_retry_ids.contains(&id)) {
-                first_attempt.is_resolved = true;
-                self.suspicions.clear_unless_certain(first_attempt.id);
-            }
+            self.resolve_writes_retried_by(id);
         }
         prune(&mut self.entries);
+    }
+
+    /// After a timeout, a retry can arrive before the lab notices that its first attempt has failed.
+    fn find_retries_that_arrived_early(&mut self, first: usize, hints: &TaskHints<'_>) {
+        for later in first + 1..self.entries.len() {
+            // Check this each time, because a comparison can resolve the first attempt.
+            if self.entries[first].awaits_retry() {
+                self.record_if_retry(later, &[first], hints);
+            }
+        }
+    }
+
+    fn resolve_writes_retried_by(&mut self, retry_id: u64) {
+        for first_attempt in self.entries.iter_mut().filter(|entry| entry.complete_retry_ids.contains(&retry_id)) {
+            first_attempt.is_resolved = true;
+            // The suspicions were cleared when this retry arrived, but new ones may have arisen since.
+            self.suspicions.clear_unless_certain(first_attempt.id);
+        }
     }
 
     /// Handles a request whose body broke off after `received_bytes`. It is suspected of being a defective retry if a
@@ -124,7 +130,8 @@ impl RecentAttempts {
     }
 
     /// How the retries differed from their first attempts. A defective retry is reported before any other difference.
-    /// The `effects` of the run decide whether a weak suspicion counts. Returns `None` if no retry has been seen.
+    /// A suspicion that is only `Possible` or `Likely` counts if the run's `effects` suggest harm.
+    /// Returns `None` if no retry has been seen.
     pub(super) fn retry_difference(&self, effects: RunEffects<'_>) -> Option<RetryDifference> {
         match self.suspicions.suspicion_to_report(effects) {
             Some(suspicion) => Some(RetryDifference::Defective(suspicion.defect.clone())),

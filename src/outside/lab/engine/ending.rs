@@ -9,8 +9,6 @@
 //! 2. It waits for the upstream's response.
 //! 3. It counts the upstream's effects.
 //!
-//! With a mock service, there is no upstream, and the lab always skips ahead.
-//!
 //! The engine's methods in this file block, so they must not be called on the server's thread.
 
 mod final_count;
@@ -26,6 +24,22 @@ use super::state::EngineState;
 /// How long the upstream may take to respond and be counted after the user has asked to exit.
 const INTERRUPT_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
+
+/// How the lab passes the time until a delayed request is due.
+#[derive(Clone, Copy)]
+enum DelayHandling {
+    /// The `lab` command does this in front of a real service.
+    WaitInRealTime,
+    /// For a mock, or if a library's caller has left `Options::real_time` unset.
+    SkipAhead,
+}
+
+#[derive(PartialEq, Eq)]
+enum Countdown {
+    /// The lab still has to wait for a delayed request.
+    Running,
+    Over,
+}
 
 /// A reset has replaced the run that the lab was waiting for.
 struct AnotherRunStarted;
@@ -71,59 +85,65 @@ impl Engine {
         // The scenario's `horizon` limits the wait. A request that is due any later is never delivered.
         let deadline =
             self.update_if_current_run(run_number, |state| state.simulator.now() + state.setup.scenario.horizon)?;
-        // The `lab` command sets `real_time`, so it skips ahead only with a mock. A library's caller may leave it
-        // unset.
-        let is_real_time = self.options().real_time && self.lock().upstream.is_some();
-        self.deliver_and_await_responses(run_number, deadline, is_real_time).ok()?;
+        let delay_handling = if self.options().real_time && self.lock().upstream.is_some() {
+            DelayHandling::WaitInRealTime
+        } else {
+            DelayHandling::SkipAhead
+        };
+
+        loop {
+            self.deliver_delayed_requests(run_number, deadline, delay_handling).ok()?;
+            let has_responded = self.await_responses(run_number);
+            // Some faults redeliver a request if the service is slow to respond. So there may be a new delayed request
+            // now, even after skipping ahead.
+            if !has_responded || self.update_countdown(run_number, deadline).ok()? == Countdown::Over {
+                break;
+            }
+        }
         self.count_upstream();
+
         self.update_if_current_run(run_number, |state| {
             state.record_connection_and_count_errors();
-            if is_real_time {
-                state.mark_unknown_if_undelivered(deadline);
-                // A run in real time never skips ahead, so the simulation stops at the present.
-                state.simulator.now()
-            } else {
-                deadline.max(state.simulator.now())
+            match delay_handling {
+                DelayHandling::WaitInRealTime => {
+                    state.mark_unknown_if_undelivered(deadline);
+                    state.simulator.now()
+                }
+                // As in a simulated run, the verdict covers only the time up to the horizon.
+                DelayHandling::SkipAhead => deadline.max(state.simulator.now()),
             }
         })
     }
 
-    /// Delivers the delayed requests, and waits for their responses.
-    fn deliver_and_await_responses(
+    fn deliver_delayed_requests(
         &self,
         run_number: u32,
         deadline: Time,
-        is_real_time: bool,
+        delay_handling: DelayHandling,
     ) -> Result<(), AnotherRunStarted> {
-        loop {
-            if is_real_time {
-                while self.deliver_due_requests(run_number, deadline)? {
+        match delay_handling {
+            DelayHandling::WaitInRealTime => {
+                // Every update advances the simulator to the present, which delivers the requests that are due.
+                while self.update_countdown(run_number, deadline)? == Countdown::Running {
                     std::thread::sleep(POLL_INTERVAL);
                 }
-            } else {
-                self.update_if_current_run(run_number, |state| state.fast_forward(deadline))
-                    .ok_or(AnotherRunStarted)?;
+                Ok(())
             }
-
-            let has_responded = self.await_responses(run_number);
-            if !has_responded {
-                return Ok(());
-            }
-            // Some faults redeliver a request if the service is slow to respond, so check for a new delayed request.
-            let needs_another_round = self.deliver_due_requests(run_number, deadline)?;
-            if !needs_another_round {
-                return Ok(());
+            DelayHandling::SkipAhead => {
+                self.update_if_current_run(run_number, |state| state.skip_ahead(deadline)).ok_or(AnotherRunStarted)
             }
         }
     }
 
-    /// Delivers the delayed requests that are due by now, and returns whether to wait for a further one.
-    fn deliver_due_requests(&self, run_number: u32, deadline: Time) -> Result<bool, AnotherRunStarted> {
-        // Every update advances the simulator to the present, and that is what delivers the requests.
+    fn update_countdown(&self, run_number: u32, deadline: Time) -> Result<Countdown, AnotherRunStarted> {
         self.update_if_current_run(run_number, |state| {
-            let should_wait = state.should_wait_for_delayed_request(deadline);
-            state.current_run.countdown_target = if should_wait { state.simulator.last_request_due() } else { None };
-            should_wait
+            if state.should_wait_for_delayed_request(deadline) {
+                state.current_run.countdown_target = state.simulator.last_request_due();
+                Countdown::Running
+            } else {
+                state.current_run.countdown_target = None;
+                Countdown::Over
+            }
         })
         .ok_or(AnotherRunStarted)
     }
@@ -192,7 +212,7 @@ impl EngineState {
 
     /// Skips the clock ahead to deliver delayed requests now. The mock runs on this clock, so it behaves as after the
     /// full delay. A real service gets the requests early.
-    fn fast_forward(&mut self, deadline: Time) {
+    fn skip_ahead(&mut self, deadline: Time) {
         let now = self.simulator.now();
         if let Some(due) = self.simulator.last_request_due().filter(|due| *due <= deadline) {
             let warning = if self.upstream.is_some() {

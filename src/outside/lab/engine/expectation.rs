@@ -1,7 +1,7 @@
 //! How many effects a run should have. The user states that with `--expect`, or a run without a fault shows it.
 //!
 //! Suppose that one charge is expected. The client charges "March invoice", times out, and retries with "Invoice for
-//! March". The changed retry can look like a second task. Only the expected number then reveals the duplicate. Two
+//! March". The changed retry can look like a second task. Only the expected number then proves the duplicate. Two
 //! parts of the lab need that number:
 //!
 //! - The ledger decides the verdict. It has recorded two effects instead of one, so the run fails.
@@ -12,7 +12,7 @@ use std::num::NonZeroU32;
 
 use super::Engine;
 use super::state::EngineState;
-use crate::evidence::{Counting, Expectation};
+use crate::evidence::{Counting, Expectation, Ledger};
 
 impl Engine {
     /// States how many effects the client intends in the current run. Call this before the run's first request. With
@@ -71,14 +71,7 @@ impl EngineState {
             return Some(limit);
         }
 
-        // With several tasks, a changed retry can use up the limit. Suppose that the limit is 2, for the invoices of
-        // March and April. March has just been charged twice, by what look like two tasks. The limit would now mark
-        // the correct charge for April as the duplicate, so it is lifted.
-        //
-        // The limit stays lifted after April's charge, because March still has the last changed retry. If a later
-        // invoice gets a changed retry too, that retry decides instead.
-        let is_limit_used_by_duplicate = ledger.did_last_changed_retry_duplicate();
-        if is_limit_used_by_duplicate { None } else { Some(limit) }
+        if is_limit_used_by_duplicate(ledger) { None } else { Some(limit) }
     }
 
     fn knows_number_of_effects(&self) -> bool {
@@ -89,4 +82,22 @@ impl EngineState {
             Some(upstream) => upstream.counting == Counting::Total,
         }
     }
+}
+
+/// Whether a duplicate has probably been counted as a task, so that a correct task would exceed the limit.
+///
+/// If a new task follows a failed one, the ledger guesses that it is a *changed retry*. It has *duplicated* if both
+/// took effect. With `--expect 3`:
+///
+/// | Request | Effects so far | The last changed retry | Limit for the next request |
+/// |---|---|---|---|
+/// | March, whose response is lost | 1 | None | 3 |
+/// | March, changed | 2 | March's, which duplicated | None |
+/// | April, which never arrives | 2 | Still March's | None |
+/// | April, changed | 3 | April's, which was harmless | 3 |
+///
+/// The last row shows a weakness: only the last changed retry is checked. So the limit returns, and the trace would
+/// mark a correct charge for May as the duplicate. The ledger's verdict is "duplicate" either way.
+fn is_limit_used_by_duplicate(ledger: &Ledger) -> bool {
+    ledger.did_last_changed_retry_duplicate()
 }

@@ -23,12 +23,6 @@ pub(crate) use self::vendors::{STANDARD_HEADER, VendorRule};
 use crate::evidence::{fields, words};
 use crate::lab::config::options::Options;
 
-/// Nouns that name a task or its caller, as in `order_id`. Few services deduplicate by such a value.
-const TASK_NOUNS: &str = "order invoice customer user account ticket task job item product sku cart booking to from \
-    recipient email phone channel title subject name text body content note description amount authorization cookie session";
-/// The words that may follow such a noun.
-const IDENTIFIER_WORDS: &str = "id number no name";
-
 /// The places in which a key is accepted.
 #[derive(Clone, Debug)]
 pub(crate) enum KeyRule {
@@ -48,11 +42,11 @@ pub(crate) struct NamedPlaces {
 /// How the name of a place is compared with a request's fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum NameMatching {
-    /// `token` matches only a top-level field with exactly that name.
+    /// `token` matches only a top-level field with exactly that name. A vendor's contract uses this.
     Exact,
-    /// `meta.token` matches `{"meta": {"token": …}}`, in any letter case.
+    /// `meta.token` matches `{"meta": {"token": …}}`, in any letter case. The mock of `--any-path` uses this.
     PathFromRoot,
-    /// Even `token` alone matches `{"meta": {"token": …}}`.
+    /// Even `token` alone matches `{"meta": {"token": …}}`. The lab uses this in front of a real service.
     AnyDepth,
 }
 
@@ -75,20 +69,13 @@ impl KeyRule {
     ///
     /// The option `--key` names the header or field by which the lab tells tasks apart. That may be an idempotency key
     /// (`--key Idempotency-Key`) or business data (`--key order_id`), so the lab has to judge by the name.
-    ///
-    /// | `--key` | The mock of `--any-path` accepts a key | A real service is assumed to accept a key |
-    /// |---|---|---|
-    /// | Not given | In the usual places | In the usual places |
-    /// | `idempotency_key` | Only under that name, at the top level | Only under that name, at any depth |
-    /// | `meta.ref` | Only at that path | In the usual places |
-    /// | `order_id` | In the usual places, and with `--contract keyed` also in `order_id` | In the usual places |
     pub(crate) fn for_lab(options: &Options, contract: &Contract) -> Cow<'static, Self> {
         // A vendor's contract says where the key is, whatever `--key` names.
         if let Some(vendor) = VendorRule::for_contract(contract) {
             return Cow::Borrowed(vendor.key_rule());
         }
         Cow::Owned(match options.key.as_deref() {
-            Some(name) if options.any_path.is_some() => Self::for_generic_mock(name, options),
+            Some(name) if options.any_path.is_some() => Self::for_any_path_mock(name, options),
             name => Self::for_service(name),
         })
     }
@@ -98,13 +85,14 @@ impl KeyRule {
         match key_option {
             // A well-known name, as in `--key idempotency_key`. Only the service knows how deeply that field is nested.
             Some(name) if fields::is_key(name) => Self::Only(NamedPlaces::guess(name, NameMatching::AnyDepth)),
+            // Any other name, such as `meta.ref` or `order_id`, only tells tasks apart.
             _ => Self::UsualPlaces,
         }
     }
 
     /// The rule for the mock of `--any-path`, which stands in for any API. `name` is the value of `--key`.
-    fn for_generic_mock(name: &str, options: &Options) -> Self {
-        // `--key meta.request_id`: take this for the place in which the imitated API reads its keys.
+    fn for_any_path_mock(name: &str, options: &Options) -> Self {
+        // `--key idempotency_key` or `--key meta.ref`: assume that the imitated API reads its keys at this path.
         if !names_task_or_caller(name) {
             return Self::Only(NamedPlaces::guess(name, NameMatching::PathFromRoot));
         }
@@ -182,6 +170,12 @@ impl FoundKey {
         if self.is_misplaced() { None } else { Some(&self.value) }
     }
 }
+
+/// Nouns that name a task or its caller, as in `order_id`. Few services deduplicate by such a value.
+const TASK_NOUNS: &str = "order invoice customer user account ticket task job item product sku cart booking to from \
+    recipient email phone channel title subject name text body content note description amount authorization cookie session";
+/// The words that may follow such a noun.
+const IDENTIFIER_WORDS: &str = "id number no name";
 
 /// Whether the value of `--key` names a business record or a credential, rather than a place for an idempotency key.
 fn names_task_or_caller(name: &str) -> bool {

@@ -1,11 +1,12 @@
 //! Finds the calls of a failed run that repeated an earlier one. The report explains the duplicate by one of them, and
 //! does not list them as tasks of their own.
 //!
+//! The calls are grouped into tasks twice: by the [`Ledger`] for the verdict, and by the simulator for the trace.
 //! Suppose that an order times out, the client resends it, and both calls take effect. There are two cases:
 //!
-//! - The retry is recognised, so the simulator lists two effects for one task.
-//! - The retry has a new order ID, and counts as a second task. The [`Ledger`] only *suspects* a retry, because the
-//!   call followed a failure. The suspicion is confirmed if more tasks took effect than expected, as with `--expect 1`.
+//! - The retry is recognised, so both groupings have one task with two effects.
+//! - The retry has a new order ID, so the ledger counts a second task. It only *suspects* a retry, because the call
+//!   followed a failure. The retry is *confirmed* if more tasks took effect than expected, as with `--expect 1`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -58,16 +59,16 @@ impl Repeats {
     }
 
     fn of_duplicate(confirmed_retries: &[ChangedRetry], ledger: &Ledger, simulator: &Live) -> Self {
-        let within_tasks = repeats_within_tasks(simulator);
+        let pairs_in_trace = repeats_in_trace(simulator);
         let mut calls: BTreeSet<usize> = confirmed_retries.iter().map(|retry| retry.retry_call).collect();
         // The simulator numbers its calls from 1, which `call_index` converts.
-        calls.extend(within_tasks.iter().map(|[_, second]| call_index(second.call)));
+        calls.extend(pairs_in_trace.iter().map(|[_, second]| call_index(second.call)));
 
         // Prefer a confirmed retry as the example, because the simulator can pair the wrong calls. Suppose that the
         // user expects two effects, and the client sends order A, order B, and A again with a new ID. The simulator
         // assigns any surplus effect to the latest task, so it shows that retry as a duplicate of B.
         let confirmed_pair = confirmed_retries.first().and_then(|retry| effects_of(*retry, simulator));
-        let pair = confirmed_pair.or(within_tasks.first().copied());
+        let pair = confirmed_pair.or(pairs_in_trace.first().copied());
         let example = pair.map(|[first, second]| {
             let both_calls = [call_index(first.call), call_index(second.call)];
             RepeatedEffect {
@@ -83,7 +84,7 @@ impl Repeats {
 
 /// Pairs a task's first effect with each further effect. A batch request can have several effects although it was
 /// delivered only once, and those effects are not repeats.
-fn repeats_within_tasks(simulator: &Live) -> Vec<[&Entry; 2]> {
+fn repeats_in_trace(simulator: &Live) -> Vec<[&Entry; 2]> {
     let mut first_by_task = BTreeMap::new();
     let mut pairs = Vec::new();
     for entry in simulator.charges() {

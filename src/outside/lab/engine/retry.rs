@@ -42,7 +42,9 @@ pub(super) enum RetryComparison {
     /// A retry with other values, such as `{"to": "ann", "note": "hello"}`. The list names a few of their fields, and
     /// is empty if the body has no fields.
     Changed(Vec<String>),
-    /// A request that lacks something, such as `{"to": "ann"}`. It is either a defective retry or another task.
+    /// A request that lacks something. It is either a defective retry or another task, so its certainty of being a
+    /// retry is rated: `Possible` for `{"to": "bob"}`, and `AlmostCertain` for `{"to": "ann"}`. With the failed
+    /// request's key, both would be `Certain`.
     Incomplete(RetryDefect, RetryCertainty),
 }
 
@@ -79,8 +81,14 @@ impl SentRequest {
         }
 
         if !query_differences.has_change && !body.differences.has_change {
-            RetryComparison::Same
-        } else if pairing.is_same_task() || self.is_retry_despite_differences(later, hints) {
+            return RetryComparison::Same;
+        }
+
+        let is_retry = match pairing {
+            Pairing::SamePathAndTask | Pairing::SameKeyOnAnotherPath => true,
+            Pairing::NoKeyOnSamePath | Pairing::NewKeyOnSamePath => self.is_retry_despite_differences(later, hints),
+        };
+        if is_retry {
             RetryComparison::Changed(defect::changed_names(&body.differences, &query_differences))
         } else {
             RetryComparison::Unrelated
@@ -93,9 +101,10 @@ impl SentRequest {
         // If the client has only one task, any request with the same endpoint and field names is its retry.
         let is_only_task = hints.task_count == TaskCount::One && first.request_kind() == retry.request_kind();
         // Two payloads *resemble* each other if they differ only in free text, such as a `note`, or only in a time.
-        // That counts only if a key is missing, because two different keys suggest two tasks.
-        let is_key_missing = first.has_same_key(&retry).is_none();
-        is_only_task || (is_key_missing && first.resembles(&retry))
+        // That does not count if both have keys, because two different keys suggest two tasks.
+        // `has_same_key` is `None` if either request has no key.
+        let both_have_keys = first.has_same_key(&retry).is_some();
+        is_only_task || (!both_have_keys && first.resembles(&retry))
     }
 
     /// The defect of `later` that explains any others. For example, an empty body also lacks the key that was in it.

@@ -84,15 +84,6 @@ impl EngineState {
     }
 
     /// Checks whether the client may have failed before it reached its write.
-    ///
-    /// If the client sent a request and reported a status other than "completed", the first matching row applies:
-    ///
-    /// | Cause | Condition | Shortfall |
-    /// |---|---|---|
-    /// | `Client` | `--any-path`, or the run could otherwise pass | `FailsWithoutFault` |
-    /// | `Unknown` | `--any-path`, and every task got a success | `FailsAfterSuccess` |
-    /// | `Unknown` | `--any-path` without `--match`, and the verdict is "exactly once" | `WriteNotIdentified` |
-    /// | Any | Otherwise | None |
     fn client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
         if !self.has_client_failed() {
             return None;
@@ -103,27 +94,29 @@ impl EngineState {
             return None;
         }
 
-        // A failed client could pass if its login was counted as the one effect, or if `--at-most-once` allows it to
-        // have no effect.
-        let could_pass = assessment.verdict == Some(Verdict::ExactlyOnce) || options.at_most_once;
+        let is_exactly_once = assessment.verdict == Some(Verdict::ExactlyOnce);
         match self.failure_cause() {
-            // Under `--any-path`, report this for a failing run too, because the mock may be to blame.
-            FailureCause::Client if could_pass || self.is_any_path => Some(TestShortfall::FailsWithoutFault),
-            FailureCause::Unknown if self.is_any_path => self.any_path_shortfall_without_baseline(assessment, options),
-            FailureCause::Client | FailureCause::Unknown | FailureCause::Fault => None,
+            FailureCause::Client => {
+                // A failed client could pass if its login was counted as the one effect, or if `--at-most-once` allows
+                // it to have no effect.
+                let could_pass = is_exactly_once || options.at_most_once;
+                // Under `--any-path`, report this for a failing run too, because the mock may be to blame.
+                if could_pass || self.is_any_path { Some(TestShortfall::FailsWithoutFault) } else { None }
+            }
+            // No baseline shows whether the client can use the made-up responses.
+            FailureCause::Unknown if self.is_any_path => {
+                let ledger = &self.ledger_state.as_ref()?.ledger;
+                if ledger.has_success_for_every_task() {
+                    Some(TestShortfall::FailsAfterSuccess)
+                } else if is_exactly_once && !options.has_any_path_with_match() {
+                    // The one effect that the mock counted may be a login.
+                    Some(TestShortfall::WriteNotIdentified)
+                } else {
+                    None
+                }
+            }
+            FailureCause::Unknown | FailureCause::Fault => None,
         }
-    }
-
-    /// The client has failed, and no baseline shows whether it can use the mock's responses.
-    fn any_path_shortfall_without_baseline(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
-        let ledger = &self.ledger_state.as_ref()?.ledger;
-        if ledger.has_success_for_every_task() {
-            return Some(TestShortfall::FailsAfterSuccess);
-        }
-
-        // Unless the user has selected the write with `--match`, the one effect that the mock counted may be a login.
-        let may_be_login = assessment.verdict == Some(Verdict::ExactlyOnce) && !options.has_user_selected_mock_writes();
-        if may_be_login { Some(TestShortfall::WriteNotIdentified) } else { None }
     }
 
     fn failure_cause(&self) -> FailureCause {

@@ -105,8 +105,7 @@ impl AnyPathMock {
 
     /// The report may warn about requests that were not treated as writes.
     fn record_non_write(&self, head: &Parts) {
-        if !self.engine.options().has_user_selected_mock_writes() && matches!(head.method, Method::PUT | Method::DELETE)
-        {
+        if !self.engine.options().has_any_path_with_match() && matches!(head.method, Method::PUT | Method::DELETE) {
             // A PUT or DELETE changes data but is not tested by default, so it gets a warning of its own. A PATCH never
             // gets here, because this mock treats it as a write by default.
             self.engine.record_unmatched_put_patch_or_delete();
@@ -119,7 +118,7 @@ impl AnyPathMock {
         let key_rule = KeyRule::for_lab(options, &self.engine.setup().scenario.contract);
         let mut call = Call::http(head, body, options.task_field(), &key_rule);
         // With `--match`, the user has declared that this request writes. Otherwise that is a guess from its method.
-        call.identity = call.identity.with_declared_write(options.has_user_selected_mock_writes());
+        call.identity = call.identity.with_declared_write(options.has_any_path_with_match());
         // If `--match` selects a PUT, the engine must know that repeating the PUT only overwrites, and adds no effect.
         call.url_write = Some(UrlWrite::of(head, body));
 

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::identity::{Payer, charge_call};
 use crate::http::ApiError;
-use crate::lab::engine::{CallEnd, CallHooks, Engine, parse_charge_id_only};
+use crate::lab::engine::{CallEnd, CallHooks, Engine, LookupEnd, parse_charge_id_only};
 
 /// An operation of the mock API.
 #[derive(Debug)]
@@ -53,13 +53,10 @@ impl ApiRequest {
                     Err(error) => Some(Err(error.into())),
                 }
             }
-            Self::Look { query, limit } => match engine.lookup(query).await {
-                Ok(Some(matches_unless_failed)) => Some(match matches_unless_failed {
-                    Some((count, charges)) => lookup_result(count, charges, limit),
-                    None => Err(ApiError::lookup_failed()),
-                }),
-                // A fault resets the connection.
-                Ok(None) => None,
+            Self::Look { query, limit } => match engine.submit_lookup(query).await {
+                Ok(LookupEnd::Found { count, first_page }) => Some(lookup_result(count, first_page, limit)),
+                Ok(LookupEnd::ServiceError) => Some(Err(ApiError::lookup_failed())),
+                Ok(LookupEnd::ResetConnection) => None,
                 Err(over_limit) => Some(Err(over_limit.into())),
             },
             Self::Report(report) => {

@@ -20,6 +20,8 @@ use crate::lab::engine::call::Call;
 
 /// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
+/// [`Identity`] knows this name, and allows its value to change under the same key, as a single-use token does.
+const FIELD_THAT_A_RETRY_MAY_CHANGE: &str = "card_token";
 
 /// The call to submit to the engine for a charge.
 pub(super) fn charge_call(
@@ -74,11 +76,10 @@ fn comparable_payload(args: &Args, payer: &Payer) -> Value {
     // A payment intent is Stripe's object for one checkout. A retry may create a new one, so its ID is never compared.
     payload.remove("payment_intent");
 
-    // A client that repeats its whole checkout charges `cus_1`, and then `cus_2`. Under the same idempotency key, that
-    // is a retry, and otherwise it is another task. A single-use card token changes in the same way, and
-    // `evidence::fields` already lists it as a field that a retry may change. So the payer's ID takes that name.
+    // A retry may change the payer's ID. If a customer has no email address, charges for `cus_1` and `cus_2` are one
+    // task under the same idempotency key, and otherwise two.
     let payer_id = take_payer_id(&mut payload, payer);
-    payload.insert("card_token".to_owned(), payer_id);
+    payload.insert(FIELD_THAT_A_RETRY_MAY_CHANGE.to_owned(), payer_id);
     payload.into()
 }
 

@@ -169,8 +169,9 @@ fn take_key_and_place(
     request: &BufferedRequest,
     params: &mut Params,
 ) -> Result<(Option<String>, KeyPlace), StripeError> {
-    // A key is misplaced if the service would not read it, such as a header when the contract names a body field.
+    // Ignore a key in the wrong place, such as a body field `idempotency_key` if the contract names only a header.
     let contract_key = take_key(contract, request, &mut params.fields)?.filter(|key| !key.is_misplaced());
+    // Stripe's SDKs send `Idempotency-Key` whatever the lab's contract is, so this mock always accepts that header.
     let header_key = idempotency_key(request.headers())?;
     Ok(match contract_key {
         Some(found) => (Some(found.value), found.place),

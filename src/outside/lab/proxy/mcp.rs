@@ -102,12 +102,13 @@ impl Interceptor {
     {
         self.engine.record_tool_call();
         let tracked = self.track(scope, request.id());
-        // The slot is empty until `submit` stores the call's *ticket*, which is the engine's ID for it. If the client
-        // reconnects later, the tracker needs that ticket to tell the engine which call was answered.
+        // If the client reconnects later, the tracker must name this call by its *ticket*, the engine's ID for it.
+        // There is no ticket yet, so the tracker shares an empty `ticket_slot` with the hooks, and `submit` fills it.
         self.reconnect_tracker.remember_call(scope, request.id(), Arc::clone(&tracked.ticket_slot));
 
         let (response_sender, mut response_receiver) = mpsc::unbounded_channel();
-        let hooks = self.delivery_hooks(Arc::clone(&tracked), send_with_id, response_sender);
+        let start_delivery = self.delivery_hook(Arc::clone(&tracked), send_with_id, response_sender);
+        let hooks = CallHooks { ticket: Arc::clone(&tracked.ticket_slot), ..CallHooks::for_proxy(start_delivery) };
         let call = describe_call(request, headers, self.engine.options().task_field());
 
         let run_number = self.engine.run_number();
@@ -121,7 +122,8 @@ impl Interceptor {
             Ok(CallEnd::Responded { response: simulated_response, .. }) => match response_receiver.try_recv() {
                 Ok(ServerResponse::Usable(response)) => Interception::Response(response),
                 Ok(ServerResponse::Missing) => Interception::Error(no_response()),
-                // A real response would have been queued before `submit` returned. So a fault has injected an error.
+                // A delivery queues its response before `submit` returns. So a fault has injected an error: either the
+                // server never got the call, or the delivery discarded the response that the fault replaced.
                 Err(_channel_is_empty) => Interception::Error(ApiError::from_service(simulated_response)),
             },
             // The engine ended the call without a response, either by a fault or because a new run began.
@@ -141,26 +143,24 @@ impl Interceptor {
 
     /// Builds the hook that the engine calls whenever the tool call should reach the server. The `Dispatch` argument
     /// identifies that delivery.
-    fn delivery_hooks<R, F>(
+    fn delivery_hook<R, F>(
         &self,
         call: Arc<TrackedCall>,
         send_with_id: impl Fn(Value) -> F + Send + 'static,
         response_sender: mpsc::UnboundedSender<ServerResponse<R>>,
-    ) -> CallHooks
+    ) -> Box<dyn Fn(Dispatch) + Send>
     where
         R: Send + 'static,
         F: Future<Output = DeliveryResult<R>> + Send + 'static,
     {
-        let ticket_slot = Arc::clone(&call.ticket_slot);
         let meter = Arc::clone(&self.meter);
         // The engine may call the hook from a thread outside the runtime.
         let runtime = Handle::current();
-        let deliver = move |dispatch: Dispatch| {
+        Box::new(move |dispatch: Dispatch| {
             let delivery = Delivery::new(Arc::clone(&call));
             let send_future = send_with_id(delivery.request_id());
             runtime.spawn(delivery.run(Arc::clone(&meter), dispatch, send_future, response_sender.clone()));
-        };
-        CallHooks { ticket: ticket_slot, ..CallHooks::for_proxy(Box::new(deliver)) }
+        })
     }
 
     /// A tool is read-only if the server says so, or if the lab itself calls the tool to count effects

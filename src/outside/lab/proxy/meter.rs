@@ -20,6 +20,8 @@ use crate::lab::engine::{CountRequest, Dispatch, Engine, IN_FLIGHT_TIMEOUT};
 
 /// The maximum number of write requests that the upstream handles concurrently.
 const CONCURRENCY_MAX: u32 = 256;
+/// How long the baseline waits for the previous run's requests to finish.
+const PREVIOUS_RUN_TIMEOUT: Duration = IN_FLIGHT_TIMEOUT;
 /// How long to retry the first count of a run. No later count can replace it.
 const BASELINE_TIMEOUT: Duration = Duration::from_secs(2);
 /// A delay that a client with a short timeout may notice.
@@ -42,11 +44,11 @@ pub(crate) struct EffectMeter {
 }
 
 impl EffectMeter {
-    /// Switches the engine to an upstream, which gets `in_flight_timeout` to respond when a run ends.
-    pub(crate) fn new(engine: Engine, counter: Option<Counter>, in_flight_timeout: Duration) -> Arc<Self> {
+    /// Switches the engine to an upstream, which gets `last_responses_timeout` to respond when a run ends.
+    pub(crate) fn new(engine: Engine, counter: Option<Counter>, last_responses_timeout: Duration) -> Arc<Self> {
         let counting = if counter.is_some() { Counting::Total } else { Counting::Responses };
         Arc::new(Self {
-            final_count_receiver: Mutex::new(engine.attach_upstream(in_flight_timeout, counting)),
+            final_count_receiver: Mutex::new(engine.attach_upstream(last_responses_timeout, counting)),
             engine,
             counter,
             delivery_slots: Semaphore::new(CONCURRENCY_MAX as usize),
@@ -129,7 +131,7 @@ impl EffectMeter {
             return;
         }
         // Every slot is free once the previous run's requests have finished.
-        if timeout(IN_FLIGHT_TIMEOUT, self.delivery_slots.acquire_many(CONCURRENCY_MAX)).await.is_err() {
+        if timeout(PREVIOUS_RUN_TIMEOUT, self.delivery_slots.acquire_many(CONCURRENCY_MAX)).await.is_err() {
             // This warning also makes the verdict unknown.
             self.engine.warn_unknown(PREVIOUS_RUN_BUSY);
         }
@@ -156,6 +158,8 @@ impl EffectMeter {
             let quiet_period = if has_count_failed { quiet_period.max(BASELINE_TIMEOUT) } else { quiet_period };
             let unchanged_for = last_count_at.saturating_duration_since(last_change_at);
             if unchanged_for >= quiet_period {
+                // A counter that keeps failing ends here too. The engine still has its error, which makes the verdict
+                // unknown even if the ledger is settled.
                 break;
             }
             if started.elapsed() > settle_limit(quiet_period) {

@@ -102,7 +102,7 @@ impl Router {
         let mut reply = result?;
 
         let has_no_body = reply.body().is_end_stream();
-        if breaker.is_tripped() && has_no_body {
+        if breaker.will_cut() && has_no_body {
             self.engine.warn(NO_BODY_TO_BREAK);
             return Err(reset());
         }

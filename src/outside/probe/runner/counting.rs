@@ -11,7 +11,6 @@
 //! A check sends its requests, and then calls [`Runner::finish_trial`], which waits for the expected effects and then
 //! for the quiet time. The probe stops counting once the count has proved unreliable.
 
-mod other_user;
 mod reliability;
 
 use std::mem;
@@ -199,5 +198,28 @@ impl Runner<'_> {
         let latest = self.current_trial.exchanges.last_mut()?;
         *latest.count_increase.get_or_insert(0) += increase;
         Some(increase)
+    }
+
+    /// A service may show each user only their own effects. If Bob sees 4 orders before his request (the *baseline*)
+    /// and 5 after it, the request has taken effect, even if the main user's count has not moved.
+    pub(in crate::probe) async fn reset_other_users_baseline(&mut self) {
+        self.meter.other_users_baseline = self.count_as_other_user().await;
+    }
+
+    /// `None` if either count is unavailable, or if the count fell.
+    pub(in crate::probe) async fn other_users_increase_since_baseline(&self) -> Option<u64> {
+        let count = self.count_as_other_user().await?;
+        count.checked_sub(self.meter.other_users_baseline?)
+    }
+
+    /// `None` if the count fails, or if it is not a request with the main user's credentials.
+    async fn count_as_other_user(&self) -> Option<u64> {
+        let Some(CountSource::HttpOrCommand(counter)) = &self.target.count_source else { return None };
+        let is_http_request = self.target.options.count.is_some();
+        let has_separate_headers = !self.target.options.count_headers.is_empty();
+        if !is_http_request || has_separate_headers {
+            return None;
+        }
+        counter.count_as(&self.target.other_user_headers).await.ok()
     }
 }

@@ -1,13 +1,14 @@
 //! Decides which failed write a request retries, and records that retry.
 //!
-//! Suppose that `{"to": "ann", "text": "hi"}` has failed. Without a key or `--expect`, a later request counts as:
+//! Suppose that `{"to": "ann", "note": "hi"}` has failed, and there is neither a key nor `--expect`:
 //!
-//! | The later request | Counts as |
-//! |---|---|
-//! | `{"to": "ann", "text": "hi"}` | A *complete* retry, because it lacks nothing |
-//! | `{"to": "ann"}` | Incomplete, and almost certainly a retry. It raises a suspicion. |
-//! | `{"to": "bob"}` | Incomplete, but only possibly a retry. It raises a weaker suspicion. |
-//! | `{"to": "bob", "text": "hi"}` | Unrelated |
+//! | The later request | Its [`RetryComparison`] | It is recorded as |
+//! |---|---|---|
+//! | `{"to": "ann", "note": "hi"}` | `Same` | A *complete* retry, because it lacks nothing |
+//! | `{"to": "ann", "note": "hello"}` | `Changed` | A complete retry |
+//! | `{"to": "bob", "note": "hi"}` | `Unrelated` | Nothing |
+//! | `{"to": "ann"}` | `Incomplete`, `AlmostCertain` | A *suspicion* of a defective retry |
+//! | `{"to": "bob"}` | `Incomplete`, `Possible` | A suspicion too, because a missing field is noticed before a change |
 //!
 //! Requests are passed as indices into `entries`: `first` is a failed write, and `later` its possible retry.
 
@@ -98,7 +99,8 @@ impl RecentAttempts {
         if retry_ending == Some(AttemptEnding::Succeeded) {
             first.is_resolved = true;
         }
-        // The real retry has arrived, so the earlier suspects were probably other tasks.
+        // The real retry has arrived, so the earlier suspects were probably other tasks. Even an `AlmostCertain`
+        // suspicion is cleared. Only a `Certain` one stays, as of a request with the failed write's idempotency key.
         self.suspicions.clear_unless_certain(first.id);
     }
 

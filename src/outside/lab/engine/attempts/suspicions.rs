@@ -1,17 +1,20 @@
-//! Keeps track of the requests that may be defective retries, and revises that list as the run goes on.
+//! Keeps track of the requests that may be defective retries, and decides whether they fail the run.
 //!
 //! Suppose that the order `{item, address}` gets a 503, and the next request has only `{item}`. That request may be a
 //! retry with a *defect*, a lost field. It may also be a correct request for another task. So the lab only records a
 //! *suspicion*, with the certainty that the request is a retry: `Possible`, `Likely`, `AlmostCertain` or `Certain`.
 //!
 //! Two events can then change the suspicion: the suspected request gets its response, or the client resends the order
-//! in full. In the end, [`judgement`] decides whether the remaining suspicions fail the run.
+//! in full. If a suspicion remains, and is at least `AlmostCertain`, it is *strong*, and fails the run. A *weak* one,
+//! as of a request for another item, fails the run only if the effects suggest harm.
 
-mod judgement;
+use std::collections::HashSet;
 
-pub(in crate::lab::engine) use self::judgement::RunEffects;
+use retryscope_core::sim::live::Live;
+use retryscope_core::trace::Verdict;
+
 use super::AttemptEnding;
-use crate::lab::engine::retry::{RetryCertainty, RetryDefect};
+use crate::lab::engine::retry::{DefectKind, RetryCertainty, RetryDefect};
 
 const SUSPICIONS_MAX: usize = 256;
 
@@ -79,5 +82,74 @@ impl DefectSuspicions {
         for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_request_id == request_id) {
             suspicion.retry_call = Some(call);
         }
+    }
+}
+
+/// What took effect in a run.
+#[derive(Clone, Copy)]
+pub(in crate::lab::engine) struct RunEffects<'a> {
+    /// The verdict by the number of effects alone. `ExactlyOnce` means that there are as many as expected.
+    pub verdict: Option<Verdict>,
+    /// Whether some task neither succeeded for the client nor took effect.
+    pub has_abandoned_task: bool,
+    pub simulator: &'a Live,
+}
+
+impl DefectSuspicions {
+    /// The one suspicion that the report names, preferably a strong one. `None` if no suspicion fails the run.
+    pub(super) fn suspicion_to_report(&self, effects: RunEffects<'_>) -> Option<&DefectSuspicion> {
+        self.strong().next().or_else(|| self.0.iter().find(|suspicion| suspicion.fails_run(effects)))
+    }
+
+    /// The calls that the report treats as defective retries, and so does not list as tasks of their own.
+    pub(in crate::lab::engine) fn defective_retry_calls(&self, effects: RunEffects<'_>) -> HashSet<usize> {
+        // Include the reported suspicion even if it is weak. Otherwise the report could describe one request both as a
+        // retry and as a separate task.
+        self.strong().chain(self.suspicion_to_report(effects)).filter_map(|suspicion| suspicion.retry_call).collect()
+    }
+
+    fn strong(&self) -> impl Iterator<Item = &DefectSuspicion> {
+        self.0.iter().filter(|suspicion| suspicion.is_strong())
+    }
+}
+
+impl DefectSuspicion {
+    fn is_strong(&self) -> bool {
+        matches!(self.certainty, RetryCertainty::AlmostCertain | RetryCertainty::Certain)
+    }
+
+    fn fails_run(&self, effects: RunEffects<'_>) -> bool {
+        if self.is_strong() {
+            return true;
+        }
+        match effects.verdict {
+            // The count can be right although the write is lost: the request with the 503 stored nothing, and its retry
+            // stored an order without an address.
+            Some(Verdict::ExactlyOnce) => self.run_suggests_lost_write(effects),
+            // A lost idempotency key can cause a duplicate. A lost address cannot.
+            Some(Verdict::Duplicate) => self.defect.kind() == DefectKind::MissingKey,
+            // The report already has a problem to name: a missing effect, or an unknown verdict.
+            Some(Verdict::Missing) | None => false,
+        }
+    }
+
+    /// Guesses whether the failed request had no effect. A suspicion does not record which call that request was, so
+    /// the guess rests on the run as a whole.
+    fn run_suggests_lost_write(&self, effects: RunEffects<'_>) -> bool {
+        // The lab injected no fault, so the failure came from the service itself. Assume that the service stored
+        // nothing.
+        if effects.simulator.faulted_calls().next().is_none() {
+            return true;
+        }
+
+        // A call got an injected fault, and had no effect. Assume that this call was the failed request.
+        let calls_with_effect: HashSet<u32> = effects.simulator.charges().iter().map(|entry| entry.call).collect();
+        if effects.simulator.faulted_calls().any(|call| !calls_with_effect.contains(&call)) {
+            return true;
+        }
+
+        // Every call with a fault took effect. The service itself may still have rejected the order, and an abandoned
+        // task suggests that it did. This is weak evidence, so the retry must be at least `Likely`.
+        effects.has_abandoned_task && self.certainty >= RetryCertainty::Likely
     }
 }

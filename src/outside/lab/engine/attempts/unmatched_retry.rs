@@ -7,6 +7,8 @@
 //! The proxy passes unmatched requests on without reading their bodies. So only the `head` is known: the method, URL
 //! and headers.
 
+use std::cell::LazyCell;
+
 use hyper::header::CONTENT_LENGTH;
 use hyper::http::request::Parts;
 
@@ -64,10 +66,11 @@ impl RecentAttempts {
     /// A path change needs strong evidence: the key of a failed write, or its path with a doubled part, as in
     /// `/api/api/orders`.
     fn find_path_change(&self, head: &Parts, hints: &TaskHints<'_>) -> Option<PathChange> {
+        let later = LazyCell::new(|| SentRequest::new(head));
         self.entries
             .iter()
             .filter(|entry| entry.awaits_retry() && has_same_length(&entry.request, head))
-            .find_map(|entry| entry.request.path_change(&SentRequest::new(head), hints))
+            .find_map(|entry| entry.request.path_change(&later, hints))
     }
 
     fn find_unmatched_retry(&self, head: &Parts, hints: &TaskHints<'_>) -> Option<UnmatchedRetry> {

@@ -10,12 +10,15 @@ use retryscope_core::sim::live::Live;
 use retryscope_core::trace::Verdict;
 
 use super::ledger_facts::LedgerFacts;
-use super::warnings::{REPEAT_EXPECTED, hidden_duplicate_warning};
 use crate::evidence::Assessment;
 use crate::lab::config::options::Options;
 use crate::lab::engine::RetryDifference;
 use crate::lab::engine::attempts::RecentAttempts;
+use crate::lab::engine::repeats::RepeatedEffect;
 use crate::lab::engine::state::EngineState;
+
+const DUPLICATE_NOT_SHOWN: &str = "The events do not show which task took effect twice.";
+const REPEAT_EXPECTED: &str = "The events mark an identical request as a duplicate, but --expect allows for it.";
 
 impl EngineState {
     /// Processes the remaining events up to `simulate_until`, and ends the run.
@@ -80,4 +83,10 @@ impl LedgerFacts {
             simulator.mark_unknown();
         }
     }
+}
+
+/// For a run whose verdict is a duplicate, although its events show no task with two effects.
+fn hidden_duplicate_warning(repeat: Option<&RepeatedEffect>) -> String {
+    let Some(RepeatedEffect { first, second, .. }) = repeat else { return DUPLICATE_NOT_SHOWN.to_owned() };
+    format!("Request {} is probably a retry of request {}, and both took effect.", second.call, first.call)
 }

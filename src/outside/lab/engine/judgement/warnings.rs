@@ -3,8 +3,11 @@
 //! They are made in two steps. [`ledger_warnings`] uses the findings of the lab's `Ledger`, which groups the requests
 //! into tasks and counts their effects. `update_warnings` then adds what the lab saw of the client's behaviour.
 //!
-//! In the messages, "the events" are the run's printed timeline. The timeline can disagree with the verdict. For
-//! example, it marks two identical orders as a duplicate even if the user has passed `--expect 2`.
+//! The ledger can mistake two kinds of retry for another task. Either sets `has_unrecognised_retry`, so that no warning
+//! claims that the client never retried. After `POST /orders` with `{item, address}`:
+//!
+//! - A retry with a *path change* goes to `/v2/orders`.
+//! - A *defective* retry sends only `{item}`.
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::model::contract::Retention;
@@ -19,7 +22,6 @@ use crate::lab::config::options::Options;
 use crate::lab::engine::attempts::RetryDifference;
 use crate::lab::engine::doubts::doubt_warning;
 use crate::lab::engine::key::Protocol;
-use crate::lab::engine::repeats::RepeatedEffect;
 use crate::lab::engine::retry::PathChange;
 use crate::lab::engine::state::EngineState;
 use crate::lab::engine::{Setup, TestShortfall};
@@ -27,9 +29,6 @@ use crate::lab::engine::{Setup, TestShortfall};
 /// How many tasks a warning names.
 const TASKS_SHOWN: usize = 5;
 
-const DUPLICATE_NOT_SHOWN: &str = "The events do not show which task took effect twice.";
-pub(super) const REPEAT_EXPECTED: &str =
-    "The events mark an identical request as a duplicate, but --expect allows for it.";
 const SEVERAL_KINDS: &str = "Without a count, every kind of request is taken for a write, and gets the fault once.";
 pub(in crate::lab) const TRY_RESET: &str = "The client did not resend after a timeout. Many clients resend only after a \
     connection reset, which --lost reset tests.";
@@ -39,9 +38,9 @@ pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The la
 impl EngineState {
     /// Removes a warning of the ledger that the lab knows to be wrong, and appends the lab's own warnings.
     pub(super) fn update_warnings(&self, judgement: &mut Judgement, options: &Options) {
-        // Remove the warning about untested tasks if a retry changed its path, as from `/orders` to `/v2/orders`. The
-        // ledger may have taken that retry for a second task, which no fault touched.
-        if judgement.has_path_change {
+        // A retry on another path may look like a second task, which no fault touched. So remove that warning.
+        let path_change = self.current_run.http_requests.path_change.as_ref();
+        if path_change.is_some() {
             // Warnings are plain strings, so build the same text again in order to find it.
             let untested = untested_warning(&judgement.untested_tasks, &self.setup, options);
             judgement.warnings.retain(|warning| Some(warning) != untested.as_ref());
@@ -50,7 +49,7 @@ impl EngineState {
         let mut warnings = self.behaviour_warnings(judgement, options);
         warnings.extend(self.key_warnings(judgement, options));
         warnings.extend(self.overwrite_warning());
-        warnings.extend(self.current_run.http_requests.path_change.as_ref().map(PathChange::warning));
+        warnings.extend(path_change.map(PathChange::warning));
         if let Some(RetryDifference::Defective(defect)) = &judgement.retry_difference {
             warnings.push(format!("{}.", capital(&defect.reason())));
         }
@@ -166,12 +165,6 @@ fn list_first_few(descriptions: &[String]) -> Option<String> {
         1..=TASKS_SHOWN => Some(descriptions.join(", ")),
         _ => Some(descriptions[..TASKS_SHOWN].join(", ") + " and more (--format json lists all)"),
     }
-}
-
-/// For a run whose verdict is a duplicate, although its events show no task with two effects.
-pub(super) fn hidden_duplicate_warning(repeat: Option<&RepeatedEffect>) -> String {
-    let Some(RepeatedEffect { first, second, .. }) = repeat else { return DUPLICATE_NOT_SHOWN.to_owned() };
-    format!("Request {} is probably a retry of request {}, and both took effect.", second.call, first.call)
 }
 
 fn several_kinds_warning(options: &Options) -> String {

@@ -80,17 +80,20 @@ fn whole_body_defect(
         });
     }
 
-    let is_unfinished_multipart = Multipart::read(first.headers(), first_decoded)
+    // A multipart body must end with the boundary that its `Content-Type` names.
+    let has_lost_closing_boundary = Multipart::read(first.headers(), first_decoded)
         .is_some_and(|multipart| multipart.is_complete)
         && Multipart::read(retry.headers(), retry_decoded).is_some_and(|multipart| !multipart.is_complete);
-    if retry_decoded != first_decoded {
-        return is_unfinished_multipart.then_some(lost_body);
+    let has_same_bytes = retry_decoded == first_decoded;
+    if has_lost_closing_boundary && !has_same_bytes {
+        return Some(lost_body);
     }
 
-    // The bodies are identical, so only `Content-Type` can be wrong. It may name another media type, or another
-    // boundary, which makes a multipart body look unfinished.
-    let has_other_type = first.media_type().zip(retry.media_type()).is_some_and(|(first, retry)| first != retry);
-    (has_other_type || is_unfinished_multipart).then(|| DefectDetail::BodyContradictsHeader(CONTENT_TYPE.to_string()))
+    // If the bytes are the same, only the header can be wrong.
+    let names_other_boundary = has_same_bytes && has_lost_closing_boundary;
+    let names_other_type =
+        has_same_bytes && first.media_type().zip(retry.media_type()).is_some_and(|(first, retry)| first != retry);
+    (names_other_boundary || names_other_type).then(|| DefectDetail::BodyContradictsHeader(CONTENT_TYPE.to_string()))
 }
 
 /// Compares the decompressed bodies. If the first attempt sent `{"to":"ann","n":1}`, and the media type is the same:
@@ -143,27 +146,29 @@ fn compare_contents(
     // A dropped `null` matters only in a patch, where it means "delete this field".
     let differences = FieldDifferences::between(&first_tree, &retry_tree, first.null_meaning());
 
-    let is_encoded_twice =
-        differences.defective_field.as_ref().is_some_and(|field| field.defect == FieldDefect::EncodedTwice);
-    if is_encoded_twice {
-        return BodyComparison { defect: Some(DefectDetail::EncodedTwice), differences };
-    }
-
-    // If the whole body was cut short, the differences between its fields are only a consequence. A cut can also look
-    // like a changed ID, as when `order=1234` becomes `order=12`.
-    let has_lost_something = differences.has_changed_identifying_field
-        || !differences.missing_fields.is_empty()
-        || differences.defective_field.is_some();
-    if has_lost_something && is_cut_short(first_decoded, retry_decoded) {
+    // If a cut of the whole body has damaged the fields, report the cut instead of its consequences.
+    if has_damage_that_cut_explains(&differences) && is_cut_short(first_decoded, retry_decoded) {
         return DefectDetail::lost_body(sizes).into();
     }
+    BodyComparison { defect: defect_in_fields(&differences, sizes), differences }
+}
 
-    let defect = match &differences.defective_field {
-        Some(field) if field.name == WHOLE_BODY => Some(DefectDetail::lost_body(sizes)),
-        // The loss is within a field, so the report names that field.
-        Some(field) => Some(DefectDetail::LostContent { body_sizes: sizes, field: Some(field.clone()) }),
+/// Not every cut does damage. A retry that only lacks the line break after its JSON has the same fields.
+fn has_damage_that_cut_explains(differences: &FieldDifferences) -> bool {
+    match &differences.defective_field {
+        // A cut can empty or shorten a field, but does not encode it.
+        Some(field) => field.defect != FieldDefect::EncodedTwice,
+        // A cut can also look like a changed ID, as when `order=1234` becomes `order=12`.
+        None => !differences.missing_fields.is_empty() || differences.has_changed_identifying_field,
+    }
+}
+
+fn defect_in_fields(differences: &FieldDifferences, body_sizes: AttemptSizes) -> Option<DefectDetail> {
+    match &differences.defective_field {
+        Some(field) if field.defect == FieldDefect::EncodedTwice => Some(DefectDetail::EncodedTwice),
+        Some(field) if field.name == WHOLE_BODY => Some(DefectDetail::lost_body(body_sizes)),
+        Some(field) => Some(DefectDetail::LostContent { body_sizes, field: Some(field.clone()) }),
         None if differences.missing_fields.is_empty() => None,
         None => Some(DefectDetail::MissingFields(differences.missing_fields.clone())),
-    };
-    BodyComparison { defect, differences }
+    }
 }

@@ -4,8 +4,11 @@
 //! response, the client gets silence, a gateway's error, a connection reset or only a part of the response.
 //!
 //! The simulator cannot send a part of a response. It can only break the connection, so each waiter has an
-//! [`OnConnectionBreak`], which says what that break means for the real client. Under the fault `broken-response`, for
-//! example, the client gets the headers of its "201 Created", and then a body that stops in the middle.
+//! [`OnConnectionBreak`], which says what that break means for the real client. Under the fault `broken-response`:
+//!
+//! 1. The simulator loses a "201 Created". The waiter keeps that response as `SendUntilCut`.
+//! 2. The simulated connection is reset. That ends the call, and the lab's HTTP server gets the kept response.
+//! 3. The server sends the headers, and stops in the middle of the body.
 
 use hyper::StatusCode;
 use retryscope_core::internal::live::{fail_at_gateway, lost_response};
@@ -18,7 +21,26 @@ use crate::lab::engine::{CallError, CallHooks, LossMode};
 const UPSTREAM_BROKE_OFF_WARNING: &str =
     "The service sent a broken response: its connection ended within the body. The lab passed on the part that it got.";
 
+/// What the real client gets if its connection breaks in the simulated network.
+#[derive(Clone, Copy)]
+pub(super) enum OnConnectionBreak {
+    /// A connection reset, without any response.
+    Reset,
+    /// This response, until the waiter's `body_cutter` cuts it short.
+    SendUntilCut(Response),
+    /// The bytes that a real service sent to the lab's proxy before it broke off its own response.
+    RelayUpstreamBytes,
+}
+
 impl EngineState {
+    /// Call this if a real service broke off its own response to `call`, before telling the simulator.
+    pub(in crate::lab::engine) fn record_broken_upstream_response(&mut self, call: u32) {
+        if let Some(waiter) = self.current_run.waiters.get_mut(&call) {
+            waiter.on_connection_break = OnConnectionBreak::RelayUpstreamBytes;
+        }
+        self.simulator.warn(UPSTREAM_BROKE_OFF_WARNING);
+    }
+
     /// Call this when a fault has lost the response to `call`.
     pub(super) fn show_loss_to_client(&mut self, call: u32) {
         // A real service may also have broken off this response. The fault then loses even the part that arrived.
@@ -48,14 +70,13 @@ impl EngineState {
         }
     }
 
-    /// Arranges for the lab's HTTP server to get the whole response, and to stop sending in the middle of its body.
     fn prepare_partial_response(&mut self, call: u32) {
         let Some(waiter) = self.current_run.waiters.get_mut(&call) else { return };
 
         // An event stream that has already begun has no cutter, and needs none: its client already has a part of the
         // response.
         let Some(body_cutter) = &waiter.body_cutter else { return };
-        body_cutter.trip();
+        body_cutter.cut_when_sent();
 
         // The simulator keeps the lost response as long as the client waits.
         if let Some(whole_response) = lost_response(&self.simulator, call) {
@@ -71,39 +92,5 @@ impl EngineState {
             return;
         }
         self.simulator.reset_connection(call);
-    }
-
-    /// Call this if a real service broke off its own response to `call`, before telling the simulator.
-    pub(in crate::lab::engine) fn record_broken_upstream_response(&mut self, call: u32) {
-        if let Some(waiter) = self.current_run.waiters.get_mut(&call) {
-            waiter.on_connection_break = OnConnectionBreak::RelayUpstreamBytes;
-        }
-        self.simulator.warn(UPSTREAM_BROKE_OFF_WARNING);
-    }
-}
-
-/// What the real client gets if its connection breaks in the simulated network.
-#[derive(Clone, Copy)]
-pub(super) enum OnConnectionBreak {
-    /// A connection reset, without any response.
-    Reset,
-    /// This response, until the waiter's `body_cutter` cuts it short.
-    SendUntilCut(Response),
-    /// The bytes that a real service sent to the lab's proxy before it broke off its own response.
-    RelayUpstreamBytes,
-}
-
-impl OnConnectionBreak {
-    /// Translates the simulator's response for the real client. `None` resets the client's connection.
-    pub(super) const fn response_for_client(self, simulated: Response) -> Option<Response> {
-        if !matches!(simulated, Response::Broken { .. }) {
-            return Some(simulated);
-        }
-        match self {
-            Self::Reset => None,
-            Self::SendUntilCut(whole_response) => Some(whole_response),
-            // `Broken` makes the proxy relay the part that arrived. The service did not refuse the connection.
-            Self::RelayUpstreamBytes => Some(Response::Broken { refused: false }),
-        }
     }
 }

@@ -18,6 +18,7 @@ use retryscope_core::sim::live::Outgoing;
 use retryscope_core::trace::{Refusal, Response};
 
 use super::EngineState;
+use super::losses::OnConnectionBreak;
 use crate::lab::engine::delays::is_delayed;
 use crate::lab::engine::{CallHooks, Dispatch, LossMode, call_index};
 
@@ -69,9 +70,17 @@ impl EngineState {
         let Some(waiter) = self.current_run.waiters.remove(&call) else { return };
         self.record_seen_by_client(call, simulated, waiter.sent_at);
 
-        let Some(response) = waiter.on_connection_break.response_for_client(simulated) else {
-            // Dropping the waiter without a response resets the client's connection.
-            return;
+        let response = match simulated {
+            Response::Broken { .. } => match waiter.on_connection_break {
+                // Dropping the waiter without a response resets the client's connection.
+                OnConnectionBreak::Reset => return,
+                // Under the fault `broken-response`, the HTTP server gets the whole response, and cuts its body short.
+                OnConnectionBreak::SendUntilCut(whole_response) => whole_response,
+                // A real service accepted the connection, and then broke off its own response. `Broken` makes the proxy
+                // relay the part that arrived.
+                OnConnectionBreak::RelayUpstreamBytes => Response::Broken { refused: false },
+            },
+            intact => intact,
         };
 
         // This is kept for the report, which checks whether the last call ended in an error.
@@ -104,8 +113,8 @@ impl EngineState {
     /// Records that a response has reached a client that was still connected.
     fn record_seen_by_client(&mut self, call: u32, simulated: Response, sent_at: Time) {
         match simulated {
-            // A success may let the lab inject its fault again. If the fault only hit a login, the client has now got
-            // past that login, and its order can be tested next.
+            // By default, the fault hits the client's first POST, which may be only a login. After a success, the
+            // client has got past that login, so the lab may aim the fault at the order that follows.
             Response::Success { .. } => self.current_run.fault_aim.record_success(),
             // A refused idempotency key may explain a failed run.
             Response::Refused(

@@ -24,7 +24,7 @@ use super::params::Params;
 use super::payments::PAID_ON_CREATION;
 use super::{StripeMock, objects};
 use crate::http::ApiError;
-use crate::lab::engine::{charge_id, parse_charge_id_only};
+use crate::lab::engine::{LookupEnd, charge_id, parse_charge_id_only};
 use crate::lab::mock::api;
 
 const DEFAULT_LIMIT: usize = 10;
@@ -116,11 +116,11 @@ impl StripeMock {
     }
 
     async fn look_up(&self, query: Query) -> Result<LookupMatches, StripeError> {
-        let response_unless_lost = self.engine.lookup(query).await?;
-        let matches_unless_failed = response_unless_lost.ok_or(StripeError::ConnectionReset)?;
-        let (count, first_page) =
-            matches_unless_failed.ok_or_else(|| StripeError::Service(ApiError::lookup_failed()))?;
-        Ok(LookupMatches { count, first_page })
+        match self.engine.submit_lookup(query).await? {
+            LookupEnd::Found { count, first_page } => Ok(LookupMatches { count, first_page }),
+            LookupEnd::ServiceError => Err(StripeError::Service(ApiError::lookup_failed())),
+            LookupEnd::ResetConnection => Err(StripeError::ConnectionReset),
+        }
     }
 
     async fn retrieve_charge(&self, id: &str) -> Result<Value, StripeError> {

@@ -4,8 +4,12 @@
 //! selected tool is *intercepted* instead: the engine decides when and how often the server gets it, and what the
 //! client gets back. The engine does that by passing the call through a simulated network.
 //!
-//! The proxy outlives its client. Suppose that a fault delays a call, and the client exits. The server must still get
-//! that call, and its effects must then be counted. So the server is shut down only after the run's final count.
+//! The proxy outlives its client. Suppose that a fault delays a call, and the client closes its output:
+//!
+//! 1. `relay_client` leaves a little time for the last responses, and disconnects the client. The run starts to close.
+//! 2. The engine delivers the delayed call, waits for the response, and asks for a final count of the effects.
+//! 3. `count_until_run_ends` takes that count.
+//! 4. `shut_down` ends the server.
 
 mod counter;
 
@@ -25,7 +29,7 @@ use tokio::time::sleep;
 
 use self::counter::effect_counter;
 use super::{DeliveryResult, Interception, Interceptor, POLL_INTERVAL};
-use crate::evidence::{Fingerprint, object_id};
+use crate::evidence::{self, Fingerprint, object_id};
 use crate::lab::engine::Engine;
 use crate::lab::proxy::meter::EffectMeter;
 use crate::mcp::client::Session;
@@ -145,10 +149,13 @@ impl StdioProxy {
         self.disconnect_client();
     }
 
+    /// Only a server that is at work keeps the client connected. A call that a fault has lost or is still delaying does
+    /// not, so its client is disconnected after [`HALF_CLOSE_GRACE`].
     fn is_client_waiting_for_server(&self) -> bool {
-        // `waiting()` counts the intercepted calls that the client still waits for, even if a fault has lost them.
-        // `upstream_in_flight()` counts the deliveries that the server is handling.
-        self.interceptor.engine.inspect(|simulator, _| simulator.waiting() > 0 && simulator.upstream_in_flight() > 0)
+        self.interceptor.engine.inspect(|simulator, _| {
+            let has_unanswered_call = simulator.waiting() > 0;
+            has_unanswered_call && simulator.upstream_in_flight() > 0
+        })
     }
 
     async fn on_client_message(self: &Arc<Self>, message: Message) {
@@ -204,13 +211,7 @@ impl StdioProxy {
         let pending = self.pending.register(id);
         self.send_to_server(request.with_id(&pending.id)).await;
         let Ok(response) = pending.response.await else { return DeliveryResult::unanswered() };
-        // Two results that both name `order_7` may be one execution and its replay. Without such an id, a replay cannot
-        // be recognised, so `as_execution()` makes each success without an idempotency key count as an effect, even if
-        // the tool always returns the same "done".
-        let evidence = response.classify_tool_response();
-        let evidence =
-            if object_id(&response.tool_return_value()).is_some() { evidence } else { evidence.as_execution() };
-        DeliveryResult { evidence, response: Some(response.with_id(request.id())) }
+        DeliveryResult { evidence: evidence_of_effect(&response), response: Some(response.with_id(request.id())) }
     }
 
     async fn relay_server(self: Arc<Self>, mut lines: Receiver<Line>) {
@@ -267,6 +268,17 @@ impl StdioProxy {
     /// still delivered.
     fn disconnect_client(&self) {
         self.client.send_replace(None);
+    }
+}
+
+fn evidence_of_effect(response: &Message) -> evidence::Response {
+    let evidence = response.classify_tool_response();
+    if object_id(&response.tool_return_value()).is_some() {
+        // The ledger can compare the results. If two name `order_7`, the second may be a replay.
+        evidence
+    } else {
+        // A result such as "done" cannot reveal a replay. Count each success without an idempotency key as an effect.
+        evidence.as_execution()
     }
 }
 

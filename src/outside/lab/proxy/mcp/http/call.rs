@@ -13,7 +13,7 @@ use std::io;
 use std::sync::Arc;
 
 use hyper::body::{Bytes, Incoming};
-use hyper::header::{ACCEPT_ENCODING, HeaderValue};
+use hyper::header::{ACCEPT_ENCODING, HeaderMap, HeaderValue};
 use hyper::{Response, StatusCode};
 use serde_json::Value;
 use tokio::sync::watch;
@@ -40,34 +40,33 @@ pub(in crate::lab::proxy::mcp) struct HeldCall {
     pub(in crate::lab::proxy::mcp) message: Message,
 }
 
+enum ReplyForm<R> {
+    Whole(Interception<R>),
+    Streaming {
+        headers: HeaderMap,
+        /// The result may come right behind the first early event.
+        result_if_ended: Option<Interception<R>>,
+    },
+}
+
 impl HeldCall {
     pub(super) async fn intercept(self: Arc<Self>) -> io::Result<Reply> {
         // The stream to the client. It is only used if the server sends an early event.
         let (events, body) = sse::channel();
-        // This holds `None` until the first early event, and then the headers of the server's response.
         let (headers_sender, mut stream_headers) = watch::channel(None);
         // A fault may deliver the call again after the client has its response. That delivery must not keep the
         // client's stream open, so deliveries only get a weak sender.
         let early = EarlyEvents { headers: headers_sender, events: events.downgrade() };
-        // Keep the original `early` here, because `changed()` would also return if every sender were dropped.
         let mut running = Box::pin(Arc::clone(&self).run(early.clone()));
 
-        // Wait until the call ends, or the first early event arrives.
-        let result_if_ended = tokio::select! {
-            result = &mut running => Some(result),
-            _ = stream_headers.changed() => None,
-        };
-        let headers_if_streaming = stream_headers.borrow().clone();
-        match (headers_if_streaming, result_if_ended) {
-            (None, Some(result)) => self.whole_reply(result),
-            (Some(headers), result_if_ended) => {
+        match await_result_or_early_event(&mut running, &mut stream_headers).await {
+            ReplyForm::Whole(result) => self.whole_reply(result),
+            ReplyForm::Streaming { headers, result_if_ended } => {
                 tokio::spawn(self.end_stream_with_call(result_if_ended, running, events));
                 let mut reply = body.into_reply();
                 *reply.headers_mut() = headers;
                 Ok(reply)
             }
-            // This cannot happen, because the wait above ends only with headers or a result.
-            (None, None) => Err(reset()),
         }
     }
 
@@ -78,7 +77,6 @@ impl HeldCall {
         running: impl Future<Output = Interception<FinalResponse>>,
         events: EventSender,
     ) {
-        // The result may have come right behind the early event.
         if let Some(result) = result_if_ended {
             return self.end_stream(result, &events).await;
         }
@@ -199,5 +197,22 @@ impl HeldCall {
                 response: Some(FinalResponse { whole_reply, stream_tail }),
             }
         })
+    }
+}
+
+/// `stream_headers` holds `None` until the first early event, and then the headers of the server's response. The caller
+/// must keep a sender of that channel alive, because closing the channel would also end the wait.
+async fn await_result_or_early_event<R>(
+    running: impl Future<Output = Interception<R>>,
+    stream_headers: &mut watch::Receiver<Option<HeaderMap>>,
+) -> ReplyForm<R> {
+    let result_if_ended = tokio::select! {
+        result = running => Some(result),
+        _ = stream_headers.changed() => None,
+    };
+    match stream_headers.borrow().clone() {
+        Some(headers) => ReplyForm::Streaming { headers, result_if_ended },
+        // Without headers, only a result can have ended the wait.
+        None => ReplyForm::Whole(result_if_ended.unwrap_or(Interception::Lost)),
     }
 }
