@@ -4,22 +4,23 @@
 //! The *bounds* limit the plans, for example to 3 faults in the first 4 calls. A *counterexample* is a run with a
 //! forbidden outcome, such as a duplicate.
 //!
-//! Besides the plans, the check tries *extra runs*, such as an agent crash. If the user leaves a default kind of fault
-//! out of `--outcomes`, the extra runs are skipped.
+//! Two released options are easy to confuse: `--outcomes` selects the faults to inject, and `--forbid` selects the
+//! outcomes that fail the search.
+
+mod bounds;
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::Args;
-use retryscope_core::internal::coverage::without_copies;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::model::fault::OutageResponse;
 use retryscope_core::model::{Contract, Fault, SimDuration, Strategy, Text};
 use retryscope_core::search::bounds::{OUTAGES, outage_name};
 use retryscope_core::search::explore::Exploration;
 use retryscope_core::search::table;
-use retryscope_core::search::{Bounds, Delays, FaultKind, Forbid};
+use retryscope_core::search::{Bounds, FaultKind, Forbid};
 use retryscope_outside::internal::{ReportLength, explore_text};
 
 use super::interrupt::INTERRUPTED;
@@ -29,6 +30,7 @@ use super::presets::{preset_parser, spec_from_presets, strategy_parser};
 use super::values::CiFormat;
 use super::{input, interrupt, progress};
 use crate::report;
+use bounds::bounds_to_search;
 
 /// How many batches of plans are searched between progress updates.
 const BATCHES_PER_UPDATE: usize = 32;
@@ -109,7 +111,7 @@ pub(super) struct ExploreArgs {
     pub(super) table: bool,
 }
 
-/// One value of `--outcomes`.
+/// One value of `--outcomes`. Despite its released name, that option selects the faults to inject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultSelector {
     All,
@@ -219,96 +221,12 @@ impl ExploreArgs {
         Ok(policies)
     }
 
-    fn requested_bounds(&self) -> Bounds {
-        let kinds: Vec<FaultKind> = if self.selected_faults.is_empty() {
-            FaultKind::USUAL.to_vec()
-        } else {
-            FaultKind::ALL.into_iter().filter(|kind| self.selects(FaultSelector::One(*kind))).collect()
-        };
-        let outages = OUTAGES.into_iter().filter(|outage| self.selects(FaultSelector::Outage(*outage))).collect();
-        let delays = if self.delays.is_empty() {
-            // Every delay that changes the order of events.
-            Delays::Critical
-        } else {
-            let mut delays = self.delays.clone();
-            delays.sort_unstable();
-            delays.dedup();
-            Delays::Listed(delays)
-        };
-
-        let default = Bounds::default();
-        let bounds = Bounds {
-            calls: self.calls.unwrap_or(default.calls),
-            faults: self.faults.unwrap_or(default.faults),
-            kinds,
-            outages,
-            delays,
-            pauses: self.pauses.unwrap_or(default.pauses),
-        };
-        if self.no_copies { without_copies(bounds) } else { bounds }
-    }
-
-    /// Whether `--outcomes` includes this fault, by name or through `all`.
-    fn selects(&self, fault: FaultSelector) -> bool {
-        self.selected_faults.contains(&FaultSelector::All) || self.selected_faults.contains(&fault)
-    }
-
-    /// Whether the user has set a bound, or has chosen a report with the search's statistics.
-    fn needs_full_search(&self) -> bool {
-        let has_limit = self.calls.is_some() || self.faults.is_some() || self.pauses.is_some();
-        let selects_faults = !self.selected_faults.is_empty() || !self.delays.is_empty() || self.no_copies;
-        has_limit || selects_faults || self.details || self.format != CiFormat::Text
-    }
-
-    fn fails_within(&self, spec: &RunSpec, bounds: &Bounds) -> bool {
-        let mut search = self.exploration(spec, bounds.clone());
-        let never_stop = || false;
-        while search.advance(BATCHES_PER_UPDATE, never_stop) {}
-        search.failure().is_some()
-    }
-
     fn exploration<'a>(&self, spec: &'a RunSpec, bounds: Bounds) -> Exploration<'a> {
         let forbid = if self.forbid.is_empty() { Forbid::USUAL.to_vec() } else { self.forbid.clone() };
-        // `RunSpec::exploration` tries the extra runs only if the bounds have every default kind of fault. A copied
-        // request is such a kind, so `--no-copies` needs its own constructor to keep those runs.
+        // `RunSpec::exploration` tries the extra runs, such as an agent crash, only if the bounds have every default
+        // kind of fault. A copied request is such a kind, so `--no-copies` needs its own constructor to keep them.
         if self.no_copies { spec.exploration_without_copies(bounds, forbid) } else { spec.exploration(bounds, forbid) }
     }
-}
-
-/// The bounds that the user asked for, or smaller ones that are enough to break the policy. Fails if the search is too
-/// large (not *affordable*) to run without `--force`.
-fn bounds_to_search(spec: &RunSpec, args: &ExploreArgs) -> Result<Bounds, String> {
-    let bounds = args.requested_bounds();
-
-    // If the policy fails without any fault, a short report shows only that failure, so there is no need to inject any.
-    let faultless = Bounds { faults: 0, pauses: 0, ..bounds.clone() };
-    if !args.needs_full_search() && args.fails_within(spec, &faultless) {
-        return Ok(faultless);
-    }
-    if args.force || spec.is_affordable(&bounds) {
-        return Ok(bounds);
-    }
-
-    // The requested search is too large, but a smaller one with at most one fault may already find a counterexample.
-    for faults in [0, 1] {
-        let small = Bounds { faults, ..bounds.clone() };
-        if faults >= bounds.faults || !spec.is_affordable(&small) {
-            break;
-        }
-        if args.fails_within(spec, &small) {
-            return Ok(small);
-        }
-    }
-
-    // Refuse the search, and suggest the highest `--faults` that is small enough.
-    let affordable_faults =
-        (0..bounds.faults).rfind(|faults| spec.is_affordable(&Bounds { faults: *faults, ..bounds.clone() }));
-    let option = affordable_faults.map_or_else(String::new, |faults| format!("--faults {faults}, "));
-    Err(format!(
-        "this search may need more than {} plans. Narrow it with {option}--delays 90s, or fewer --calls, --outcomes, \
-         --pauses or attempts. Pass --force to run it anyway",
-        report::thousands(Bounds::PLANS_MAX),
-    ))
 }
 
 /// Searches until it is done, or `stop` is set.

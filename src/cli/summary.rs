@@ -88,7 +88,7 @@ fn column_specs(selected: &SetOptions, template: &RunSpec) -> Vec<RunSpec> {
     columns
 }
 
-/// The template with another strategy.
+/// The template with another preset strategy. Each preset has its own name, so its kind of key can be looked up.
 ///
 /// A *bare scenario* uses only the features of earlier releases: it has no circumstance, and no hashed or pinned key.
 /// Its summary must stay as those releases printed it.
@@ -101,13 +101,19 @@ fn column_spec(template: &RunSpec, strategy: &Strategy) -> RunSpec {
     }
 }
 
-/// The template if the user gave no file. It has a selected strategy and fault, so it adds no extra column or row.
+/// The template if the user gave no file: the first selected fault, with the first selected strategy other than
+/// `hashed-key` and `pinned-key`. This template adds no extra column or row.
+///
+/// Those two strategies are skipped so that the order of `--strategies` does not change the results. With either, the
+/// template would not be a bare scenario, and `column_spec` would give the column `pinned-intent-key` a record.
 pub(super) fn default_template(selected: &SetOptions, contract: Option<Contract>) -> RunSpec {
     let first_cell = RunSpec::from_command_line(selected.first_scenario(contract));
-    let mut first_row =
-        selected.strategies().into_iter().map(|strategy| first_cell.with_strategy_and_its_key(&strategy));
-
-    // Prefer a bare scenario, so that the order of `--strategies` does not change the results. For example, a template
-    // with `hashed-key` is not bare, so `column_spec` would add a record to the column `pinned-intent-key`.
-    first_row.find(RunSpec::is_bare_scenario).unwrap_or(first_cell)
+    for strategy in selected.strategies() {
+        let cell = first_cell.with_strategy_and_its_key(&strategy);
+        if cell.is_bare_scenario() {
+            return cell;
+        }
+    }
+    // Only `hashed-key` or `pinned-key` is selected, so there is no such column to protect.
+    first_cell
 }

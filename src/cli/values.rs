@@ -113,11 +113,10 @@ impl Which {
         if self.file().is_some() {
             return self.run();
         }
-        let mut spec = self.spec_from_presets()?;
-        if Policy::is_pinned_key_preset(&spec.base_scenario().strategy) {
-            // This gives `pinned-intent-key` a record. `pinned-key` has one already.
-            spec = spec.edited(SpecParts::pin_key);
-        }
+        let spec = self.spec_from_presets()?;
+        // This is true for both presets. `pinned-key` has a record already, so pinning it again does no harm.
+        let needs_record = Policy::is_pinned_key_preset(&spec.base_scenario().strategy);
+        let spec = if needs_record { spec.edited(SpecParts::pin_key) } else { spec };
         spec.simulate().map_err(|error| error.to_string())
     }
 
@@ -137,8 +136,8 @@ impl SetOptions {
         // For compatibility, `all` means every preset except the newer `pinned-key` and `hashed-key`.
         let names_selected_by_all = Strategy::names();
         let policies: Vec<Policy> = distinct_presets(&self.strategies, &names_selected_by_all);
-        // A `Strategy` cannot say that its key is pinned or hashed. When a run is built, `Policy::restored_from` finds
-        // the preset with an equal strategy, and takes the kind of key from that preset.
+        // This drops the kind of key, which a `Strategy` cannot hold. But each strategy keeps its unique name, such as
+        // "hashed-key", so its preset and key are found again when a run is built.
         policies.into_iter().map(|policy| policy.strategy).collect()
     }
 

@@ -114,7 +114,7 @@ impl Challenge {
             challenge.check_texts()?;
             // This type cannot hold circumstances.
             let circumstance_count = 0;
-            challenge.check_has_something_to_find(circumstance_count)?;
+            challenge.check_solution_if_kind_is_read(circumstance_count)?;
             challenge.scenario.check().map_err(|errors| errors.under("scenario"))
         })
     }
@@ -146,7 +146,7 @@ impl Challenge {
 
     /// The scenario of a `read` challenge is its solution. Checks that it has a fault or a circumstance for the player
     /// to find, and no more faults than the player may inject.
-    fn check_has_something_to_find(&self, circumstance_count: usize) -> Result<(), Errors> {
+    fn check_solution_if_kind_is_read(&self, circumstance_count: usize) -> Result<(), Errors> {
         if self.kind != Kind::Read {
             return Ok(());
         }

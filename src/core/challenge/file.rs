@@ -3,9 +3,9 @@
 //! The file's `scenario` describes a run. Its `rules` say what the player may add to the run. Besides faults, the rules
 //! can *offer* circumstances, such as a restart.
 //!
-//! A challenge of the kind `read` needs an extra check. Its player sees the result of the scenario, and has to find the
-//! faults and circumstances that caused it. So the scenario must contain at least one fault or offered circumstance. It
-//! must not contain more faults than the player may inject.
+//! If the challenge's kind is `read`, the scenario is also the *solution*: the player sees its result, and has to find
+//! the cause. Such a scenario needs at least one fault or offered circumstance, and no more faults than the player may
+//! inject. The scenario of any other kind needs no fault.
 
 mod rules;
 
@@ -84,18 +84,19 @@ impl ChallengeFile {
         challenge.check_texts()?;
         scenario_validity.map_err(|errors| errors.under("scenario"))?;
 
-        // A file in the format of earlier releases has no rules, circumstances, or pinned or hashed keys.
-        // `from_challenge` supplies its rules.
+        // A file in the format of earlier releases has no rules, circumstances, or pinned or hashed keys. It may be one
+        // of the challenges that those releases shipped, which need more than the default rules. `from_challenge`
+        // recognises those. For example, it forbids copied requests in `02-verify-then-retry`.
         let fits_earlier_format = rules.is_none() && spec.is_bare_scenario();
         if fits_earlier_format {
             let circumstances_to_find = 0;
-            challenge.check_has_something_to_find(circumstances_to_find)?;
+            challenge.check_solution_if_kind_is_read(circumstances_to_find)?;
             return Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::from_challenge(challenge) });
         }
 
         let rules = rules.unwrap_or_default().resolve(&challenge, &spec).map_err(|errors| errors.under("rules"))?;
         let circumstances_to_find = spec.circumstances().iter().filter(|in_scenario| rules.offers(in_scenario)).count();
-        challenge.check_has_something_to_find(circumstances_to_find)?;
+        challenge.check_solution_if_kind_is_read(circumstances_to_find)?;
 
         // `pinned-intent-key` has no record, but a rewording needs one. If the player may add a rewording, add the
         // record now. Adding it in the middle of a game would change events that the player has already seen.

@@ -85,7 +85,7 @@ impl ChallengeSpec {
     }
 
     /// Whether the run's policy works without any move, and is proved to survive every combination of moves.
-    pub(super) fn is_correct(&self, run: &RunSpec) -> bool {
+    pub(super) fn is_correct_under_all_moves(&self, run: &RunSpec) -> bool {
         let search = self.search_all_moves(run);
         search.problem_without_moves.is_none() && search.shortest_failure.is_none() && search.skipped_runs == 0
     }

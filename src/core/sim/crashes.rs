@@ -14,75 +14,11 @@ use crate::trace::steps::StepKind;
 use crate::trace::{EventKind, Recorder};
 
 impl<'a, R: Recorder> Run<'a, R> {
-    /// The crash that `agent-restarts` adds to the one in the agent's strategy. Either can come first.
-    fn additional_crash(&self, agent: AgentId) -> Option<&'a Crash> {
-        // `rules` holds the run's circumstances, and its pinned or hashed keys. It is `None` if there are none.
-        self.rules?.for_agent(agent).additional_restart
-    }
-
-    /// A new agent has only its strategy's crash scheduled. If the circumstance's crash is earlier, that goes first.
-    #[cold]
-    pub(super) fn schedule_additional_crashes(&mut self) {
-        let agent_count = 1 + self.participants.others().len();
-        for id in (0..=u8::MAX).map(AgentId).take(agent_count) {
-            let Some(crash) = self.additional_crash(id) else { continue };
-            // The simulator works on one *current* agent at a time, and *parks* the others in a list.
-            let agent = if id == self.agent_id { &mut self.agent } else { &mut self.state.agents[id.index()] };
-            agent.crashes_at = agent.crashes_at.min(Time::ZERO + crash.at);
-            agent.wakes_at = agent.wakes_at.min(agent.crashes_at);
-        }
-        // A parked agent may now wake earlier, so refresh the cached timer.
-        self.parked_timer = self.earliest_parked_timer();
-    }
-
-    /// The crash that the current agent is having, or resuming from.
-    fn current_crash(&self) -> Option<&'a Crash> {
-        if let Some(crash) = self.additional_crash(self.agent_id) {
-            let downtime = Time::ZERO + crash.at..=Time::ZERO + crash.restarts_at();
-            if downtime.contains(&self.now) {
-                return Some(crash);
-            }
-        }
-        self.agent_spec.strategy.crash.as_ref()
-    }
-
-    /// [`Agent::NEVER`] if the current agent has no crash ahead.
-    #[cold]
-    pub(super) fn next_crash_time(&self) -> Time {
-        self.next_crash_that(|_| true)
-    }
-
-    #[cold]
-    fn next_crash_that(&self, is_relevant: fn(&Crash) -> bool) -> Time {
-        let crashes = self.agent_spec.strategy.crash.iter().chain(self.additional_crash(self.agent_id));
-        let times = crashes.filter(|crash| is_relevant(crash)).map(|crash| Time::ZERO + crash.at);
-        times.filter(|at| *at > self.now).min().unwrap_or(Agent::NEVER)
-    }
-
-    /// Called when the agent reports. A later crash that keeps its progress is harmless, because the agent still knows
-    /// that it has finished. So only a crash that loses its progress stays scheduled.
-    #[cold]
-    pub(super) fn skip_harmless_crashes(&mut self) {
-        // A response at 00:04 is handled before a crash at 00:04, so the agent can report while that crash is due.
-        let is_due_now = self.agent.crashes_at <= self.now;
-        if is_due_now && self.current_crash().is_some_and(loses_progress) {
-            // Leave that crash scheduled.
-            return;
-        }
-        self.agent.crashes_at = self.next_crash_that(loses_progress);
-    }
-
-    /// Undoes `skip_harmless_crashes` for an agent that has work again, so that every planned crash counts.
-    pub(super) fn reschedule_crashes(&mut self) {
-        // `next_crash_time` finds only later crashes. `min` keeps a crash that is due at this very instant.
-        self.agent.crashes_at = self.agent.crashes_at.min(self.next_crash_time());
-    }
-
     #[cold]
     pub(super) fn crash_harness(&mut self) {
         let Some(crash) = self.current_crash() else { return };
         let until = self.now + crash.resume_after;
-        self.agent.crashes_at = self.next_crash_time();
+        self.agent.crashes_at = self.first_crash_after_now();
         self.agent.enter_phase(Phase::Down, until);
         // A crash ends the agent's *invocation*, its current execution of the tool. Only a run with rules tracks that.
         if self.rules.is_some() {
@@ -118,6 +54,74 @@ impl<'a, R: Recorder> Run<'a, R> {
         } else {
             self.resume_waiting();
         }
+    }
+
+    /// The crash that the current agent is having, or resuming from.
+    fn current_crash(&self) -> Option<&'a Crash> {
+        if let Some(crash) = self.additional_crash(self.agent_id) {
+            let downtime = Time::ZERO + crash.at..=Time::ZERO + crash.restarts_at();
+            if downtime.contains(&self.now) {
+                return Some(crash);
+            }
+        }
+        self.agent_spec.strategy.crash.as_ref()
+    }
+
+    /// The crash that `agent-restarts` adds to the one in the agent's strategy. Either can come first.
+    fn additional_crash(&self, agent: AgentId) -> Option<&'a Crash> {
+        // `rules` holds the run's circumstances, and its pinned or hashed keys. It is `None` if there are none.
+        self.rules?.for_agent(agent).additional_restart
+    }
+}
+
+// The schedule. `Agent::crashes_at` is the time of the agent's next crash that matters, or `Agent::NEVER`.
+//
+// At one instant, messages are handled before crashes. So an agent can report or get new work at 00:04, while its crash
+// at 00:04 is still due. Such a crash can stay scheduled. But once dropped, it is not restored, because the search for
+// the next crash looks only after now.
+impl<R: Recorder> Run<'_, R> {
+    /// A new agent has only its strategy's crash scheduled. If the circumstance's crash is earlier, that goes first.
+    #[cold]
+    pub(super) fn schedule_additional_crashes(&mut self) {
+        let agent_count = 1 + self.participants.others().len();
+        for id in (0..=u8::MAX).map(AgentId).take(agent_count) {
+            let Some(crash) = self.additional_crash(id) else { continue };
+            // The simulator works on one *current* agent at a time, and *parks* the others in a list.
+            let agent = if id == self.agent_id { &mut self.agent } else { &mut self.state.agents[id.index()] };
+            agent.crashes_at = agent.crashes_at.min(Time::ZERO + crash.at);
+            agent.wakes_at = agent.wakes_at.min(agent.crashes_at);
+        }
+        self.refresh_parked_timer();
+    }
+
+    /// Called when the agent reports. A later crash that keeps its progress is harmless, because the agent still knows
+    /// that it has finished. So only a crash that loses its progress stays scheduled.
+    #[cold]
+    pub(super) fn skip_harmless_crashes(&mut self) {
+        let is_due_now = self.agent.crashes_at <= self.now;
+        let is_harmful_crash_due = is_due_now && self.current_crash().is_some_and(loses_progress);
+        if !is_harmful_crash_due {
+            self.agent.crashes_at = self.first_crash_after_now_that(loses_progress);
+        }
+    }
+
+    /// Called when an agent that has reported gets work again. All its later crashes matter once more.
+    pub(super) fn reschedule_crashes(&mut self) {
+        // `min` keeps a crash that is still scheduled for this very instant.
+        self.agent.crashes_at = self.agent.crashes_at.min(self.first_crash_after_now());
+    }
+
+    /// [`Agent::NEVER`] if the current agent has no crash ahead.
+    #[cold]
+    pub(super) fn first_crash_after_now(&self) -> Time {
+        self.first_crash_after_now_that(|_| true)
+    }
+
+    #[cold]
+    fn first_crash_after_now_that(&self, is_relevant: fn(&Crash) -> bool) -> Time {
+        let crashes = self.agent_spec.strategy.crash.iter().chain(self.additional_crash(self.agent_id));
+        let times = crashes.filter(|crash| is_relevant(crash)).map(|crash| Time::ZERO + crash.at);
+        times.filter(|at| *at > self.now).min().unwrap_or(Agent::NEVER)
     }
 }
 

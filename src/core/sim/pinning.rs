@@ -43,7 +43,8 @@ impl<'a, R: Recorder> Run<'a, R> {
         let record = self.load_or_create_record(invocation, has_same_material_args);
         let OperationRecord { key, args: saved_args, state, .. } = *record;
 
-        // A charge of $99 cannot be a retry of a charge of $49, so a person has to decide.
+        // A new record has this call's arguments, so only a record that was kept can differ. A charge of $99 cannot be
+        // a retry of its charge of $49, so a person has to decide.
         if !has_same_material_args(saved_args) {
             self.log_step(StepKind::BlocksChangedCall(saved_args));
             return self.report(Report::UnknownEscalate);
@@ -75,9 +76,13 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     /// The operation's record. This pins a key first if there is none, or if the old one cannot be used again.
     ///
-    /// Suppose that the service has rejected the request. A retry must report that failure, but a restarted agent may
-    /// try again with a new key. `needs_new_key` tells the two cases apart by `invocation.known_key`: a retry knows the
-    /// record's key, and a restarted agent knows no key.
+    /// | The old record | Gets a new key |
+    /// |---|---|
+    /// | May have had an effect, or is completed | Never |
+    /// | Is ready and without effect, as after a refused connection | If a material argument has changed |
+    /// | Has failed, as after a rejection | In a new invocation, as after a restart, but not in a retry |
+    ///
+    /// An invocation counts as new until it has the record's key as its `known_key`.
     fn load_or_create_record(
         &mut self,
         invocation: Invocation,
@@ -96,15 +101,13 @@ impl<'a, R: Recorder> Run<'a, R> {
         self.operation_mut().record.insert(record)
     }
 
-    /// The key for an operation that has no record yet.
-    ///
-    /// A pinned key can have any unique value. The simulator normally uses the *intent key*, a hash of the operation ID
-    /// and the arguments. But the run may have another agent that pins nothing, and computes the intent key by itself.
-    /// The two agents' keys would then be equal by accident, and the service would prevent a duplicate that any other
-    /// pinned value would cause. So such a run pins an unused key instead.
+    /// The key for an operation that has no record yet. Any unique value would do. It is normally the *intent key*, a
+    /// hash of the operation ID and the arguments, so `pinned-key` shows the same key as `pinned-intent-key`.
     fn first_key(&self) -> Key {
-        let is_taken = self.rules.is_some_and(|rules| rules.key_sources().any(KeySource::is_unpinned_intent_key));
-        if is_taken { self.unused_key() } else { Key::Intent(self.agent.args) }
+        // Another agent may compute the intent key without pinning it. The two keys would then be equal by accident,
+        // and the service would prevent a duplicate that any other pinned value would cause.
+        let would_collide = self.rules.is_some_and(|rules| rules.key_sources().any(KeySource::is_unpinned_intent_key));
+        if would_collide { self.unused_key() } else { Key::Intent(self.agent.args) }
     }
 
     /// A key that nobody has sent, because it is named after this agent's next attempt.
@@ -147,6 +150,6 @@ impl<'a, R: Recorder> Run<'a, R> {
             }
         }
         // Every agent but the current one is *parked*. The event loop caches their earliest timer, so refresh that.
-        self.parked_timer = self.earliest_parked_timer();
+        self.refresh_parked_timer();
     }
 }

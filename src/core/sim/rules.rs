@@ -1,18 +1,19 @@
-//! The extra state of a run with *rules*. These are the settings that a `Scenario` cannot hold, such as a pinned key,
-//! a reworded call or a repeated turn.
+//! Starts the attempts of a run with *rules*, and keeps that run's extra state. Rules are the settings that a
+//! `Scenario` cannot hold, such as a pinned or hashed key, or a reworded call.
 //!
-//! For example, an agent pins a key, sends it and restarts. The restart ends the agent's execution of the tool, but
-//! the operation's record stays here, so the next execution finds the key.
+//! For example, the model writes "March invoice", and after a restart "Invoice for March". A hashed key then changes.
+//! A pinned key does not, because the operation's record stays here, with the first key and arguments.
 //!
 //! `#[cold]` keeps this work out of the fast path of runs that need only a `Scenario`.
 
-mod attempt;
 mod repeated_turn;
 
 use super::Run;
 use super::record::{Invocation, OperationRecord, RecordVersion};
+use crate::model::participants::rules::RunRules;
+use crate::model::spec::KeySource;
 use crate::trace::steps::{HarnessStep, StepKind};
-use crate::trace::{ChargeId, Recorder};
+use crate::trace::{ChargeId, Key, KeyId, Recorder};
 
 #[derive(Debug, Default)]
 pub(super) struct RulesState {
@@ -48,7 +49,42 @@ impl RulesState {
     }
 }
 
-impl<R: Recorder> Run<'_, R> {
+impl<'a, R: Recorder> Run<'a, R> {
+    /// The model writes a call, and the harness gives it a key.
+    #[cold]
+    pub(super) fn start_attempt_with_rules(&mut self, rules: &'a RunRules<'a>) {
+        let agent_rules = rules.for_agent(self.agent_id);
+
+        // The model may reword any call that repeats the operation. The attempt number cannot show a repeat, because an
+        // agent that has lost its memory in a restart counts from 1 again.
+        let is_repeat = std::mem::replace(&mut self.operation_mut().has_been_called, true);
+        let next_attempt = self.agent.remembered_attempts() + 1;
+        self.agent.args = agent_rules.args_for_attempt(next_attempt, is_repeat);
+        self.log_step(StepKind::Called(self.agent.args));
+        if self.try_report_cached_success() {
+            return;
+        }
+
+        match agent_rules.key_source {
+            KeySource::Pinned(_) => self.consult_record(),
+            KeySource::Hashed => self.send_attempt(Some(self.hashed_key())),
+            // The fields of a `Strategy` fully describe these keys, so they are made as in a run without rules.
+            KeySource::None
+            | KeySource::PerAttempt
+            | KeySource::PerIntent
+            | KeySource::PerRun
+            | KeySource::AfterFirst
+            | KeySource::HashedWithId => self.send_attempt(self.key_of_strategy()),
+        }
+    }
+
+    /// Stands in for a hash, with a number that all calls with the same tool and arguments share. The trace stores the
+    /// text of the key under that number.
+    fn hashed_key(&self) -> Key {
+        let class_number = self.args_classes.of(self.agent.args).fingerprint;
+        Key::Given(KeyId(class_number))
+    }
+
     /// Ends the agent's invocation, if it has one, and logs why. The operation's record stays.
     #[cold]
     pub(super) fn end_invocation_and_log(&mut self, why: StepKind) {

@@ -66,7 +66,8 @@ impl Trace {
 impl Action {
     /// The underlying event, unless this is an attempt or a lookup.
     pub fn event(self, trace: &Trace) -> Option<&Event> {
-        match self.subject() {
+        let subject = self.done;
+        match subject {
             ActionSubject::Other(index) => trace.event(index),
             ActionSubject::Attempt(_) | ActionSubject::Lookup(_) => None,
         }

@@ -6,19 +6,24 @@
 //! The checkpoints make it cheap to jump to any time. For example, the state after 200 events is the checkpoint after
 //! 192 events, with the next 8 applied to it.
 
+mod actions;
 mod expiries;
+
+pub use actions::{Action, ActionSubject};
+pub use expiries::Expiry;
 
 #[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::{Act, Books, Done};
-use super::event::{Event, EventKind, Key, Message, MessageId, Payload, Recorder, any_event};
+use super::event::{Event, EventKind, Message, MessageId, Payload, Recorder, any_event};
 use super::idle::IdlePeriods;
 use super::label::RepeatNumbering;
 use super::log::{TraceLog, count_work};
 use super::outcome::Tally;
 use super::state::{EndedWait, TraceState};
 use super::world::{Attempt, Belief, Charge, Gap, Lookup};
-use crate::model::contract::{Contract, StoredOutcomes, UnfinishedKey};
+use crate::model::contract::Contract;
 use crate::model::{AgentId, ArgsId, SimDuration, TaskId, Time};
+use actions::{Prominence, push_action};
 use expiries::Expiries;
 
 /// The number of events between checkpoints.
@@ -30,72 +35,31 @@ const EVENTS_PER_ATTEMPT: usize = 7;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timeline {
     events_processed: usize,
+    latest_state: TraceState,
+    /// Entry `n` is the state after `n * CHECKPOINT_INTERVAL` events.
+    checkpoints: Vec<TraceState>,
+
+    // `index_event` adds to these.
     pub(super) attempts: Vec<Attempt>,
     pub(super) lookups: Vec<Lookup>,
     pub(super) ledger: Vec<Charge>,
     pub(super) agent_actions: Vec<Vec<Action>>,
     pub(super) service_actions: Vec<Action>,
-    /// Per agent, each change in what it believes about its charge, as `(since, (belief, is_wrong))`.
-    pub(super) beliefs: Vec<Vec<(Time, (Belief, bool))>>,
-    pub(super) ledger_statuses: Vec<(Time, LedgerStatus)>,
-    pub(super) expiries: Expiries,
     /// Messages that were lost or did not take the normal latency, in sending order.
     pub(super) irregular_messages: Vec<MessageId>,
     /// Which requests are resends or copies.
     pub(super) repeat_numbering: RepeatNumbering,
+
+    // `record_changes` adds to these, after the last event of each instant.
+    /// Per agent, each change in what it believes about its charge, such as from `Waiting` to `Unknown` to `Done`. An
+    /// entry is `(since, (belief, is_wrong))`, because the public `Trace::beliefs` returns a slice of this list.
+    pub(super) beliefs: Vec<Vec<(Time, (Belief, bool))>>,
+    pub(super) ledger_statuses: Vec<(Time, LedgerStatus)>,
+
+    // These are told of every event, and update themselves.
+    pub(super) expiries: Expiries,
     pub(super) tally: Tally,
     pub(super) idle_periods: IdlePeriods,
-    /// Entry `n` is the state after `n * CHECKPOINT_INTERVAL` events.
-    checkpoints: Vec<TraceState>,
-    latest_state: TraceState,
-}
-
-/// An action of an agent or the service, with running totals that let a view scroll without scanning. The names of
-/// its fields are released.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Action {
-    /// When it happened.
-    pub at: Time,
-    /// The attempt, lookup or event.
-    pub done: ActionSubject,
-    /// The number of *major* actions up to and including this one. All are major, except backoff and routine work.
-    pub told: usize,
-    /// The number of actions up to and including this one that need an extra line for a key or charge.
-    pub with_more: usize,
-}
-
-impl Action {
-    pub(super) const fn subject(self) -> ActionSubject {
-        self.done
-    }
-
-    const fn majors_so_far(self) -> usize {
-        self.told
-    }
-
-    const fn extra_lines_so_far(self) -> usize {
-        self.with_more
-    }
-}
-
-/// A reference to the subject of an action.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ActionSubject {
-    /// The attempt at this index started.
-    Attempt(usize),
-    /// The lookup at this index was sent.
-    Lookup(usize),
-    /// The event at this index.
-    Other(usize),
-}
-
-/// Something that expires in the key store.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Expiry {
-    /// A stored idempotency key.
-    Key(Key),
-    /// The lock held by this request.
-    Lock(MessageId),
 }
 
 /// The ledger's status at an instant.
@@ -107,15 +71,6 @@ pub struct LedgerStatus {
     pub empty: bool,
     /// Whether any task was charged more than once.
     pub duplicate: bool,
-}
-
-/// How much space an action needs in a view.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Prominence {
-    Minor,
-    Major,
-    /// Major, with an extra line for a key or charge.
-    Detailed,
 }
 
 impl Timeline {
@@ -144,11 +99,13 @@ impl Timeline {
                 EndedWait::Lookup(index, end) => self.lookups[index].ended = Some((event.at, end)),
             });
             self.index_event(log, event, latency);
-            self.update_expiries(log, event, contract);
+
             let is_last_of_instant = log.events.get(self.events_processed + 1).is_none_or(|next| next.at > event.at);
             if is_last_of_instant {
                 self.record_changes(event.at);
             }
+
+            self.expiries.record(log, event, contract);
             self.tally.record(*event);
             // This event ends the current idle period.
             self.idle_periods.until(event.at);
@@ -274,34 +231,6 @@ impl Timeline {
         }
     }
 
-    /// Tracks when the service will forget a stored key, and when an unfinished request's lock on its key will expire.
-    fn update_expiries(&mut self, log: &TraceLog, event: &Event, contract: &Contract) {
-        let at = event.at;
-        match event.what {
-            EventKind::Began { request, .. } => self.expiries.take_lock(log, at, request, contract),
-            EventKind::Committed { request, .. } => {
-                self.expiries.release_lock(at, request);
-                self.expiries.store_key(log, at, request, contract);
-            }
-            EventKind::Failed { request, replayed } => {
-                self.expiries.release_lock(at, request);
-                // Some services store the key with an error too. Replaying the error does not extend the retention.
-                if !replayed && contract.stores == StoredOutcomes::Everything {
-                    self.expiries.store_key(log, at, request, contract);
-                }
-            }
-            EventKind::ServiceCrashed { request, key_recorded } => {
-                // If the service treats the key that a crash left behind as still in progress, the key stays locked.
-                if key_recorded && contract.unfinished == UnfinishedKey::InProgress {
-                    self.expiries.take_lock(log, at, request, contract);
-                } else {
-                    self.expiries.release_lock(at, request);
-                }
-            }
-            _ => {}
-        }
-    }
-
     fn index_message(&mut self, event: &Event, message: &Message, latency: SimDuration) {
         self.repeat_numbering.record(message);
         if message.arrives_at().is_none_or(|arrives| arrives - message.sent_at != latency) {
@@ -350,17 +279,6 @@ impl Timeline {
         let duplicate = self.latest_state.new_charges.has_duplicate();
         push_if_changed(&mut self.ledger_statuses, at, LedgerStatus { gap: largest_gap, empty, duplicate });
     }
-}
-
-fn push_action(actions: &mut Vec<Action>, at: Time, subject: ActionSubject, prominence: Prominence) {
-    let (majors_before, extra_lines_before) =
-        actions.last().map_or((0, 0), |last| (last.majors_so_far(), last.extra_lines_so_far()));
-    let (majors, extra_lines) = match prominence {
-        Prominence::Minor => (majors_before, extra_lines_before),
-        Prominence::Major => (majors_before + 1, extra_lines_before),
-        Prominence::Detailed => (majors_before + 1, extra_lines_before + 1),
-    };
-    actions.push(Action { at, done: subject, told: majors, with_more: extra_lines });
 }
 
 /// Appends a value if it changed, replacing an earlier value from the same instant.

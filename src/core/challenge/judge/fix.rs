@@ -8,7 +8,6 @@
 //! A fix that solves the challenge goes on to [`best_mark`].
 
 mod best_mark;
-mod reference;
 
 use super::{Grade, GradedSubmission, harm};
 use crate::challenge::search::MoveSearch;
@@ -47,19 +46,18 @@ impl ChallengeSpec {
         }
 
         let extra_runs = self.crash_and_exhaustion_runs(spec);
-        let exhaustion_failure = match main_extra_failure(&extra_runs) {
-            Some(ExtraFailure::Crash(failure)) => {
+        let exhaustion_failure = match main_failure(&extra_runs) {
+            Some(failure) if is_after_crash(&failure) => {
                 let outcome = harm(failure.counterexample.kind);
                 let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", failure.describe()));
                 return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(failure) };
             }
-            // Making every attempt fail can take more faults than the challenge allows. So the fix still counts as
-            // correct, and the feedback only mentions this failure.
-            Some(ExtraFailure::Exhaustion(failure)) => Some(failure),
-            None => None,
+            // For example, every response is lost, and the fifth attempt charges again because its key has expired.
+            // That can take more faults than the challenge allows, so the feedback only mentions this failure.
+            under_exhaustion => under_exhaustion,
         };
 
-        // The fix must ask a person after the last timeout, because "failed" or "completed" would be a guess.
+        // Whatever the runs have shown, "failed" or "completed" after the last timeout would be a guess.
         if !ends_by_asking_person(&spec.settings().strategy) {
             return Grade::unsolved(why_ask_a_person(spec).to_owned()).into();
         }
@@ -108,27 +106,18 @@ impl ChallengeSpec {
     }
 }
 
-enum ExtraFailure {
-    Crash(Failure),
-    Exhaustion(Failure),
-}
-
-/// The one failure by which the crash and exhaustion runs are judged.
+/// The one run with a duplicate or a false report by which all of `runs` are judged.
 ///
-/// A crash comes first, with one exception. If only a change to the service could prevent the failure after a crash,
-/// while the client could prevent the one under exhaustion, the exhaustion is returned. The crash is then excused.
-fn main_extra_failure(runs: &ExtraRuns) -> Option<ExtraFailure> {
-    let failure = find_failure(runs)?;
-    match failure.trigger {
-        Trigger::Crash(_) => Some(ExtraFailure::Crash(failure)),
-        _ => Some(ExtraFailure::Exhaustion(failure)),
-    }
-}
-
-/// Finds a run that ends in a duplicate or a false report.
-fn find_failure(runs: &ExtraRuns) -> Option<Failure> {
+/// [`ExtraRuns::failure`] prefers a failure that the client can prevent, and then the earliest run. Crashes are run
+/// before exhaustion, so they normally come first. As a known limit, a failure under exhaustion that the client can
+/// prevent hides a failure after a crash that only the service can prevent.
+fn main_failure(runs: &ExtraRuns) -> Option<Failure> {
     use OutcomeKind::{FalseFailure, FalseSuccess, LoudDuplicate, QuietDuplicate};
     runs.failure(&[QuietDuplicate, LoudDuplicate, FalseSuccess, FalseFailure].map(Forbid::Kind))
+}
+
+const fn is_after_crash(failure: &Failure) -> bool {
+    matches!(failure.trigger, Trigger::Crash(_))
 }
 
 fn ends_by_asking_person(strategy: &Strategy) -> bool {

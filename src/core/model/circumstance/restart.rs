@@ -26,25 +26,27 @@ pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart
         match (&mut other.strategy, should_restart) {
             // The agent must not inherit the restart, so it gets a copy of the strategy as it is now.
             (None, false) => other.strategy = Some(scenario.strategy.clone()),
-            // An earlier circumstance gave this agent its own copy, so it cannot inherit the restart.
-            (Some(own_copy), true) => add_restart(own_copy, restart),
+            // A circumstance such as `second-worker` added this agent after the time of the file's crash, and so gave
+            // it a copy without that crash. The restart always fits into such a copy.
+            (Some(copy_without_crash), true) => add_restart_if_it_fits(copy_without_crash, restart),
             // The agent either inherits the restart as it should, or is spared by having its own copy.
             (None, true) | (Some(_), false) => {}
         }
     }
 
     // This restarts the first agent, and every agent that still inherits its strategy.
-    add_restart(&mut scenario.strategy, restart);
+    add_restart_if_it_fits(&mut scenario.strategy, restart);
 }
 
-/// A strategy holds only one crash, and the file may have given it one already. If the restart lasts from 3 s to 8 s:
+/// A strategy holds only one crash, and the file may have given the first agent's strategy one already. If the restart
+/// lasts from 3 s to 8 s:
 ///
 /// | The strategy's crash before | Its crash afterwards |
 /// |---|---|
 /// | None | 3 s to 8 s |
 /// | 5 s to 20 s | 3 s to 20 s, because crashes that overlap are merged |
-/// | 60 s to 70 s | 60 s to 70 s. The restart is left to [`Circumstance::additional_restart_of`]. |
-fn add_restart(strategy: &mut Strategy, restart: &Crash) {
+/// | 60 s to 70 s | 60 s to 70 s. The restart does not fit: see [`Circumstance::additional_restart_of`]. |
+fn add_restart_if_it_fits(strategy: &mut Strategy, restart: &Crash) {
     // `Crash::key` says whether the agent still has its key afterwards. A `PerIntent` key is always kept, because it is
     // either saved or computed again.
     let key_survival = if strategy.key == KeyPolicy::PerIntent { Survival::Kept } else { restart.key };
@@ -57,8 +59,8 @@ fn add_restart(strategy: &mut Strategy, restart: &Crash) {
 }
 
 impl Circumstance {
-    /// The restart of `agent`, if the simulator must schedule it separately. That is the case if the agent uses the
-    /// first agent's strategy, and that strategy already has a crash at another time.
+    /// The restart of `agent`, if it did not fit into the agent's strategy, so that the simulator must schedule it
+    /// separately. This happens only with the first agent's strategy, if that has a crash at another time.
     ///
     /// Agent 0 is the first agent, and agent 1 is `others[0]`. `settings` is the scenario after [`apply_restart`].
     pub(crate) fn additional_restart_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {

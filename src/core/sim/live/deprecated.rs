@@ -5,7 +5,6 @@
 
 mod hidden_duplicates;
 mod late_effects;
-mod repeats;
 mod responses;
 
 use std::collections::{BTreeSet, VecDeque};
@@ -26,7 +25,7 @@ pub(super) struct Heuristics {
     /// Whether the caller counts the upstream's effects. Otherwise, they are inferred from its responses.
     caller_counts_effects: bool,
     /// Requests that may have an uncounted effect. If the count grows later, they are the first choice for its cause.
-    pending_candidates: Vec<Candidate>,
+    likely_candidates: Vec<Candidate>,
     /// Successes that may be replays. They are the second choice.
     possible_replays: VecDeque<Candidate>,
     /// The last choice: the latest request with a response or, until there is one, the first that was forwarded.

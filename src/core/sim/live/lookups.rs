@@ -4,8 +4,10 @@
 //! `open_lookups` while its client waits. For example, a lookup arrives at 00:02 and finds two charges. They are saved
 //! with the open lookup, and the client gets them when the result arrives at 00:04.
 
-use super::{Found, Full, LIST_MAX, Live, Newest, OpenLookup, Outgoing, Query};
+use super::journal::LookupSummary;
+use super::{Found, Full, Journal, LIST_MAX, Live, NO_CALL, Newest, OpenLookup, Outgoing, Query};
 use crate::model::AgentId;
+use crate::sim::Run;
 use crate::sim::queue::{LookupResult, ScheduledEvent};
 use crate::sim::service::lookup_lag;
 use crate::trace::{EventKind, MessageId, Payload};
@@ -46,6 +48,21 @@ impl Live {
 
         // The simulator decides whether the lookup fails, and whether and when its result arrives.
         self.run_lookup_step(lookup, |simulator| simulator.dispatch(arrival));
+    }
+
+    /// Lets the simulator send or answer a lookup, and announces it if the lookup or its result is lost.
+    fn run_lookup_step(&mut self, lookup: MessageId, action: impl FnOnce(&mut Run<'_, Journal>)) {
+        // The simulator finds only the oldest match, but the trace must show what the client gets. So give the matches
+        // that `on_lookup` has saved to the journal, which writes the trace. A client that has disconnected has none.
+        self.journal.client_lookup_result = self.open_lookups.get(&lookup).map(|open| {
+            let Found { count, first: first_page } = &open.found;
+            LookupSummary { first_match: first_page.first().copied(), has_several_matches: *count > 1 }
+        });
+        self.run_step(NO_CALL, action);
+
+        if self.journal.step_losses.has_lost_message && self.open_lookups.contains_key(&lookup) {
+            self.outgoing.push_back(Outgoing::LookupLost { lookup });
+        }
     }
 
     /// Runs a query against the first `visible_count` charges.

@@ -1,36 +1,23 @@
 //! Lends the simulated network and service to a run with real clients, one *step* at a time.
 //!
-//! For example, call 2 reaches the service. In that step, the service makes a charge, and the network loses the
-//! response. The journal records both events. The step then queues [`Outgoing::Lost`] for the server that holds the
-//! client's connection.
+//! A step sends its events to the [`Journal`], which here is the recorder that keeps the trace and the ledger. For
+//! example, call 2 reaches the service:
+//!
+//! 1. The journal is told the call and its task, so that it can label a charge.
+//! 2. The service makes a charge, and the network loses the response. The journal notes that in `step_losses`.
+//! 3. [`Outgoing::Lost`] tells the lab, which holds the client's connection, that no response will come.
 
-use super::journal::LookupSummary;
-use super::{Found, Journal, Live, NO_CALL, Outgoing};
+use super::{Journal, Live, Outgoing};
 use crate::model::{Participants, TaskId};
 use crate::sim::Run;
-use crate::trace::MessageId;
 
 impl Live {
     /// Runs one step of `call`. `action` performs it on a temporary [`Run`], which has the network and the service.
     pub(super) fn run_step<T>(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
-        // If this step makes a charge, it joins the task of the charge that it repeats, or else normally starts a task.
+        // If this step makes a charge, it joins the task of the charge that it repeats. Any other charge starts a task,
+        // unless the run has reached the limit from `limit_tasks`.
         let task = self.task_to_charge(call);
         self.run_step_for_task(call, task, action)
-    }
-
-    /// Runs one step of a lookup, and tells the server if the lookup or its result is lost.
-    pub(super) fn run_lookup_step(&mut self, lookup: MessageId, action: impl FnOnce(&mut Run<'_, Journal>)) {
-        // If this step logs a result, the trace must show the matches that were saved for the client. If the client
-        // has disconnected, the trace shows the simulator's own result, which is only the oldest match.
-        self.journal.client_lookup_result = self.open_lookups.get(&lookup).map(|open| {
-            let Found { count, first: first_page } = &open.found;
-            LookupSummary { first_match: first_page.first().copied(), has_several_matches: *count > 1 }
-        });
-        self.run_step(NO_CALL, action);
-
-        if self.journal.step_losses.has_lost_message && self.open_lookups.contains_key(&lookup) {
-            self.outgoing.push_back(Outgoing::LookupLost { lookup });
-        }
     }
 
     /// Like `run_step`, but any charge in this step belongs to `task`.
@@ -66,7 +53,7 @@ impl Live {
         result
     }
 
-    /// After a step, tells the server if a client waits in vain. For example, the step has lost the response, and no
+    /// After a step, tells the lab if a client waits in vain. For example, the step has lost the response, and no
     /// copy of the request is in flight. The lost response is kept in case the client reconnects.
     fn announce_if_call_lost(&mut self, call: u32) {
         let Some(open) = self.open_calls.get_mut(&call) else { return };

@@ -1,14 +1,15 @@
 //! Counts a run's charges, timeouts and reports.
 //!
-//! Charges are counted for each task that the scenario lists. In a simulation, those are all the tasks. A real client
-//! of the lab can have thousands, so its scenario lists a single task, which stands for the client's worst:
+//! A tally has a fixed size, with a count in `by_task` for each task of a simulation. A real client of the lab can have
+//! thousands of tasks, so its scenario lists only one, and `by_task[0]` holds the count of its worst task. Verdicts
+//! come from `by_task`. `charged_each` instead accounts for every charge, so do not judge a real client by it.
 //!
-//! | Run | Charges of three tasks | `charges` | `by_task` of `Trace::tally` starts with |
+//! | Run | Charges of three tasks | `charged_each` | `by_task` of `Trace::tally` starts with |
 //! |---|---|---|---|
-//! | Simulation | 1, 2, 1 | 4 | 1, 2, 1 |
+//! | Simulation | 1, 2, 1 | 1, 2, 1 | 1, 2, 1 |
+//! | Real client | 1, 1, 1 | 3 | 1 |
 //! | Real client | 1, 2, 0 | 3 | 2, because a duplicate is worst |
 //! | Real client | 1, 0, 1 | 2 | 0, because a task without a charge is worse than a task with one |
-//! | Real client | 1, 1, 1 | 3 | 1 |
 
 use super::{OutcomeKind, Verdict};
 use crate::model::{AgentId, Participants, Scenario, TaskId, Time};
@@ -45,13 +46,13 @@ impl Recorder for Tally {
     #[inline(always)]
     fn record(&mut self, event: Event) {
         match event.what {
-            // A charge of a task that the scenario lists.
+            // In a simulation, each task has its own count.
             EventKind::Committed { task, nth: None, .. } => {
                 self.charges += 1;
                 let charged = &mut self.by_task[task.index()];
                 *charged = charged.saturating_add(1);
             }
-            // Only the charges of a real client have `nth`, which is 2 for a task's second charge.
+            // For a real client, keep the highest count. Only its charges have `nth`, which is 2 for a task's second.
             EventKind::Committed { nth: Some(nth), .. } => {
                 self.charges += 1;
                 let charges_of_task = u16::try_from(nth).unwrap_or(u16::MAX);
@@ -96,7 +97,8 @@ impl Trace {
 }
 
 impl Tally {
-    /// Counts a sequence of events.
+    /// Counts a sequence of events. Events cannot show that one of a real client's tasks has no charge, so prefer
+    /// [`Trace::tally`] for a whole run.
     pub fn of(events: &[Event]) -> Self {
         let mut tally = Self::default();
         for event in events {
@@ -125,6 +127,7 @@ impl Tally {
     /// The number of charges for each task that the scenario lists.
     ///
     /// If the scenario lists only one task, all charges count for it, even if a real client performed several tasks.
+    /// So a 3 need not mean a duplicate. Use [`Tally::verdict`] to find out.
     pub fn charged_each(&self, scenario: &Scenario) -> Vec<u32> {
         match scenario.tasks().len() {
             1 => vec![self.charges],

@@ -7,11 +7,19 @@
 
 use std::collections::BTreeMap;
 
-use super::Expiry;
 use crate::model::Time;
-use crate::model::contract::{Contract, Retention};
-use crate::trace::event::{Key, MessageId, Payload};
+use crate::model::contract::{Contract, Retention, StoredOutcomes, UnfinishedKey};
+use crate::trace::event::{Event, EventKind, Key, MessageId, Payload};
 use crate::trace::log::TraceLog;
+
+/// Something that expires in the key store.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Expiry {
+    /// A stored idempotency key.
+    Key(Key),
+    /// The lock held by this request.
+    Lock(MessageId),
+}
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::trace) struct Expiries {
@@ -23,8 +31,36 @@ pub(in crate::trace) struct Expiries {
 }
 
 impl Expiries {
+    /// Tracks when the service will forget a stored key, and when an unfinished request's lock on its key will expire.
+    pub(super) fn record(&mut self, log: &TraceLog, event: &Event, contract: &Contract) {
+        let at = event.at;
+        match event.what {
+            EventKind::Began { request, .. } => self.take_lock(log, at, request, contract),
+            EventKind::Committed { request, .. } => {
+                self.release_lock(at, request);
+                self.store_key(log, at, request, contract);
+            }
+            EventKind::Failed { request, replayed } => {
+                self.release_lock(at, request);
+                // Some services store the key with an error too. Replaying the error does not extend the retention.
+                if !replayed && contract.stores == StoredOutcomes::Everything {
+                    self.store_key(log, at, request, contract);
+                }
+            }
+            EventKind::ServiceCrashed { request, key_recorded } => {
+                // If the service treats the key that a crash left behind as still in progress, the key stays locked.
+                if key_recorded && contract.unfinished == UnfinishedKey::InProgress {
+                    self.take_lock(log, at, request, contract);
+                } else {
+                    self.release_lock(at, request);
+                }
+            }
+            _ => {}
+        }
+    }
+
     /// Schedules the expiry of a request's key, unless the key is already stored.
-    pub(super) fn store_key(&mut self, log: &TraceLog, now: Time, request: MessageId, contract: &Contract) {
+    fn store_key(&mut self, log: &TraceLog, now: Time, request: MessageId, contract: &Contract) {
         let Retention::For(retention) = contract.retention else { return };
         let request = log.message(request);
         let Payload::Request { key: Some(key), .. } = request.payload else { return };
@@ -40,7 +76,7 @@ impl Expiries {
     }
 
     /// Schedules the expiry of a request's lock, unless the request already holds a lock.
-    pub(super) fn take_lock(&mut self, log: &TraceLog, now: Time, request: MessageId, contract: &Contract) {
+    fn take_lock(&mut self, log: &TraceLog, now: Time, request: MessageId, contract: &Contract) {
         let Retention::For(lock_duration) = contract.lock else { return };
         let has_key = matches!(log.message(request).payload, Payload::Request { key: Some(_), .. });
         if has_key && contract.locks_keys() && !self.locked_until.contains_key(&request) {
@@ -51,7 +87,7 @@ impl Expiries {
     }
 
     /// Cancels the expiry of a request's lock, unless the lock has already expired.
-    pub(super) fn release_lock(&mut self, now: Time, request: MessageId) {
+    fn release_lock(&mut self, now: Time, request: MessageId) {
         let Some(expires_at) = self.locked_until.remove(&request) else { return };
         if now <= expires_at {
             self.in_order.retain(|(_, expiry)| *expiry != Expiry::Lock(request));

@@ -4,7 +4,11 @@
 //! - Survive the *ordinary events*: everyday faults such as a reset connection, a 503 or a 429.
 //! - Ask a person as rarely as the *reference fix*, the best policy that the grader can find, and make as few calls.
 
-use super::find_failure;
+use std::cmp::Reverse;
+
+use rayon::prelude::*;
+
+use super::{ends_by_asking_person, is_after_crash, main_failure};
 use crate::challenge::judge::{Grade, GradedSubmission, Score, harm};
 use crate::challenge::spec::ChallengeSpec;
 use crate::model::number::{counted, thousands};
@@ -54,7 +58,7 @@ impl ChallengeSpec {
 
     /// The first requirement of the best mark that a correct fix misses.
     fn find_shortfall(&self, spec: &RunSpec, score: Score) -> Option<Shortfall> {
-        if self.lacks_margin_by_choice(spec) {
+        if self.has_needlessly_unsafe_lifetime(spec) {
             return Some(Shortfall::NoMargin);
         }
 
@@ -88,15 +92,15 @@ impl ChallengeSpec {
     ///
     /// For example, keys are kept for 24 h, and the player chooses 24 h instead of 23 h. A slow resend could then
     /// arrive after the expiry. This needs its own check, because a challenge may forbid the moves that show it.
-    pub(super) fn lacks_margin_by_choice(&self, spec: &RunSpec) -> bool {
+    fn has_needlessly_unsafe_lifetime(&self, spec: &RunSpec) -> bool {
         let Some(longest_safe) = lifetime::longest_safe_resend_period(spec) else { return false };
         let offers_safe_lifetime = self.rules.key_lifetimes.iter().any(|offered| *offered <= longest_safe);
         offers_safe_lifetime && lifetime::key_lifetime_lacks_margin(spec)
     }
 
     /// A wrong run among the ordinary events that the rules do not exclude.
-    pub(super) fn ordinary_failure(&self, spec: &RunSpec) -> Option<Failure> {
-        find_failure(&self.ordinary_runs(spec))
+    fn ordinary_failure(&self, spec: &RunSpec) -> Option<Failure> {
+        main_failure(&self.ordinary_runs(spec))
     }
 
     /// The score of a policy, such as "never asks a person, and makes at most 3 calls".
@@ -109,5 +113,58 @@ impl ChallengeSpec {
             count => format!("asks a person in {}", counted(count, unit)),
         };
         format!("{asks}, and makes at most {}", counted(most_calls, "call"))
+    }
+}
+
+/// How well a candidate for the reference fix does. The candidates are the *standard policies*, with each usual key,
+/// lookup and number of attempts.
+#[derive(Clone, Copy)]
+struct RatedFix {
+    score: Score,
+    survives_ordinary_events: bool,
+}
+
+impl ChallengeSpec {
+    /// The score of the reference fix. `None` if no standard policy is correct.
+    pub fn best_fix_score(&self) -> Option<Score> {
+        self.reference_fix().map(|best| best.score)
+    }
+
+    /// The best standard policy that solves the challenge: it survives the offered moves and agent crashes, and asks a
+    /// person after its last attempt. Those that survive the ordinary events rank first, and then the score decides.
+    fn reference_fix(&self) -> Option<RatedFix> {
+        let policies = self.standard_policies().into_par_iter();
+        let mut rated: Vec<(RatedFix, RunSpec)> = policies.filter_map(|spec| Some((self.rate(&spec)?, spec))).collect();
+        rated.sort_by_key(|(fix, _)| (Reverse(fix.survives_ordinary_events), fix.score));
+
+        // The full search is slow, so it starts with the best policy and stops at the first correct one.
+        for (fix, spec) in rated {
+            let extra_runs = self.crash_and_exhaustion_runs(&spec);
+            let has_skipped_long_runs = extra_runs.is_partial();
+            if has_skipped_long_runs {
+                continue;
+            }
+            // As for the player, a wrong run in which every attempt fails does not count against the fix.
+            let fails_after_crash = main_failure(&extra_runs).is_some_and(|failure| is_after_crash(&failure));
+            if !fails_after_crash && self.is_correct_under_all_moves(&spec) {
+                return Some(fix);
+            }
+        }
+        None
+    }
+
+    /// Rates a standard policy. `None` if a quick check shows that it cannot be the reference fix.
+    fn rate(&self, spec: &RunSpec) -> Option<RatedFix> {
+        let strategy = &spec.base_scenario().strategy;
+        // A lookup by arguments can find another task's charge, so a challenge may bar it from the reference fix.
+        let looks_up_by_arguments = strategy.verify.looks_alike();
+        let has_excluded_lookup = self.rules.reference_fix_avoids_lookup_by_arguments && looks_up_by_arguments;
+        if has_excluded_lookup || !ends_by_asking_person(strategy) {
+            return None;
+        }
+        if self.has_needlessly_unsafe_lifetime(spec) || !self.survives_one_move(spec) {
+            return None;
+        }
+        Some(RatedFix { score: self.score(spec), survives_ordinary_events: self.ordinary_failure(spec).is_none() })
     }
 }

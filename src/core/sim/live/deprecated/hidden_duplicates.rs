@@ -66,7 +66,7 @@ impl Live {
         }
 
         // A request has succeeded, but the count shows no effect at all.
-        let mut awaiting_effect = self.heuristics.pending_candidates.iter();
+        let mut awaiting_effect = self.heuristics.likely_candidates.iter();
         self.charges().is_empty() && awaiting_effect.any(|request| request.reason == Reason::SuccessWithoutEffect)
     }
 

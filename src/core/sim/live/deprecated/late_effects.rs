@@ -1,11 +1,14 @@
 //! Deprecated: guesses which request caused an effect that a real service shows only later.
 //!
 //! The caller counts the service's effects, for example by listing its orders. A *candidate* is a request that may have
-//! an effect which that count does not show yet, such as a success whose order is not listed. If the count later grows
+//! an effect which that count does not show yet, perhaps because the listing failed. If the count later grows
 //! by one, `made_late` credits the new effect to the likeliest candidate.
 //!
-//! A wrong guess can hide a duplicate. Suppose that task A has a charge, task B has none, and each has a candidate.
-//! The new effect is credited to B, but it may be A's second charge. The verdict then becomes unknown.
+//! A wrong guess can hide a duplicate. Suppose that task A has a charge, and task B has none. The new effect is
+//! credited to B, but it may be A's second charge. Either of two signs then makes the verdict unknown:
+//!
+//! - The guess is *weak*. For example, the orders were listed after B's success, and B's order was not among them.
+//! - B has a *rival*: a request of A is a likely candidate too.
 //!
 //! All these rules are heuristics, kept for compatibility.
 
@@ -28,7 +31,8 @@ pub(super) struct Candidate {
     pub(super) reason: Reason,
 }
 
-/// Why a request is a candidate, from the likeliest cause of a late effect to the least likely.
+/// Why a request is a candidate, from the likeliest cause of a late effect to the least likely. The first two reasons
+/// make it a *likely* candidate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Reason {
     /// The caller could not count the effects after this request.
@@ -42,40 +46,7 @@ pub(super) enum Reason {
     Fallback,
 }
 
-impl Heuristics {
-    pub(super) fn add_candidate(&mut self, candidate: Candidate) {
-        match candidate.reason {
-            Reason::CountUnavailable | Reason::SuccessWithoutEffect => self.pending_candidates.push(candidate),
-            Reason::PossibleReplay => self.possible_replays.push_back(candidate),
-            Reason::Fallback => self.fallback = Some(candidate),
-        }
-    }
-
-    pub(super) fn set_fallback(&mut self, request: MessageId, call: u32) {
-        self.add_candidate(Candidate { request, call, reason: Reason::Fallback });
-    }
-
-    /// Provides a fallback for an effect that is counted before any response.
-    pub(in crate::sim::live) fn remember_first_request(&mut self, request: MessageId, call: u32) {
-        if self.fallback.is_none() {
-            self.set_fallback(request, call);
-        }
-    }
-}
-
 impl Live {
-    /// The number of requests that may have an uncounted effect.
-    #[deprecated(note = "use `evidence::Ledger`")]
-    pub const fn owed(&self) -> usize {
-        self.heuristics.pending_candidates.len()
-    }
-
-    /// Whether further effects may appear.
-    #[deprecated(note = "use `evidence::Ledger`")]
-    pub fn may_grow(&self) -> bool {
-        !(self.heuristics.pending_candidates.is_empty() && self.heuristics.possible_replays.is_empty())
-    }
-
     /// Credits effects that were counted late to the candidates. `made` is the number of new effects.
     ///
     /// A task without a charge is preferred. If that guess may hide a duplicate, the verdict becomes unknown.
@@ -98,18 +69,17 @@ impl Live {
             }
         }
 
-        // There are two signs of a hidden duplicate: weak evidence for a candidate that was chosen, and a rival
-        // candidate that was passed over.
-        if has_weak_guess || credited_tasks.iter().any(|task| self.has_pending_rival(*task)) {
+        if has_weak_guess || credited_tasks.iter().any(|task| self.has_likely_rival(*task)) {
             self.mark_unknown_because(TASK_UNCERTAIN);
         }
     }
 
+    /// Takes a likely candidate or, if none is left, the oldest possible replay.
     fn take_likeliest_candidate(&mut self) -> Option<Candidate> {
         // Prefer a task without a charge (`false` sorts first), and then the likelier reason.
-        let pending_candidates = self.heuristics.pending_candidates.iter().enumerate();
-        match pending_candidates.min_by_key(|(_, candidate)| (self.is_task_charged(candidate.call), candidate.reason)) {
-            Some((index, _)) => Some(self.heuristics.pending_candidates.remove(index)),
+        let likely_candidates = self.heuristics.likely_candidates.iter().enumerate();
+        match likely_candidates.min_by_key(|(_, candidate)| (self.is_task_charged(candidate.call), candidate.reason)) {
+            Some((index, _)) => Some(self.heuristics.likely_candidates.remove(index)),
             None => self.heuristics.possible_replays.pop_front(),
         }
     }
@@ -139,15 +109,47 @@ impl Live {
         }
     }
 
-    /// Whether a remaining candidate belongs to a task that has a charge, other than the `credited` task. In the
-    /// example at the top of this file, the request of task A is such a rival.
-    fn has_pending_rival(&self, credited: TaskId) -> bool {
+    /// Whether a likely candidate remains for a task that has a charge, other than the `credited` task.
+    fn has_likely_rival(&self, credited: TaskId) -> bool {
         let mut charged_tasks =
-            self.heuristics.pending_candidates.iter().filter_map(|candidate| self.charged_task_of(candidate.call));
+            self.heuristics.likely_candidates.iter().filter_map(|candidate| self.charged_task_of(candidate.call));
         charged_tasks.any(|task| task != credited)
     }
 
     fn is_task_charged(&self, call: u32) -> bool {
         self.charged_task_of(call).is_some()
+    }
+
+    /// The number of requests that may have an uncounted effect.
+    #[deprecated(note = "use `evidence::Ledger`")]
+    pub const fn owed(&self) -> usize {
+        self.heuristics.likely_candidates.len()
+    }
+
+    /// Whether further effects may appear.
+    #[deprecated(note = "use `evidence::Ledger`")]
+    pub fn may_grow(&self) -> bool {
+        !(self.heuristics.likely_candidates.is_empty() && self.heuristics.possible_replays.is_empty())
+    }
+}
+
+impl Heuristics {
+    pub(super) fn add_candidate(&mut self, candidate: Candidate) {
+        match candidate.reason {
+            Reason::CountUnavailable | Reason::SuccessWithoutEffect => self.likely_candidates.push(candidate),
+            Reason::PossibleReplay => self.possible_replays.push_back(candidate),
+            Reason::Fallback => self.fallback = Some(candidate),
+        }
+    }
+
+    pub(super) fn set_fallback(&mut self, request: MessageId, call: u32) {
+        self.add_candidate(Candidate { request, call, reason: Reason::Fallback });
+    }
+
+    /// Provides a fallback for an effect that is counted before any response.
+    pub(in crate::sim::live) fn remember_first_request(&mut self, request: MessageId, call: u32) {
+        if self.fallback.is_none() {
+            self.set_fallback(request, call);
+        }
     }
 }

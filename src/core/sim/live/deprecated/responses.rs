@@ -3,18 +3,20 @@
 //! The caller may count the service's effects, for example by listing its orders after each response. An order can
 //! also appear later. So a request that may still have such a *late effect* is kept as a *candidate* for its cause.
 //!
-//! For example, `POST /orders` gets an ordinary success, `UpstreamOutcome::Done`:
+//! For example, `POST /orders` succeeds. If the count rises by 1, the ledger gains a charge. If the count stays the
+//! same, the ledger gains nothing, and the request becomes a candidate.
 //!
-//! | The count | Its key had a charge | The ledger gains | Candidate | The response names |
-//! |---|---|---|---|---|
-//! | Rises by 1 | Yes or no | One charge | No | The new charge |
-//! | Stays, or fails | Yes | Nothing | `PossibleReplay` | The key's charge, as a replay |
-//! | Stays | No | Nothing | `SuccessWithoutEffect` | No charge |
-//! | Fails | No | Nothing | `CountUnavailable` | No charge |
+//! | [`UpstreamOutcome`] | The response is |
+//! |---|---|
+//! | `Done` | An ordinary success |
+//! | `New` | A success that cannot be a replay, because it names a new order, for example |
+//! | `Unclear` | A success that may have had no effect, such as a redirect |
+//! | `Replayed` | Marked as the replay of an earlier response |
+//! | `Refused`, `Failed` | A rejection, an error, or missing |
 
 use super::late_effects::{Candidate, Reason};
-use crate::sim::live::{Live, UpstreamOutcome};
-use crate::trace::{MessageId, Response};
+use crate::sim::live::{Entry, Live, TaskIdentity, UpstreamOutcome};
+use crate::trace::{ChargeId, MessageId, Response};
 
 const FAILURE_MAY_HAVE_EFFECT: &str = "A request failed or got no response, but may have taken effect.";
 const KEY_REPEATED: &str = "A key succeeded twice without a replay marker, so it may have taken effect twice.";
@@ -54,13 +56,22 @@ impl Live {
         };
         self.record_effects(request, call, effects, outcome);
 
-        if let Some(reason) = self.reason_for_late_effect(call, effects, outcome) {
+        // The ledger now includes this request's effects, so this finds a new charge before any earlier one.
+        let charge = match effects {
+            Effects::Known(_) | Effects::CountFailed => self.own_or_replayed_charge(call, outcome),
+            Effects::InDoubt { .. } => None,
+        };
+
+        // Only a count can show a late effect.
+        if self.heuristics.caller_counts_effects
+            && let Some(reason) = reason_for_late_effect(outcome, effects, charge)
+        {
             self.heuristics.add_candidate(Candidate { request, call, reason });
         }
         // A late effect without any candidate is credited to the last answered request, which is now this one.
         self.heuristics.set_fallback(request, call);
 
-        let response = self.response_in_trace(call, effects, outcome);
+        let response = response_in_trace(outcome, effects, charge);
         self.send_upstream_response(request, call, response)
     }
 
@@ -76,7 +87,6 @@ impl Live {
             UpstreamOutcome::Done | UpstreamOutcome::New | UpstreamOutcome::Unclear if self.has_charged_key(call) => {
                 Effects::InDoubt { reason: KEY_REPEATED }
             }
-            // A success such as a redirect may have had no effect.
             UpstreamOutcome::Unclear => Effects::InDoubt { reason: UNCLEAR },
             // No earlier charge has this request's key, so the success counts as one new effect.
             UpstreamOutcome::Done | UpstreamOutcome::New => Effects::Known(1),
@@ -104,36 +114,61 @@ impl Live {
         }
     }
 
-    /// Why a request may still have a late effect. `None` if no such effect is expected.
-    fn reason_for_late_effect(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<Reason> {
-        // Only a count can show a late effect.
-        if !self.heuristics.caller_counts_effects {
-            return None;
-        }
-
-        if outcome.is_success() && self.own_or_replayed_charge(call, outcome).is_some() {
-            // Unless the count has risen, that charge is an earlier one. The service may have replayed it, or made
-            // another that is not visible yet.
-            return if effects.is_at_least_one() { None } else { Some(Reason::PossibleReplay) };
-        }
-        // Without a count, even a 500 may hide an effect.
-        if effects == Effects::CountFailed {
-            return Some(Reason::CountUnavailable);
-        }
-        // An error, a rejection or a marked replay promises no new effect.
-        outcome.is_success().then_some(Reason::SuccessWithoutEffect)
+    /// The latest charge that this call made, or that its response may replay. For example, a retry may replay the
+    /// charge of an earlier call with the same key.
+    fn own_or_replayed_charge(&self, call: u32, outcome: UpstreamOutcome) -> Option<ChargeId> {
+        let may_be_replay = outcome == UpstreamOutcome::Replayed || self.sent_call(call).key.is_some();
+        let is_match = |entry: &&Entry| entry.call == call || (may_be_replay && self.is_repeat(call, entry.call));
+        self.charges().iter().rev().find(is_match).map(|entry| entry.charge)
     }
 
-    /// The response that the trace shows, with the charge that it names.
-    fn response_in_trace(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Response {
-        let charge = match effects {
-            Effects::InDoubt { .. } => None,
-            // A `New` response names an object that no earlier response named, and that the ledger does not have yet.
-            // Only here does `New` differ from `Done`. As candidates, the two are treated alike.
-            Effects::CountFailed | Effects::Known(0) if outcome == UpstreamOutcome::New => None,
-            Effects::CountFailed | Effects::Known(_) => self.own_or_replayed_charge(call, outcome),
-        };
-        let is_replay = charge.is_some() && !effects.is_at_least_one();
-        outcome.response(charge, is_replay)
+    /// Guesses whether the original of a replayed call was sent before this run. An original from this run would either
+    /// have a charge by now, or still be waiting for the upstream's response.
+    fn original_predates_run(&self, call: u32) -> bool {
+        let original_has_charge = self.charges().iter().any(|entry| self.is_repeat(call, entry.call));
+        let original_is_waiting = || self.forwarded_calls().any(|other| self.is_repeat(call, other));
+        !original_has_charge && !original_is_waiting()
     }
+
+    /// Whether two calls have the same key. If neither has a key, their arguments are compared instead.
+    fn is_repeat(&self, call: u32, other: u32) -> bool {
+        let [call, other] = [call, other].map(|call| self.sent_call(call));
+        if call.key.is_none() && other.key.is_none() { call.args == other.args } else { call.key == other.key }
+    }
+
+    /// Whether a request's key already has a charge.
+    #[deprecated(note = "use `evidence::Ledger`")]
+    pub fn may_repeat(&self, request: MessageId) -> bool {
+        self.forwarded_call(request).is_some_and(|call| self.has_charged_key(call))
+    }
+
+    fn has_charged_key(&self, call: u32) -> bool {
+        self.sent_call(call).key.is_some_and(|key| self.grouping.charged_tasks.contains_key(&TaskIdentity::Key(key)))
+    }
+}
+
+/// Why a request may still have a late effect. `None` if no such effect is expected.
+fn reason_for_late_effect(outcome: UpstreamOutcome, effects: Effects, charge: Option<ChargeId>) -> Option<Reason> {
+    match outcome {
+        UpstreamOutcome::Done | UpstreamOutcome::New | UpstreamOutcome::Unclear => match (charge, effects) {
+            (Some(_), Effects::Known(1..)) => None,
+            // The charge is an earlier one. The service may have replayed it, or made another that is not visible yet.
+            (Some(_), _) => Some(Reason::PossibleReplay),
+            (None, Effects::CountFailed) => Some(Reason::CountUnavailable),
+            (None, _) => Some(Reason::SuccessWithoutEffect),
+        },
+        // These responses promise no new effect. But without a count, even a 500 may hide one.
+        UpstreamOutcome::Replayed | UpstreamOutcome::Refused(_) | UpstreamOutcome::Failed => {
+            if effects == Effects::CountFailed { Some(Reason::CountUnavailable) } else { None }
+        }
+    }
+}
+
+/// The response that the trace shows. If it names a charge that this request did not add, it is shown as a replay.
+fn response_in_trace(outcome: UpstreamOutcome, effects: Effects, charge: Option<ChargeId>) -> Response {
+    // A `New` response cannot be a replay, so it names no charge if its own is not in the ledger yet.
+    let is_new_but_uncounted = outcome == UpstreamOutcome::New && !effects.is_at_least_one();
+    let named_charge = if is_new_but_uncounted { None } else { charge };
+    let is_replay = named_charge.is_some() && !effects.is_at_least_one();
+    outcome.response(named_charge, is_replay)
 }
