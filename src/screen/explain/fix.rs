@@ -9,7 +9,8 @@
 //! The service must honour the key.
 //! ```
 
-use retryscope_core::internal::recipe::{self, fix};
+use retryscope_core::internal::recipe;
+use retryscope_core::internal::recipe::fix::{self, RunFix};
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use retryscope_core::model::{Contract, Scenario, Strategy, Text};
 use retryscope_core::trace::OutcomeKind;
@@ -69,62 +70,85 @@ fn for_simulation(run: &RunSpec) -> Option<Fix> {
 }
 
 /// The fix for a real client, whose code is unknown. It starts from a simulated client that follows the recipe, and
-/// finds the changes that even such a client would need. The text leaves out postponed changes.
+/// finds the changes that even such a client would need. The text is one piece of [`Advice`], and leaves out
+/// postponed changes.
 fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<Fix> {
-    let recorded = history.trace.scenario();
-    let simulated = fix::find(&with_client_following_recipe(recorded))?;
+    let simulated = fix::find(&with_client_following_recipe(history.trace.scenario()))?;
+    let advice = Advice::choose(history, duplicate, &simulated);
 
     let pin_the_key = recipe::PINNING_SUMMARY;
     let [.., ask_a_person] = recipe::STEPS;
+    // Resending is safe only if the real service honours keys, and a recording may not show whether it does.
+    let remark_on_resending =
+        if history.trace.knows_contract() { simulated.closing_remark } else { "The service must honour the key." };
 
-    // If the service keeps no keys, and the fix does not change that, the client must never resend.
-    if !recorded.contract.stores_keys() && !simulated.changes_service {
-        let text = FixText {
+    let text = match &advice {
+        Advice::SendOnce => FixText {
             main_change: "Send once.",
             further_changes: ask_a_person,
             closing_remark: simulated.closing_remark,
-        };
-        return Some(Fix::new(simulated.spec, text));
-    }
-
-    let both_effects_had_same_key = duplicate.is_some_and(|duplicate| {
-        history.earlier_effect_to_compare(duplicate).is_some_and(|original| have_same_key(original, duplicate))
-    });
-    // A recording may not show whether the real service honours keys.
-    let closing_remark =
-        if history.trace.knows_contract() { simulated.closing_remark } else { "The service must honour the key." };
-
-    // Any changes beyond the recipe share the first line, which leaves the second line for the recipe itself.
-    let changes_beyond_recipe = [simulated.needed_changes, simulated.precautionary_changes].concat().join(" ");
-    if !changes_beyond_recipe.is_empty() {
-        // A client that already resends its key need not be told to pin it.
-        let further_changes = if both_effects_had_same_key { "" } else { pin_the_key };
-        let text = FixText { main_change: &changes_beyond_recipe, further_changes, closing_remark };
-        return Some(Fix::new(simulated.spec, text));
-    }
-
-    // In the simulation, resending the key prevents the duplicate. If the real client resent its key and still got a
-    // duplicate, the real service is at fault.
-    if both_effects_had_same_key {
-        let text = FixText {
+        },
+        Advice::GoBeyondRecipe { changes, already_resends_key } => FixText {
+            main_change: changes,
+            further_changes: if *already_resends_key { "" } else { pin_the_key },
+            closing_remark: remark_on_resending,
+        },
+        Advice::RepairService => FixText {
             main_change: "The service must save each key atomically with its effect, and keep it.",
             further_changes: "",
             closing_remark: "The client had one key already.",
-        };
-        return Some(Fix::new(with_standard_service(&simulated.spec), text));
-    }
-
-    let text = if history.trace.worst() == OutcomeKind::FalseFailure {
-        // The client reported "failed", although its request took effect.
-        FixText {
+        },
+        Advice::ReportUnknown => FixText {
             main_change: recipe::REPORT_UNKNOWN,
             further_changes: "",
             closing_remark: "Retry only with a pinned key.",
+        },
+        Advice::FollowRecipe => {
+            FixText { main_change: pin_the_key, further_changes: ask_a_person, closing_remark: remark_on_resending }
         }
-    } else {
-        FixText { main_change: pin_the_key, further_changes: ask_a_person, closing_remark }
     };
-    Some(Fix::new(simulated.spec, text))
+    let spec = if advice == Advice::RepairService { with_standard_service(&simulated.spec) } else { simulated.spec };
+    Some(Fix::new(spec, text))
+}
+
+/// What to tell the author of a recorded client. Only the first variant that applies is shown.
+#[derive(PartialEq, Eq)]
+enum Advice {
+    /// The service keeps no keys, and the fix does not change that. So the client must never resend.
+    SendOnce,
+    /// Even a client that follows the recipe needs these changes.
+    GoBeyondRecipe {
+        changes: String,
+        already_resends_key: bool,
+    },
+    /// The real client resent its key, and still got a duplicate. In the simulation, resending the key is enough, so
+    /// the real service is at fault.
+    RepairService,
+    /// The client reported "failed", although its request took effect.
+    ReportUnknown,
+    FollowRecipe,
+}
+
+impl Advice {
+    fn choose(history: RunHistory<'_>, duplicate: Option<&Charge>, simulated: &RunFix) -> Self {
+        if !history.trace.scenario().contract.stores_keys() && !simulated.changes_service {
+            return Self::SendOnce;
+        }
+
+        let both_effects_had_same_key = duplicate.is_some_and(|duplicate| {
+            history.earlier_effect_to_compare(duplicate).is_some_and(|original| have_same_key(original, duplicate))
+        });
+        let changes = [simulated.needed_changes.as_slice(), &simulated.precautionary_changes].concat().join(" ");
+        if !changes.is_empty() {
+            Self::GoBeyondRecipe { changes, already_resends_key: both_effects_had_same_key }
+        } else if both_effects_had_same_key {
+            Self::RepairService
+        } else if history.trace.worst() == OutcomeKind::FalseFailure {
+            Self::ReportUnknown
+        } else {
+            Self::FollowRecipe
+        }
+    }
 }
 
 /// The recorded run, with a client that pins its key. The client keeps its number of attempts and its timing.

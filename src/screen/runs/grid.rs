@@ -5,8 +5,8 @@
 //!
 //! ```text
 //!             naive retry   …   pinned key   mine
-//! none             1                1          1
-//! lost-ack         2                1         [2]      `chosen`: the user has opened "mine" under lost-ack
+//! none            >1<               1          1       `choice`: the Summary screen's cursor
+//! lost-ack         2                1         [2]      `chosen`: the open run, "mine" under lost-ack
 //! ```
 //!
 //! Building a grid computes the outcome of every cell. A cell's full trace is simulated only when it is shown.
@@ -85,7 +85,7 @@ pub struct Grid {
     /// The user's own scenario, `[as opened, as last edited]`. Selecting another contract does not change it.
     pub own: [Scenario; 2],
     /// The two scenarios of `own`, together with their keys and circumstances.
-    own_as_specs: UserSpecs,
+    stored_user_specs: UserSpecs,
 
     // ── The selection ──
     /// The cell whose run the user has opened.
@@ -96,8 +96,8 @@ pub struct Grid {
     pub seen: Option<Arc<Trace>>,
     /// Whether the current run is the recorded one, `seen`.
     pub shows_seen: bool,
-    /// The times `[requested, shown]` at the last switch of cell. For example, a switch at 90 s to a run that ends at
-    /// 34 s gives `[90 s, 34 s]`.
+    /// Keeps the user's place in time across a short run, as `[requested, shown]`. A switch at 90 s to a run that ends
+    /// at 34 s stores `[90 s, 34 s]`, so that switching back returns to 90 s.
     pub clock: [Time; 2],
 
     // ── Settings that the columns share ──

@@ -41,46 +41,56 @@ impl RunHistory<'_> {
             return Explanation { headline, detail, causes: Vec::new() };
         }
 
-        if kind != OutcomeKind::Right {
-            return self.explain_agent(worst_agent, kind);
+        if kind == OutcomeKind::Right {
+            // Prefer an agent with a shortcut: if worker 1 charges normally and worker 2 gets a replay, only worker 2's
+            // shortcut explains why there is one charge.
+            let agent_with_shortcut = trace.agents().filter(|agent| self.shortcut_cause(*agent, kind).is_some()).last();
+            self.explain_right_outcome(agent_with_shortcut.unwrap_or(worst_agent))
+        } else {
+            self.explain_other_outcome(worst_agent, kind)
         }
-
-        // Every agent is right. Prefer an agent with a shortcut: if worker 1 charges normally and worker 2 gets a
-        // replay, only worker 2's shortcut explains why there is one charge.
-        let agent_with_shortcut = trace.agents().filter(|agent| self.shortcut_cause(*agent, kind).is_some()).last();
-        self.explain_agent(agent_with_shortcut.unwrap_or(worst_agent), kind)
     }
 
-    fn explain_agent(self, agent: AgentId, kind: OutcomeKind) -> Explanation {
-        let outcome = self.outcome_sentence(agent, kind);
-        let obstacles = self.obstacle_causes(agent, kind);
-        // A shortcut can also mislead, as when the service replays another operation's charge. That counts only if the
-        // agent believed the response, so the search needs the kind of outcome.
-        let shortcut = self.shortcut_cause(agent, kind);
+    /// The headline is the shortcut that prevented a duplicate. Without a shortcut, it is the outcome itself.
+    fn explain_right_outcome(self, agent: AgentId) -> Explanation {
+        let outcome = self.outcome_sentence(agent, OutcomeKind::Right);
+        let mut causes = self.obstacle_causes(agent, OutcomeKind::Right);
         let person_decision = self.decision_of_person(agent);
 
-        let (headline, detail) = match (kind, &person_decision) {
-            (OutcomeKind::Right, _) => match &shortcut {
-                Some(shortcut) => (shortcut.sentence.clone(), outcome),
-                None => (outcome, String::new()),
-            },
-            // `outcome` says that the agent "asks a person", which is out of date once the person has decided.
-            (OutcomeKind::HonestUnknown, Some(decision)) => (decision.sentence.clone(), String::new()),
-            _ => {
-                let main_cause = person_decision.as_ref().or(shortcut.as_ref()).or(obstacles.last());
-                (outcome, main_cause.map(|cause| cause.sentence.clone()).unwrap_or_default())
-            }
+        let Some(shortcut) = self.shortcut_cause(agent, OutcomeKind::Right) else {
+            causes.extend(person_decision);
+            return Explanation { headline: outcome, detail: String::new(), causes: latest_causes(causes) };
+        };
+
+        let headline = shortcut.sentence.clone();
+        // Say what led to the shortcut. For example, a resent key explains a replay.
+        causes.extend(self.resent_pinned_key(agent));
+        causes.push(person_decision.unwrap_or(shortcut));
+        Explanation { headline, detail: outcome, causes: latest_causes(causes) }
+    }
+
+    /// Explains a failure, an unknown outcome or a false report. The headline is the outcome, and the detail is its
+    /// main cause.
+    fn explain_other_outcome(self, agent: AgentId, kind: OutcomeKind) -> Explanation {
+        let obstacles = self.obstacle_causes(agent, kind);
+        // A shortcut can also mislead, as when the service replays another operation's charge.
+        let shortcut = self.shortcut_cause(agent, kind);
+        let person_decision = self.decision_of_person(agent);
+        let reason_for_report = self.reason_for_report(agent, kind, shortcut.as_ref());
+
+        let main_cause = person_decision.as_ref().or(shortcut.as_ref()).or(obstacles.last());
+        let main_cause = main_cause.map(|cause| cause.sentence.clone()).unwrap_or_default();
+        // The outcome "it asks a person" is out of date once the person has decided.
+        let is_outcome_outdated = kind == OutcomeKind::HonestUnknown && person_decision.is_some();
+        let (headline, detail) = if is_outcome_outdated {
+            (main_cause, String::new())
+        } else {
+            (self.outcome_sentence(agent, kind), main_cause)
         };
 
         let mut causes = obstacles;
-        if kind == OutcomeKind::Right && shortcut.is_some() {
-            // Say what led to the shortcut. For example, a resent key explains a replay.
-            causes.extend(self.resent_pinned_key(agent));
-        }
-        causes.extend(person_decision.or_else(|| shortcut.clone()));
-        if kind != OutcomeKind::Right {
-            causes.extend(self.reason_for_report(agent, kind, shortcut.as_ref()));
-        }
+        causes.extend(person_decision.or(shortcut));
+        causes.extend(reason_for_report);
         Explanation { headline, detail, causes: latest_causes(causes) }
     }
 

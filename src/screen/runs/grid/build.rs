@@ -6,6 +6,12 @@
 //! The presets wait 30 s, so they might look safer than "mine" for that reason alone. For a fair comparison, a grid can
 //! *share* three settings of the user's strategy with the presets: its timeout, whether the agent crashes, and whether
 //! the model rewords a retry. If the timeout is shared, all five columns wait 10 s.
+//!
+//! | Constructor | Shares the timeout | Shares the crash and rewording |
+//! |---|---|---|
+//! | `with_unchanged_presets` | no | no |
+//! | `around` | yes | no |
+//! | `with_presets_adapted_to`, `around_edited_spec` | yes | yes |
 
 use std::sync::{Arc, OnceLock};
 
@@ -35,8 +41,8 @@ impl Grid {
 
     /// The grid for an existing run, either simulated or recorded from a real client. It shares only the timeout.
     ///
-    /// The app starts with this grid. Unless it shows a lesson page or a recording, the walkthrough then shares the
-    /// other two settings by calling `with_shared_crash_and_rewording`.
+    /// The app starts with this grid, whichever screen it opens. A lesson page or a recording does not share the crash
+    /// and the rewording, so sharing those is a separate step: `with_shared_crash_and_rewording`.
     pub fn around(run: Trace) -> Self {
         let spec = run.spec();
         let mut grid = GridBuilder::new(spec).share_timeout(spec).build(spec);
@@ -59,26 +65,19 @@ impl Grid {
         builder.user_specs.opened = replace_parts_with_same_name(&opened, latest);
         builder.build(latest)
     }
+}
 
-    pub(super) fn to_builder(&self) -> GridBuilder {
-        GridBuilder {
-            preset_sets: self.sets.clone(),
-            user_specs: self.user_specs(),
-            circumstances: self.circumstances.clone(),
-            preset_timeout: self.preset_timeout,
-        }
-    }
-
+// A rebuilt grid starts from the settings of the old grid. It lacks the old grid's recorded run, until the app passes
+// that on with `inherit_recorded_run`.
+impl Grid {
     /// Rebuilds this grid with another contract or other presets. The selection is kept if possible.
-    ///
-    /// Like every rebuilt grid, the result holds no recorded run. The app hands that run over whenever it replaces a
-    /// grid, so the flag `shows_seen` is kept.
     pub(crate) fn with_contract_and_sets(&self, contract: Contract, preset_sets: Sets) -> Self {
         let chosen_run =
             self.spec_without_circumstances(self.chosen).edited(|parts| parts.base_scenario.contract = contract);
         let grid = GridBuilder { preset_sets, ..self.to_builder() }.build(&chosen_run);
         let cursor = self.matching_cell_in(&grid, self.cursor());
-        Self { choice: cursor, shows_seen: self.shows_seen, ..grid }
+        let shows_recorded_run = self.shows_seen;
+        Self { choice: cursor, shows_seen: shows_recorded_run, ..grid }
     }
 
     /// Rebuilds this grid to share the chosen strategy's crash and rewording. `None` if the grid stays as it is.
@@ -90,6 +89,15 @@ impl Grid {
             return None;
         }
         Some(self.to_builder().share_crash_and_rewording(&chosen_run).build(&chosen_run))
+    }
+
+    pub(super) fn to_builder(&self) -> GridBuilder {
+        GridBuilder {
+            preset_sets: self.sets.clone(),
+            user_specs: self.user_specs(),
+            circumstances: self.circumstances.clone(),
+            preset_timeout: self.preset_timeout,
+        }
     }
 }
 
@@ -151,6 +159,8 @@ impl GridBuilder {
         };
         let cell_count = strategies.len() * faults.len();
 
+        // These locals say what the released fields `own`, `choice` and `seen` hold.
+        let user_scenarios = user_specs.scenarios().map(Scenario::clone);
         let cursor = chosen_cell;
         let recorded_run = None;
         let mut grid = Grid {
@@ -163,8 +173,8 @@ impl GridBuilder {
             preset_timeout,
 
             sets: preset_sets,
-            own: user_specs.scenarios().map(Scenario::clone),
-            own_as_specs: user_specs,
+            own: user_scenarios,
+            stored_user_specs: user_specs,
 
             chosen: chosen_cell,
             choice: cursor,

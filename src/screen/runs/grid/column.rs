@@ -59,13 +59,6 @@ impl StrategyColumn {
         self
     }
 
-    /// Whether both columns are the preset `pinned-key`, and have the same timeout.
-    pub(super) fn is_same_pinned_key_preset(&self, other: &Self) -> bool {
-        let both_are_pinned_key_preset =
-            self.key == ColumnKey::PinnedKeyPreset && other.key == ColumnKey::PinnedKeyPreset;
-        both_are_pinned_key_preset && self.strategy.timeout == other.strategy.timeout
-    }
-
     pub(super) fn is_hashed(&self) -> bool {
         matches!(&self.key, ColumnKey::Source(key) if key.is_hashed())
     }

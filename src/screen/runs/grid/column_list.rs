@@ -1,25 +1,32 @@
 //! Chooses the columns of the grid of runs: the preset strategies, and then the user's own.
 //!
-//! For example, the user's strategy "mine" gives five columns: four presets and "mine". If "mine" times out after 10 s,
-//! the presets can be given that timeout too, so that none looks safe by waiting longer. This is the *shared timeout*.
+//! The presets normally wait 30 s. They can get the user's timeout instead, so that none looks safe by waiting longer.
+//! This is the *shared timeout*. Suppose that it is 10 s:
+//!
+//! | The user's strategy | Columns |
+//! |---|---|
+//! | "mine" | Five: the four presets at 10 s, and "mine" |
+//! | `naive-retry` at 10 s | Four, because it equals the first preset |
+//! | `naive-retry` at 30 s, not on screen | Four, because it is a preset, and so gets the 10 s too |
+//! | `naive-retry` at 30 s, on screen | Five, because the run on screen must not change |
 
 use retryscope_core::internal::spec::Policy;
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{SimDuration, Strategy};
 
 use super::Sets as ShownPresets;
-use super::column::StrategyColumn;
+use super::column::{ColumnKey, StrategyColumn};
 
 /// The grid's columns, from left to right.
 ///
 /// - `user_columns` holds two versions of the user's strategy: as opened, and as last edited.
-/// - `chosen` is the column of the run on screen, which can be a preset or one of `user_columns`. It is always included
+/// - `on_screen` is the column of the open run, which can be a preset or one of `user_columns`. It is always included
 ///   unchanged, so that one cell reproduces that run exactly.
 /// - `shared_timeout` is `None` if the presets keep their own timeouts.
 pub(super) fn list_columns(
     presets: &ShownPresets,
     user_columns: &[StrategyColumn],
-    chosen: &StrategyColumn,
+    on_screen: &StrategyColumn,
     model_rewords: bool,
     shared_timeout: Option<SimDuration>,
 ) -> Vec<StrategyColumn> {
@@ -30,27 +37,25 @@ pub(super) fn list_columns(
         // If a `PerIntent` key is neither hashed nor pinned, a reworded retry could carry the old key or a new one.
         // Such a column's outcomes would be guesses, so it is left out.
         columns.retain(|column| !column.is_ambiguous_under_rewording());
-        user_columns.retain(|column| *column == chosen || !column.is_ambiguous_under_rewording());
+        user_columns.retain(|column| *column == on_screen || !column.is_ambiguous_under_rewording());
 
         // A rewording breaks a hashed key but not a pinned one. To show that, the grid needs a hashed key.
         let has_hashed_key =
-            columns.iter().chain(user_columns.iter().copied()).chain([chosen]).any(StrategyColumn::is_hashed);
+            columns.iter().chain(user_columns.iter().copied()).chain([on_screen]).any(StrategyColumn::is_hashed);
         if !has_hashed_key {
             columns.push(StrategyColumn::hashed().with_timeout(shared_timeout));
         }
     }
 
     for column in user_columns {
-        // A preset gets the shared timeout even if the user opened it. Otherwise, `naive-retry` could appear twice:
-        // with the shared 10 s, and with its own 30 s.
-        let is_unchosen_preset = column != chosen && is_unchanged_preset(presets, &column.strategy);
-        let column = if is_unchosen_preset { column.clone().with_timeout(shared_timeout) } else { column.clone() };
+        let takes_shared_timeout = column != on_screen && is_preset_with_default_settings(presets, &column.strategy);
+        let column = if takes_shared_timeout { column.clone().with_timeout(shared_timeout) } else { column.clone() };
         replace_or_push(&mut columns, column);
     }
 
-    // Add the chosen column last, because the loop may have replaced it. For example, the user has chosen "mine" as it
-    // was opened, with a hashed key, and the edited version differs only by a pinned key.
-    replace_or_push(&mut columns, chosen.clone());
+    // This column goes in last, so that no other replaces it. For example, "mine" is on screen as it was opened, with a
+    // hashed key. If the edited version differs only by a pinned key, both versions compete for one place.
+    replace_or_push(&mut columns, on_screen.clone());
     columns
 }
 
@@ -60,30 +65,37 @@ fn preset_columns(presets: &ShownPresets, timeout: Option<SimDuration>) -> Vec<S
     let mut columns = Vec::new();
     for preset in presets.strategies.iter().chain(extra_presets) {
         let column = StrategyColumn::of_preset(preset).with_timeout(timeout);
-        if index_of_same_strategy(&columns, &column).is_none() {
+        if existing_place_of(&column, &columns).is_none() {
             columns.push(column);
         }
     }
     columns
 }
 
-fn is_unchanged_preset(presets: &ShownPresets, strategy: &Strategy) -> bool {
+fn is_preset_with_default_settings(presets: &ShownPresets, strategy: &Strategy) -> bool {
     presets.strategies.iter().any(|preset| Policy::is_same_strategy(preset, strategy))
 }
 
-/// Replaces the column that has the same strategy, or else adds `column` on the right.
+/// Puts `column` in its existing place, or else adds it on the right.
 fn replace_or_push(columns: &mut Vec<StrategyColumn>, column: StrategyColumn) {
-    match index_of_same_strategy(columns, &column) {
+    match existing_place_of(&column, columns) {
         Some(index) => columns[index] = column,
         None => columns.push(column),
     }
 }
 
-/// Finds the column whose strategy has the same name and settings, whether its key is hashed or pinned.
-///
-/// Failing that, `pinned-key` matches its older form, `pinned-intent-key`, if their timeouts are equal.
-/// `Policy::is_same_strategy` would match those two only with their default timeout, and not with a shared one.
-fn index_of_same_strategy(columns: &[StrategyColumn], column: &StrategyColumn) -> Option<usize> {
-    let exact_match = columns.iter().position(|other| other.strategy == column.strategy);
-    exact_match.or_else(|| columns.iter().position(|other| other.is_same_pinned_key_preset(column)))
+/// Two columns take the same place if their strategies have the same name and settings, including the timeout. It does
+/// not matter if one key is hashed and the other pinned.
+fn existing_place_of(column: &StrategyColumn, columns: &[StrategyColumn]) -> Option<usize> {
+    if let Some(index) = columns.iter().position(|other| other.strategy == column.strategy) {
+        return Some(index);
+    }
+
+    // One preset has two names, `pinned-key` and the older `pinned-intent-key`. Only their timeouts must match.
+    if column.key != ColumnKey::PinnedKeyPreset {
+        return None;
+    }
+    columns
+        .iter()
+        .position(|other| other.key == ColumnKey::PinnedKeyPreset && other.strategy.timeout == column.strategy.timeout)
 }

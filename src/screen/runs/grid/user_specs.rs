@@ -1,7 +1,7 @@
 //! The user's own scenario, which a grid keeps so that its strategy, fault and contract stay selectable.
 //!
 //! The grid stores it twice. The released field `own` has plain scenarios, which code outside this crate can change.
-//! The private `own_as_specs` adds what a scenario cannot hold, such as a pinned key.
+//! The private `stored_user_specs` adds what a scenario cannot hold, such as a pinned key.
 
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
@@ -26,8 +26,8 @@ impl Grid {
     pub(super) fn user_specs(&self) -> UserSpecs {
         let [opened, latest] = &self.own;
         UserSpecs {
-            opened: self.own_as_specs.opened.edited(|parts| parts.base_scenario = opened.clone()),
-            latest: self.own_as_specs.latest.edited(|parts| parts.base_scenario = latest.clone()),
+            opened: self.stored_user_specs.opened.edited(|parts| parts.base_scenario = opened.clone()),
+            latest: self.stored_user_specs.latest.edited(|parts| parts.base_scenario = latest.clone()),
         }
     }
 
@@ -40,6 +40,6 @@ impl Grid {
     pub(crate) fn set_scenario_from_file(&mut self, reloaded: RunSpec) {
         let [opened, _latest] = &mut self.own;
         *opened = reloaded.base_scenario().clone();
-        self.own_as_specs.opened = reloaded;
+        self.stored_user_specs.opened = reloaded;
     }
 }

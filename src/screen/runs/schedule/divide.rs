@@ -6,6 +6,14 @@
 //! ```
 //!
 //! Each hold or movement is a [`Segment`], and the [`Pace`] says how long it plays.
+//!
+//! A lesson page can also have a *stop*, at which it waits for the speaker. If it stops at an event, and a request with
+//! a key arrives next, playback holds just before that arrival. The audience can then compare the key with the last:
+//!
+//! ```text
+//! 00:31 retry sent                                      00:33 retry arrives
+//! stop, hold ------- movement ------> hold - movement -> hold
+//! ```
 
 use std::time::Duration;
 
@@ -23,8 +31,7 @@ use crate::runs::pace::{Pace, Picture};
 /// Playback is scaled so that one latency always plays for the same time. On a very fast network, even a gap of 10 ms
 /// would then seem long, and be fast-forwarded. So any lower latency counts as this much.
 const LATENCY_MIN: SimDuration = SimDuration::ms(100);
-/// A *stop* is the point at which a lesson page waits for the speaker. It plays for a moment, so that playback does not
-/// count as finished while it waits at the very end.
+/// A stop plays for a moment, so that playback does not count as finished while it waits at the very end.
 const STOP_LENGTH: Duration = Duration::from_millis(1);
 
 /// The segments that play a range of simulated time, in order and without gaps.
@@ -52,10 +59,8 @@ pub(super) fn divide_range(runs: &[&Trace], pace: &Pace, range: PlaybackRange) -
         }
 
         let mut movements = movements(instant, next, pace, latency);
-        // If a request with a key leaves at the stop, playback pauses just before the request arrives. The audience can
-        // then compare its key with the earlier one. Anything that happens at the stop counts as that departure.
-        let keyed_request_leaves = instant.has_event_or_step && next.keyed_request_arrives;
-        if is_stop && keyed_request_leaves {
+        let is_stop_at_event = is_stop && instant.has_event_or_step;
+        if is_stop_at_event && next.keyed_request_arrives {
             hold_before_arrival(&mut movements, pace.key_comparison_hold);
         }
         segments.extend(movements);

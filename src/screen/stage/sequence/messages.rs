@@ -43,6 +43,7 @@ pub(super) fn is_lost(trace: &Trace, message: &Message) -> bool {
     !is_refused
 }
 
+// Colours
 impl Stage<'_> {
     /// The colour of a message's arrow. An ordinary request or response turns grey once it is in the past.
     pub(super) fn message_role(&self, message: &Message) -> StyleRole {
@@ -74,19 +75,15 @@ impl Stage<'_> {
         }
     }
 
-    pub(super) fn key_of(&self, request: MessageId) -> Option<Key> {
-        match self.scene.trace.message(request).payload {
-            Payload::Request { key, .. } => key,
-            _ => None,
-        }
-    }
-
     /// Whether a message has arrived after the agent stopped waiting for it.
     pub(super) fn is_unread(&self, message: &Message) -> bool {
         let has_arrived = message.arrives_at().is_some_and(|at| at <= self.scene.revealed_until());
         has_arrived && !message.is_outbound() && self.diagram.unread_messages.contains(&message.id)
     }
+}
 
+// Labels
+impl Stage<'_> {
     /// The label of a message in one row. `row_names_agent` is true if the Agent column already shows, in this row,
     /// which agent the message belongs to.
     pub(super) fn message_label(
@@ -100,9 +97,9 @@ impl Stage<'_> {
         let role = if is_selected { StyleRole::Cursor } else { role };
         let label = self.agent_name_on_arrow(message, row_names_agent);
 
-        // The name and the key's short form: `req 2  25D8`
+        // A key normally goes beside the name, if the In flight column is wide enough for both: `req 2  25D8`
         if let Payload::Request { key: Some(key), .. } = message.payload
-            && self.arrow_has_place_for_key(message)
+            && self.key_fits_on_arrow(message)
         {
             return self.keyed_label(label, message, key, role);
         }
@@ -111,6 +108,7 @@ impl Stage<'_> {
             return self.with_key_chip(label, FieldRank::Required, key);
         }
 
+        // Any other arrow has only its name: `req 2`, or `charged: ch_1`
         let words = if self.is_unread(message) && !matches!(arrow, Arrow::Departure(_)) {
             ["response unread", "unread"].map(str::to_owned).into()
         } else {
@@ -118,10 +116,11 @@ impl Stage<'_> {
         };
         let label = label.with_required(role, words);
 
+        // If a key would fit, a request without one says so in its place: `req 1 no key`
         let is_keyless = matches!(message.payload, Payload::Request { key: None, copy_of: None, .. });
         // A slow request has already said `no key` in the row where it left.
         let is_first_row = !matches!(arrow, Arrow::Landing(_));
-        if is_keyless && is_first_row && self.scene.mentions_keys && self.arrow_has_place_for_key(message) {
+        if is_keyless && is_first_row && self.scene.mentions_keys && self.key_fits_on_arrow(message) {
             let remark_role = if role == StyleRole::Dim { StyleRole::Dim } else { StyleRole::Text };
             label.with_optional(FieldRank::High, remark_role, ["no key"])
         } else {
@@ -160,6 +159,13 @@ impl Stage<'_> {
         }
 
         if self.diagram.has_pinned_attempts() { key } else { None }
+    }
+
+    pub(super) fn key_of(&self, request: MessageId) -> Option<Key> {
+        match self.scene.trace.message(request).payload {
+            Payload::Request { key, .. } => key,
+            _ => None,
+        }
     }
 
     /// The forms of a message's name, longest first, such as `charged: ch_1`, `charged` and `ch_1`.

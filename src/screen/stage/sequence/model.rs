@@ -53,7 +53,7 @@ impl Stage<'_> {
         let shows_whole_call = self.scripted_text(agent, call).is_some_and(|text| tool_if_whole_call(text).is_some());
         if shows_whole_call {
             &["writes the call", "writes"]
-        } else if self.differs_from_original(agent, call) {
+        } else if self.model_changed_wording(agent, call) {
             // A second agent on the same operation can start with other words.
             &["writes it in other words", "rewords"]
         } else {
@@ -62,7 +62,7 @@ impl Stage<'_> {
     }
 
     fn retry_verbs(&self, agent: AgentId, call: ModelCall) -> &'static [&'static str] {
-        if !self.differs_from_original(agent, call) {
+        if !self.model_changed_wording(agent, call) {
             &["retries"]
         } else if self.is_wording_free_text(agent, call) {
             &["retries in other words", "rewords"]
@@ -76,7 +76,7 @@ impl Stage<'_> {
     /// If a value must be shortened, it keeps the part that differs from its *contrasting value*, which is the same
     /// argument in the other call. For example, "March invoice" and "Bill for March" contrast with each other.
     pub(super) fn wording_label(&self, agent: AgentId, call: ModelCall) -> Label {
-        let is_changed = self.differs_from_original(agent, call);
+        let is_changed = self.model_changed_wording(agent, call);
         let role = wording_role(is_changed);
         if let Some(text) = self.scripted_text(agent, call) {
             // The lesson's own text: `pay(acme)` or `memo: "May"`

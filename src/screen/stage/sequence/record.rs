@@ -59,7 +59,7 @@ impl Stage<'_> {
     fn is_replaced_by_record(&self, agent: AgentId, at: Time, call: ModelCall) -> bool {
         let next_attempt = self.next_drawn_attempt(agent, at);
         let resends_record = matches!(next_attempt, Some(AttemptText::SendsBoxedRecord { is_new: false, .. }));
-        resends_record && self.differs_from_original(agent, call)
+        resends_record && self.model_changed_wording(agent, call)
     }
 
     /// The agent's first attempt at or after `from`. `None` if playback has not reached such an attempt.

@@ -49,15 +49,14 @@ fn effect_despite_equal_arguments(changed: RunFacts<'_>, second_agent: AgentId) 
         return because_of_id("the harness sends it");
     }
 
-    // A hashed key ignores the operation ID. So the ID is the cause if a hashed key would lose the second effect.
+    // To learn whether the operation ID mattered, simulate the run again with a hashed key, which ignores it.
     if changed.has_pinned_key() && changed.hash_would_suppress_effect_of(second_agent) {
-        // A hashed key also has no record, which can change what the harness sends. So the two runs can differ even
-        // if the service stores no keys, and the sentence must then not credit the key.
-        return if changed.trace.scenario().contract.stores_keys() {
-            because_of_id(&format!("it gets its own key and its own {noun}"))
-        } else {
-            because_of_id("the harness sends it")
-        };
+        if changed.trace.scenario().contract.stores_keys() {
+            return because_of_id(&format!("it gets its own key and its own {noun}"));
+        }
+        // This service ignores keys, so the difference lies in the harness. For example, a hashed key has no record to
+        // block the first operation's retry. If it succeeds, a cache of successes can skip the second operation.
+        return because_of_id("the harness sends it");
     }
 
     if changed.has_duplicate() {

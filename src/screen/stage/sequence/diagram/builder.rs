@@ -12,8 +12,8 @@
 //! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. The stage puts
 //! more space above the start of an exchange than above other rows.
 //!
-//! This file adds the events and the changes. [`harness_steps`] adds the steps, and [`attempts`] adds each attempt
-//! together with the model's call.
+//! This file hands the entries to [`rows`] one by one, and `rows` decides whether an arrival or a charge joins the last
+//! row. [`harness_steps`] adds the steps, and [`attempts`] adds each attempt together with the model's call.
 
 mod attempts;
 mod calls;
@@ -67,24 +67,8 @@ impl<'a> DiagramBuilder<'a> {
             service_changes: service_changes(trace, start, end),
             unread_messages: BTreeSet::new(),
         };
-        let totals_before_start = if range.start > 0 { Some(builder.resume(start)) } else { None };
-
-        // The period and the range begin with the same event. The range can end sooner, between two events at `end`.
-        let indexed_events = range.clone().zip(trace.during(start, end));
-        for (index, event) in indexed_events {
-            // First add everything from the other sources that precedes the event.
-            builder.add_steps_before_event(index, end);
-            builder.add_attempts_started_before(event.at);
-            builder.add_service_changes_until(event.at);
-            builder.add_event(event);
-        }
-
-        // Steps, attempts and changes may remain after the last event. Those attempts have no request.
-        builder.add_steps_before_event(range.end, end);
-        for attempt in std::mem::take(&mut builder.attempts_without_row) {
-            builder.add_attempt(attempt, None);
-        }
-        builder.add_service_changes_until(end);
+        let totals_before_start = if range.start > 0 { Some(builder.start_midway(start)) } else { None };
+        builder.add_in_time_order(range, start, end);
 
         Diagram {
             starts_midway: totals_before_start.is_some(),
@@ -96,35 +80,32 @@ impl<'a> DiagramBuilder<'a> {
         .without_panes(input.hidden_panes)
     }
 
-    /// For a diagram that starts midway through a long run: takes over the messages in flight and each agent's activity
-    /// from just before `start`. Returns the counts of the attempts and effects until then.
-    fn resume(&mut self, start: Time) -> RunningTotals {
-        /// Stands in for the start of a backoff or a crash that precedes the diagram.
-        const BEFORE_FIRST_ROW: Time = Time::ZERO;
+    /// Merges the events in `range` with the steps and changes from `start` to `end`.
+    fn add_in_time_order(&mut self, range: Range<usize>, start: Time, end: Time) {
+        // The range may leave out some of the events at `end`.
+        let events = self.trace.during(start, end).iter().take(range.len());
+        for (offset, event) in events.enumerate() {
+            self.add_steps_before_event(range.start + offset, end);
+            self.add_rows_due_by(event.at);
+            self.add_event(event);
+        }
 
-        let before = Snapshot::at(self.trace, start.back(SimDuration::ms(1)));
-        for in_flight in &before.wire {
-            self.rows.open_lane_from_above(&in_flight.message);
+        // Steps, attempts and changes may remain after the last event. Those attempts have no request in the range.
+        self.add_steps_before_event(range.end, end);
+        for attempt in std::mem::take(&mut self.attempts_without_row) {
+            self.add_attempt(attempt, None);
         }
-        for agent in self.trace.agents() {
-            let attempt = before.last_attempt_of(agent);
-            if let Some(attempt) = attempt {
-                self.call_states[agent.index()] = CallState::after_attempt(attempt.number, attempt.args);
-            }
-            let activity = match (before.doing_of(agent), attempt) {
-                (snapshot::Activity::Attempting(_), Some(attempt)) => {
-                    AgentActivity::Waiting { since: attempt.started_at }
-                }
-                (snapshot::Activity::LookingUp(id), _) => {
-                    AgentActivity::Waiting { since: self.trace.message(id).sent_at }
-                }
-                (snapshot::Activity::Pausing { .. }, _) => AgentActivity::BackingOff { since: BEFORE_FIRST_ROW },
-                (snapshot::Activity::Down { .. }, _) => AgentActivity::Down { since: BEFORE_FIRST_ROW },
-                _ => AgentActivity::Idle,
-            };
-            self.rows.set_activity(agent, activity);
+        self.add_service_changes_until(end);
+    }
+
+    /// Adds the waiting attempts and changes that belong above an event or a step at `now`.
+    fn add_rows_due_by(&mut self, now: Time) {
+        // A request leaves as its attempt starts. So once time has moved on, the attempt need not wait for it.
+        while self.attempts_without_row.first().is_some_and(|attempt| attempt.at < now) {
+            let attempt = self.attempts_without_row.remove(0);
+            self.add_attempt(attempt, None);
         }
-        RunningTotals { attempts: before.attempts().len(), effects: before.charged() }
+        self.add_service_changes_until(now);
     }
 
     /// Adds the expiries and outages up to and including `until`, so that they precede an event at the same instant.
@@ -217,14 +198,6 @@ impl<'a> DiagramBuilder<'a> {
         Some(self.attempts_without_row.remove(index?))
     }
 
-    /// Adds the attempts that still have no row although time has moved on. Their requests are not in the trace.
-    fn add_attempts_started_before(&mut self, now: Time) {
-        while self.attempts_without_row.first().is_some_and(|attempt| attempt.at < now) {
-            let attempt = self.attempts_without_row.remove(0);
-            self.add_attempt(attempt, None);
-        }
-    }
-
     fn add_arrival(&mut self, at: Time, id: MessageId) {
         let message = self.trace.message(id);
         if message.is_outbound() {
@@ -280,6 +253,37 @@ impl<'a> DiagramBuilder<'a> {
         if has_second_line {
             self.rows.add_second_ledger_line();
         }
+    }
+
+    /// For a diagram that starts midway through a long run: takes over the messages in flight and each agent's activity
+    /// from just before `start`. Returns the counts of the attempts and effects until then.
+    fn start_midway(&mut self, start: Time) -> RunningTotals {
+        /// Stands in for the start of a backoff or a crash that precedes the diagram.
+        const BEFORE_FIRST_ROW: Time = Time::ZERO;
+
+        let before = Snapshot::at(self.trace, start.back(SimDuration::ms(1)));
+        for in_flight in &before.wire {
+            self.rows.open_lane_from_above(&in_flight.message);
+        }
+        for agent in self.trace.agents() {
+            let attempt = before.last_attempt_of(agent);
+            if let Some(attempt) = attempt {
+                self.call_states[agent.index()] = CallState::after_attempt(attempt.number, attempt.args);
+            }
+            let activity = match (before.doing_of(agent), attempt) {
+                (snapshot::Activity::Attempting(_), Some(attempt)) => {
+                    AgentActivity::Waiting { since: attempt.started_at }
+                }
+                (snapshot::Activity::LookingUp(id), _) => {
+                    AgentActivity::Waiting { since: self.trace.message(id).sent_at }
+                }
+                (snapshot::Activity::Pausing { .. }, _) => AgentActivity::BackingOff { since: BEFORE_FIRST_ROW },
+                (snapshot::Activity::Down { .. }, _) => AgentActivity::Down { since: BEFORE_FIRST_ROW },
+                _ => AgentActivity::Idle,
+            };
+            self.rows.set_activity(agent, activity);
+        }
+        RunningTotals { attempts: before.attempts().len(), effects: before.charged() }
     }
 }
 

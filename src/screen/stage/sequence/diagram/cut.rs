@@ -13,8 +13,7 @@
 //! *pending*. Here that is the ledger's entry in row 1, and all of row 2.
 //!
 //! The stage shows everything whose time the clock has reached. To hide the pending parts while the clock says 00:31,
-//! the cut postpones them to 00:31.001. An arrow has no time of its own. If it is pending, `Scene::shows_departure`
-//! hides it.
+//! the cut postpones them to 00:31.001. An arrow has no time to postpone, and `Scene::shows_departure` hides it.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::EventKind;
@@ -52,11 +51,15 @@ impl Diagram {
         for index in 0..self.rows.len() {
             let pending = self.pending_parts(scene, &self.rows[index], events_before_stop);
             let row = &mut self.rows[index];
+
+            // The row's time decides how far down the clock has come.
             if is_below_stop || pending.cover_whole_row(row) {
                 // A row can span some time: its request leaves at `at`, and arrives at `until`.
                 postpone_if_now(&mut row.at, now);
                 postpone_if_now(&mut row.until, now);
             }
+
+            // An entry is drawn from its own time on, even if its row is postponed.
             if let Some(cell) = &mut row.agent_cell
                 && (is_below_stop || pending.agent_entry)
             {
@@ -98,6 +101,8 @@ fn is_agent_entry_pending(scene: &Scene<'_>, cell: Cell<AgentEntry>, events_befo
     // A *step* is a decision of the harness or a person, such as blocking a repeat. The trace lists steps apart from
     // its events, and each step says how many events came before it.
     if let AgentEntry::HarnessWithholds(step) | AgentEntry::PersonDecides { step, .. } = cell.entry {
+        // The stop comes directly after the last event that is shown. So with equal counts, the order is: that event,
+        // the stop, and then the step.
         return step.events_before as usize >= events_before_stop;
     }
 

@@ -3,15 +3,21 @@
 //! On a stage of 24 rows, a run with these four events gets:
 //!
 //! ```text
-//!             1 row of margin
-//! attempt 1
-//!             14 rows for a wait of 30 s, at a scale of 2 s a row
-//! timed out
-//!             2 blank rows before an exchange
-//! attempt 2
-//!             1 blank row before an event
-//! completed
+//! rows
+//!  1   margin
+//!  1   00:00 attempt 1
+//! 14   a wait, at a scale of 2 s a row: 00:02, 00:04, … 00:28
+//!  1   00:30 timed out
+//!  2   gap before an exchange
+//!  1   attempt 2
+//!  1   gap before an event
+//!  1   completed
+//!  1   margin
+//!  1   unused
 //! ```
+//!
+//! A scale is a round duration, such as 1, 2, 3 or 5 s a row. So waits grow in jumps, and usually leave some rows over.
+//! At 1 s a row, this wait would need 29 rows.
 
 mod scale;
 
@@ -64,7 +70,7 @@ impl Spacing {
             spacing.widen_if_fits(Self { before_event: 1, before_exchange: 2, ..spacing }, fits);
         }
 
-        // 3. As many rows for the waits as fit, and then the margins.
+        // 3. The finest scale that fits, and then margins from the rows that it leaves over.
         spacing.stretch_waits(longest_wait, height, fits);
         spacing.widen_if_fits(Self { margin: 1, ..spacing }, fits);
 

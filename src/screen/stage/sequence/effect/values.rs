@@ -3,14 +3,6 @@
 //! Two values identify an effect, so they are the last to be dropped from a narrow column. One is its *amount*, here
 //! `$49.00`. The other is its *main value*, which is the most important of the remaining values, here `acme`. An effect
 //! may lack either.
-//!
-//! As the column narrows, a long main value goes through three stages:
-//!
-//! | The main value is | Example | Its text is |
-//! |---|---|---|
-//! | Whole | `Your parcel arrives today` | The longest of its *forms*, which are prepared alternative texts |
-//! | Abbreviated | `Your parcel…` | A shorter form |
-//! | A *stub* | `Your…` | Cut to the free width, because not even the shortest form fits |
 
 use retryscope_core::internal::DisplayedArgument;
 use retryscope_core::model::Effect;
@@ -40,6 +32,16 @@ pub(super) struct EffectValue {
     pub(super) forms: Vec<String>,
 }
 
+/// How much of the main value is shown as the column narrows.
+enum MainValueLength {
+    /// `Your parcel arrives today`, even if that leaves no room for less important values.
+    Whole,
+    /// `Your parcel…`, or another of the value's prepared forms.
+    Abbreviated,
+    /// `Your…`, cut to the free width because not even the shortest form fits.
+    Stub,
+}
+
 impl EffectValues {
     pub(super) fn new(appearance: Appearance, effect: &Effect, args: &Args) -> Self {
         let mut arguments = DisplayedArgument::all_for(effect, args);
@@ -59,22 +61,32 @@ impl EffectValues {
 
     /// The values that fit in `columns`, with spaces between them.
     ///
-    /// An effect and its duplicate should list the same arguments, even if a retry has changed their lengths. So the
-    /// operation's `first_call` chooses both the arguments and the stage of the main value.
+    /// An effect and its duplicate should list the same arguments, even if a retry has changed their lengths. So a
+    /// value is left out if the operation's `first_call` has no room for it.
     pub(super) fn text_laid_out_like(mut self, mut first_call: Self, columns: u16) -> String {
-        if first_call.fits_with_whole_main_value(columns) && self.fits_with_whole_main_value(columns) {
-            // Prefer `Your parcel arrives today` alone to `Your parcel…` with another value beside it.
-            first_call.keep_main_value_whole();
-            self.keep_main_value_whole();
-            self.drop_values_omitted_by(&first_call, columns);
-        } else if first_call.fits_with_abbreviated_main_value(columns) {
-            // If only the retry's main value is too long, it gets no stub. In 8 columns, a first call reads `acme $49`,
-            // and a retry for the customer `initech` reads `$49.00`.
-            self.drop_values_omitted_by(&first_call, columns);
-        } else {
-            self.reduce_to_stub_and_amount(columns);
+        match self.main_value_length(&first_call, columns) {
+            MainValueLength::Whole => {
+                first_call.keep_main_value_whole();
+                self.keep_main_value_whole();
+                self.drop_values_omitted_by(&first_call, columns);
+            }
+            MainValueLength::Abbreviated => self.drop_values_omitted_by(&first_call, columns),
+            MainValueLength::Stub => self.reduce_to_stub_and_amount(columns),
         }
         self.label().fit_to_width(columns).into_line().to_string()
+    }
+
+    /// The main value stays whole only if it fits in both calls. It becomes a stub only if the first call needs one.
+    fn main_value_length(&self, first_call: &Self, columns: u16) -> MainValueLength {
+        if first_call.fits_with_whole_main_value(columns) && self.fits_with_whole_main_value(columns) {
+            MainValueLength::Whole
+        } else if first_call.fits_with_abbreviated_main_value(columns) {
+            // If the retry's main value is still too long, it is dropped. In 8 columns, a first call reads `acme $49`,
+            // and a retry for the customer `initech` reads `$49.00`.
+            MainValueLength::Abbreviated
+        } else {
+            MainValueLength::Stub
+        }
     }
 
     /// If the first call's description does not fit in `columns`, a duplicate omits its description too, however short.

@@ -26,12 +26,12 @@ const SHORT_NAME_AND_KEY_WIDTH: u16 = 19;
 impl Stage<'_> {
     /// Whether the key of the request in `row` goes on its arrow, instead of in the Agent column.
     pub(in crate::stage::sequence) fn arrow_shows_key(&self, row: &Row) -> bool {
-        self.diagram.message_in(row).is_some_and(|id| self.arrow_has_place_for_key(self.scene.trace.message(id)))
+        self.diagram.message_in(row).is_some_and(|id| self.key_fits_on_arrow(self.scene.trace.message(id)))
     }
 
     /// Whether a request's arrow has a place for the key beside the request's name. A request without a key can say
     /// `no key` in that place.
-    pub(in crate::stage::sequence) fn arrow_has_place_for_key(&self, message: &Message) -> bool {
+    pub(in crate::stage::sequence) fn key_fits_on_arrow(&self, message: &Message) -> bool {
         let trace = self.scene.trace;
         if !matches!(message.payload, Payload::Request { .. }) || !self.shows(Pane::Wire) {
             return false;

@@ -31,7 +31,7 @@ impl Stage<'_> {
         let columns_before_wording = label.required_columns() + " ".len();
         let wording: Option<String> = self.longest_fitting_wording(agent, call, columns_before_wording);
 
-        let is_changed = self.differs_from_original(agent, call);
+        let is_changed = self.model_changed_wording(agent, call);
         let verbs: &[&str] = if is_changed { &REWORDING_VERBS } else { &["writes"] };
         let label = label.with_optional(FieldRank::Medium, StyleRole::Text, verbs.iter().copied());
 

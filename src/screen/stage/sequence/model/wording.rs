@@ -38,8 +38,8 @@ impl Stage<'_> {
         }
     }
 
-    /// Whether a call differs from the first one for its operation.
-    pub(in crate::stage::sequence) fn differs_from_original(&self, agent: AgentId, call: ModelCall) -> bool {
+    /// Whether the model's call differs from the first one for its operation, whatever the harness then sends.
+    pub(in crate::stage::sequence) fn model_changed_wording(&self, agent: AgentId, call: ModelCall) -> bool {
         let trace = self.scene.trace;
         match self.scripted_text(agent, call) {
             Some(text) => *text != self.script(agent)[0],

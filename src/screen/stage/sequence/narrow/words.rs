@@ -14,8 +14,8 @@ use std::cmp::Reverse;
 
 use retryscope_core::internal::names::{self, SERVER_ERROR};
 use retryscope_core::internal::steps;
-use retryscope_core::model::AgentId;
 use retryscope_core::model::text::width;
+use retryscope_core::model::{AgentId, Time};
 use retryscope_core::trace::event::any_event;
 use retryscope_core::trace::{EventKind, Key, Message, Payload, Report, Response};
 
@@ -60,18 +60,8 @@ impl Stage<'_> {
         }
 
         Some(match (row.agent_entry(), message) {
-            // The model writes a call. Its *wording* is the argument that can change between attempts. That is usually
-            // free text such as a description, but can be a value such as the amount.
-            (Some(AgentEntry::CallHeading { call, .. }), _) => {
-                let (glyph, forms) = if !self.differs_from_original(agent, call) {
-                    (Glyph::ACTION, ["model retries", "retries"])
-                } else if self.is_wording_free_text(agent, call) {
-                    (Glyph::Differs, ["model rewords", "rewords"])
-                } else {
-                    (Glyph::Differs, ["model changes it", "changes"])
-                };
-                self.side_with(label, glyph, StyleRole::Title, &forms)
-            }
+            // The model writes a call: `model rewords`.
+            (Some(AgentEntry::CallHeading { call, .. }), _) => self.model_call_side(label, agent, call),
             // The row below the call: `sends new words`.
             (Some(AgentEntry::SentArguments(sent)), _) => self.sent_arguments_side(label, agent, sent),
             // The harness holds a call back: `BLOCKS the repeat`.
@@ -91,15 +81,7 @@ impl Stage<'_> {
             // The agent reads a response: `not found`.
             (Some(AgentEntry::Received(_)), Some(received)) => self.response_side(label, received),
             // Something else happens to the agent: `timed out`.
-            (Some(AgentEntry::Event(event)), _) => {
-                // An agent may start its whole turn again because a later step failed. The trace records that as a
-                // crash and a restart, but the word `crashes` would mislead.
-                let is_repeated_turn = matches!(event, any_event!(HarnessCrashed | HarnessResumed))
-                    && steps::repeats_turn(self.scene.trace, agent, row.at);
-                let (glyph, role, forms) =
-                    if is_repeated_turn { repeated_turn_words(event) } else { event_words(event)? };
-                self.side_with(label, glyph, role, forms)
-            }
+            (Some(AgentEntry::Event(event)), _) => self.event_side(label, agent, event, row.at)?,
             // A response arrives after the agent has stopped waiting.
             (None, Some(response)) if self.is_unread(response) => {
                 self.side_with(label, Glyph::UNREAD, StyleRole::Dim, &["response unread", "unread"])
@@ -117,13 +99,28 @@ impl Stage<'_> {
         }
     }
 
-    /// Says which arguments a retry sends: `sends new words`, or `resends old words` for those of the first attempt.
+    /// Says what the model wrote. A call's *wording* is the argument that can change between attempts. That is usually
+    /// free text such as a description, but can be a value such as the amount.
+    fn model_call_side(&self, label: Label, agent: AgentId, call: ModelCall) -> AgentSide {
+        let (glyph, forms) = if !self.model_changed_wording(agent, call) {
+            (Glyph::ACTION, ["model retries", "retries"])
+        } else if self.is_wording_free_text(agent, call) {
+            (Glyph::Differs, ["model rewords", "rewords"])
+        } else {
+            (Glyph::Differs, ["model changes it", "changes"])
+        };
+        self.side_with(label, glyph, StyleRole::Title, &forms)
+    }
+
+    /// Says what the harness sent, which is in `sent.args`: `sends new words`. With a pinned key, the text is
+    /// `resends old words`, even if the model has reworded them.
     fn sent_arguments_side(&self, label: Label, agent: AgentId, sent: ModelCall) -> AgentSide {
         let trace = self.scene.trace;
-        let is_new = *trace.args(sent.args) != trace.task_of(agent).args;
-        let role = if is_new { StyleRole::Title } else { StyleRole::RECORD };
-        let (verb, old_or_new) = if is_new { ("sends", "new") } else { ("resends", "old") };
-        let quoted_call = if is_new { sent } else { ModelCall { attempt: 1, ..sent } };
+        let sends_new_args = *trace.args(sent.args) != trace.task_of(agent).args;
+        let role = if sends_new_args { StyleRole::Title } else { StyleRole::RECORD };
+        let (verb, old_or_new) = if sends_new_args { ("sends", "new") } else { ("resends", "old") };
+        // A lesson page can supply its own quote for each attempt. The old words are then those of attempt 1.
+        let quoted_call = if sends_new_args { sent } else { ModelCall { attempt: 1, ..sent } };
 
         // Free text can be quoted, as in `resends "March invoice"`, or called "words". An amount is only called "args".
         let mut forms = Vec::new();
@@ -188,6 +185,15 @@ impl Stage<'_> {
         };
         let label = label.with_required(role, names::of_message_content(message.payload).forms());
         AgentSide { symbol: self.scene.appearance.arrowhead(LEFT), role, label }
+    }
+
+    fn event_side(&self, label: Label, agent: AgentId, event: EventKind, at: Time) -> Option<AgentSide> {
+        // An agent may start its whole turn again because a later step failed. The trace records that as a crash and a
+        // restart, but the word `crashes` would mislead.
+        let is_repeated_turn = matches!(event, any_event!(HarnessCrashed | HarnessResumed))
+            && steps::repeats_turn(self.scene.trace, agent, at);
+        let (glyph, role, forms) = if is_repeated_turn { repeated_turn_words(event) } else { event_words(event)? };
+        Some(self.side_with(label, glyph, role, forms))
     }
 
     pub(super) fn ledger_side_label(&self, row: &Row) -> Option<Label> {

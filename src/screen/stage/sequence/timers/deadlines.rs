@@ -31,55 +31,56 @@ struct ProjectedWait {
 }
 
 impl Stage<'_> {
-    /// Draws `◷ timeout` for each pending attempt, earliest first. The rows above `top_row` are already in use.
-    pub(super) fn draw_deadlines(&self, frame: &mut Frame<'_>, top_row: usize) {
+    /// Draws `◷ timeout` for each pending attempt, earliest first. The rows above `top_index` are already in use.
+    pub(super) fn draw_deadlines(&self, frame: &mut Frame<'_>, top_index: usize) {
         let agents = self.scene.trace.agents();
         let mut attempts: Vec<_> = agents.filter_map(|agent| Some((agent, self.pending_attempt(agent)?))).collect();
         attempts.sort_by_key(|(_, attempt)| attempt.deadline);
 
-        let mut first_free_row = top_row;
-        let mut deadline_rows = Vec::new();
+        let mut first_free_index = top_index;
+        let mut deadline_indices = Vec::new();
         for (agent, attempt) in attempts {
             // The deadline goes below its wait. If that is out of view, it moves up, but never onto a row in use.
             let wait = self.project_wait_until(attempt.deadline);
-            let row_below_wait = wait.first_index + wait.rows.len();
-            let last_in_view = self.row_indices_in_view().end - 1;
-            let deadline_row = row_below_wait.min(last_in_view).max(first_free_row);
+            let below_wait_index = wait.first_index + wait.rows.len();
+            let last_visible_index = self.row_indices_in_view().end - 1;
+            let deadline_index = below_wait_index.min(last_visible_index).max(first_free_index);
 
-            for index in first_free_row..=deadline_row {
+            for index in first_free_index..=deadline_index {
                 self.draw_dashed_axis_cell(frame, index);
             }
-            self.draw_future_times(frame, &wait, first_free_row..deadline_row);
-            self.draw_time(frame, deadline_row, attempt.deadline, self.scene.appearance.line_style(WAIT_ROLE));
+            self.draw_future_times(frame, &wait, first_free_index..deadline_index);
+            self.draw_time(frame, deadline_index, attempt.deadline, self.scene.appearance.line_style(WAIT_ROLE));
 
             // The bar skips the rows in which another agent's `◷ timeout` is already written.
-            for index in (top_row..deadline_row).filter(|index| !deadline_rows.contains(index)) {
+            for index in (top_index..deadline_index).filter(|index| !deadline_indices.contains(index)) {
                 self.draw_bar_cell(frame, index, agent, Stroke::Dashed);
             }
 
             let label = self
                 .label_with_agent_name(agent)
                 .with_required(WAIT_ROLE, self.forms_with_glyph(Glyph::TimedOut, ["timeout"]));
-            let line = self.row_area(self.columns.agent_text(), deadline_row);
+            let line = self.row_area(self.columns.agent_text(), deadline_index);
             write_line(frame, line, &label.fit_to_width(line.width).into_line());
-            deadline_rows.push(deadline_row);
-            first_free_row = deadline_row + 1;
+            deadline_indices.push(deadline_index);
+            first_free_index = deadline_index + 1;
         }
     }
 
     fn project_wait_until(&self, deadline: Time) -> ProjectedWait {
-        let clock_row = &self.diagram.rows[self.present_row];
-        let started_at = match clock_row.wait() {
-            // The clock is in a row that only shows time passing, as in the picture.
-            Some(wait) => wait.from,
-            // The clock is still in the row of the latest event. The wait starts when that event ends.
-            None => clock_row.until,
+        let clock_index = self.present_row;
+        let clock_row = &self.diagram.rows[clock_index];
+        let (started_at, first_index) = match clock_row.wait() {
+            // The clock is in a wait, which may have begun further up. In the picture, it begins in the clock's row.
+            Some(wait) => {
+                let is_in_same_wait = |row: &&Row| row.wait().is_some_and(|other| other.from == wait.from);
+                let rows_above_clock =
+                    self.diagram.rows[..clock_index].iter().rev().take_while(is_in_same_wait).count();
+                (wait.from, clock_index - rows_above_clock)
+            }
+            // The clock is still in the row of the latest event. The wait starts in the next row, when that event ends.
+            None => (clock_row.until, clock_index + 1),
         };
-
-        // Walk up from the clock to the top of this wait.
-        let rows_upwards = self.diagram.rows[..=self.present_row].iter().rev();
-        let rows_waited = rows_upwards.take_while(|row| row.wait().is_some_and(|wait| wait.from == started_at)).count();
-        let first_index = self.present_row + 1 - rows_waited;
 
         // A distant deadline could need far more rows than the screen has, so stop after one screenful.
         let rows = self
@@ -92,12 +93,12 @@ impl Stage<'_> {
         ProjectedWait { first_index, rows }
     }
 
-    /// Labels the axis in `free_rows` with the round times that are still to come, such as 00:20.
-    fn draw_future_times(&self, frame: &mut Frame<'_>, wait: &ProjectedWait, free_rows: Range<usize>) {
+    /// Labels the axis in `free_indices` with the round times that are still to come, such as 00:20.
+    fn draw_future_times(&self, frame: &mut Frame<'_>, wait: &ProjectedWait, free_indices: Range<usize>) {
         let now = self.scene.snapshot.at;
         for (index, row) in (wait.first_index..).zip(&wait.rows) {
             let Some(Wait { axis_time: Some(time), .. }) = row.wait() else { continue };
-            if free_rows.contains(&index) && time > now {
+            if free_indices.contains(&index) && time > now {
                 self.draw_time(frame, index, time, self.scene.appearance.style(StyleRole::Dim));
             }
         }

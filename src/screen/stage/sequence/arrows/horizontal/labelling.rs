@@ -74,30 +74,11 @@ impl Stage<'_> {
     fn cells_around_label(&self, message: &Message, segment: &Segment, label_area: Rect) -> u16 {
         const VISIBLE_LINE: u16 = 2;
 
-        // `^` marks `label_area`, which never includes the row's first cell.
-        let end_cells = if message.is_outbound() && segment.from >= label_area.x {
-            // │    └─ copy ─▶│   The area includes blank cells, the tail and the head.
-            //   ^^^^^^^^^^^^^
-            (segment.from - label_area.x) + TAIL_WIDTH + HEAD_WIDTH
-        } else if message.is_outbound() {
-            // ├──── req 2 ──▶│   The area includes the head.
-            //   ^^^^^^^^^^^^^
-            HEAD_WIDTH
-        } else if is_connection_refusal(message) {
-            // │◀── refused ──│   The area includes the tail, which is the last `─`.
-            //   ^^^^^^^^^^^^^
-            TAIL_WIDTH
-        } else {
-            // │◀── charged ──┤   The area includes neither end.
-            //   ^^^^^^^^^^^^^
-            0
-        };
-
         // A lost message, a resend and a copy have long labels, which may cover the whole line.
         let has_long_label = is_lost(message) || names::is_resend_or_copy(self.scene.trace, message.id);
         let line_cells = if label_area.width >= VISIBLE_LINE_WIDTH_MIN && !has_long_label { VISIBLE_LINE } else { 0 };
 
-        end_cells + line_cells + LABEL_PADDING
+        cells_for_arrow_ends(message, segment, label_area) + line_cells + LABEL_PADDING
     }
 
     fn draw_with_label_inside(&self, frame: &mut Frame<'_>, label_area: Rect, segment: &Segment, label: LineBuilder) {
@@ -113,6 +94,30 @@ impl Stage<'_> {
         let x = between_ends.start + spare_cells / 2;
         let width = label_width.min(label_area.right().saturating_sub(x));
         write_line(frame, Rect { x, width, ..label_area }, &label.padded().into_line());
+    }
+}
+
+/// The cells of `label_area` that the ends of an arrow take. In the sketches, `^` marks that area. It includes neither
+/// the borders nor the row's first cell.
+const fn cells_for_arrow_ends(message: &Message, segment: &Segment, label_area: Rect) -> u16 {
+    let starts_inside_area = segment.from >= label_area.x;
+    if message.is_outbound() && starts_inside_area {
+        // │    └─ copy ─▶│   The network makes a copy on the way, so its tail `└` comes after some blank cells.
+        //   ^^^^^^^^^^^^^
+        let blank_cells = segment.from - label_area.x;
+        blank_cells + TAIL_WIDTH + HEAD_WIDTH
+    } else if message.is_outbound() {
+        // ├──── req 2 ──▶│   The tail is on the agent's border, so only the head counts.
+        //   ^^^^^^^^^^^^^
+        HEAD_WIDTH
+    } else if is_connection_refusal(message) {
+        // │◀── refused ──│   A refused connection never touches the service's border, so its tail is the last `─`.
+        //   ^^^^^^^^^^^^^
+        TAIL_WIDTH
+    } else {
+        // │◀── charged ──┤   The head is in the first cell, and the tail is on the service's border.
+        //   ^^^^^^^^^^^^^
+        0
     }
 }
 

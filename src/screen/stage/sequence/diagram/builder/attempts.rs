@@ -1,7 +1,7 @@
 //! Adds the row of an attempt, below any rows for the model's call that it sends.
 //!
-//! An attempt is usually one row, `attempt 2`. But if the call's words explain the run, the call is *quoted*, and the
-//! text of the attempt refers to that quote:
+//! An attempt is usually one row, `attempt 2`. But if the model changes its words, or a lesson page supplies
+//! them, the call is *quoted*, and the text of the attempt refers to that quote:
 //!
 //! ```text
 //! model retries in other words     the call
@@ -11,16 +11,46 @@
 //!
 //! A call and its attempt form one *exchange*: a group of rows with extra space above it.
 
-mod record;
-
-use record::record_matters;
+use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{HasSpec as _, PinOptions};
 use retryscope_core::model::{AgentId, ArgsId, Time};
-use retryscope_core::trace::{Event, EventKind, Key};
+use retryscope_core::trace::{Event, EventKind, Key, Trace};
 
 use super::DiagramBuilder;
 use super::calls::PendingCall;
 use crate::stage::sequence::diagram::{AgentActivity, AgentEntry, AttemptText, Cell, ModelCall, RecordRow};
+
+/// The rows above an attempt. `previous` holds the arguments of the model's previous call.
+#[derive(Clone, Copy)]
+enum CallLayout {
+    NoRows,
+    /// `model wants a charge`
+    WithoutWords,
+    /// `model retries in other words`, and below it `description: "Bill for March"`
+    FullQuote {
+        call: ModelCall,
+        previous: Option<ArgsId>,
+    },
+    /// `model rewords`, and below it `sends new words`
+    ShortQuote {
+        call: ModelCall,
+        previous: Option<ArgsId>,
+    },
+    /// A one-row quote, and a box if the pinned key's record is new. The last row here is the attempt's:
+    ///
+    /// ```text
+    /// The first call                    A retry
+    ///
+    /// model writes "March invoice"      model "Bill for March" ignored
+    /// ┏━ harness saves ━━ key 25D8 ┓    harness resends the saved call
+    /// ┃ acme  $49  "March invoice" ┃
+    /// ┗━ under invoice-7 ━━━━━━━━━━┛
+    /// harness then sends it
+    /// ```
+    WithRecord {
+        quote: Option<ModelCall>,
+    },
+}
 
 /// What the harness sends for a call.
 #[derive(Clone, Copy)]
@@ -53,7 +83,11 @@ impl DiagramBuilder<'_> {
         let text = match sent_args {
             Some(args) => {
                 let is_record_new = std::mem::take(&mut self.call_states[agent.index()].has_saved_record);
-                self.add_call(number, SentRequest { at, agent, key, args, is_record_new })
+                let request = SentRequest { at, agent, key, args, is_record_new };
+                let call = self.take_call_behind(request, number);
+                let layout = self.choose_call_layout(call, request);
+                self.add_call_rows(layout, request);
+                self.attempt_text(layout, request)
             }
             None => AttemptText::NumberOnly,
         };
@@ -74,41 +108,78 @@ impl DiagramBuilder<'_> {
         self.rows.set_activity(agent, AgentActivity::Waiting { since: at });
     }
 
-    /// Adds the rows of the call. Like the functions below, this returns the text for the attempt's own row.
-    fn add_call(&mut self, attempt: u32, request: SentRequest) -> AttemptText {
-        let agent = request.agent;
-        let has_pinned_key = self.trace.spec().key_source_of(agent).pin_options().is_some();
-        if !has_pinned_key {
-            // Such a harness does not always log the call. But it sends exactly what the model wrote.
-            self.call_states[agent.index()].receive_call_unless_pending(request.args);
+    /// Takes the model's call that led to a request. A call is *pending* from when it is written until it is laid out.
+    fn take_call_behind(&mut self, request: SentRequest, attempt: u32) -> PendingCall {
+        if self.pin_options(request.agent).is_none() {
+            // A harness without a pinned key does not always log the call. But it sends exactly what the model wrote.
+            self.call_states[request.agent.index()].receive_call_unless_pending(request.args);
         }
-        let pending = self.take_pending_call(agent, attempt);
+        self.take_pending_call(request.agent, attempt)
+    }
 
-        let has_record_box = has_pinned_key && self.input.options.draws_record_box;
-        let text = if self.input.is_side_by_side {
-            self.add_side_by_side_quote(pending, request)
-        } else {
-            match pending {
-                PendingCall::Quoted { call, .. } if has_record_box => return self.add_record_rows(Some(call), request),
-                PendingCall::None if has_record_box => return self.add_record_rows(None, request),
-                PendingCall::Quoted { call, previous } => self.add_usual_quote(call, previous, request),
-                PendingCall::Unquoted | PendingCall::None => self.add_unquoted_call(request),
-            }
-        };
+    fn choose_call_layout(&self, pending: PendingCall, request: SentRequest) -> CallLayout {
+        if self.input.is_side_by_side {
+            return self.side_by_side_layout(pending, request.agent);
+        }
 
-        // These rows do not show a pinned key's record. If it matters, the attempt says `harness saves and sends`, or
-        // `harness finds it, resends`.
-        if record_matters(self.trace, agent) {
-            AttemptText::MentionsRecord { is_new: request.is_record_new }
-        } else {
-            text
+        let draws_record = self.pin_options(request.agent).is_some() && self.input.options.draws_record_box;
+        match pending {
+            PendingCall::Quoted { call, .. } if draws_record => CallLayout::WithRecord { quote: Some(call) },
+            PendingCall::Quoted { call, previous } => CallLayout::FullQuote { call, previous },
+            // The call was laid out earlier, as when it had to wait for another attempt. Only the record is left.
+            PendingCall::None if draws_record => CallLayout::WithRecord { quote: None },
+            // There are no new words to show or to contrast with a record, as when the model repeats its last call.
+            PendingCall::Unquoted | PendingCall::None => self.unquoted_layout(request),
         }
     }
 
-    /// Adds what the model does, with its words below. `previous` holds the arguments of the model's previous call.
-    fn add_usual_quote(&mut self, call: ModelCall, previous: Option<ArgsId>, request: SentRequest) -> AttemptText {
-        self.rows.start_exchange(request.cell(AgentEntry::CallHeading { call, previous }));
+    /// Runs side by side have room to quote only a simulated model's retry or rewording.
+    fn side_by_side_layout(&self, pending: PendingCall, agent: AgentId) -> CallLayout {
+        let PendingCall::Quoted { call, previous } = pending else { return CallLayout::NoRows };
+        let is_simulated = self.trace.observed().is_none();
+        let is_retry_or_reworded = call.attempt > 1 || *self.trace.args(call.args) != self.trace.task_of(agent).args;
+        if is_simulated && is_retry_or_reworded {
+            CallLayout::ShortQuote { call, previous }
+        } else {
+            CallLayout::NoRows
+        }
+    }
 
+    /// A harness that sends only once blocks a repeat, which is drawn as `model asks again`. For that to make sense,
+    /// the first call needs a row too. No other unquoted call gets one.
+    fn unquoted_layout(&self, request: SentRequest) -> CallLayout {
+        let is_first_call = request.is_record_new;
+        let sends_once = self.pin_options(request.agent).is_some_and(PinOptions::sends_once);
+        // If a person decides unknown outcomes, that decision is drawn instead of the blocked repeat.
+        let shows_repeat = self.has_room_for_unquoted_calls() && !self.input.options.has_deciding_person;
+        if is_first_call && sends_once && shows_repeat { CallLayout::WithoutWords } else { CallLayout::NoRows }
+    }
+
+    fn add_call_rows(&mut self, layout: CallLayout, request: SentRequest) {
+        let SentRequest { key, args, is_record_new, .. } = request;
+        match layout {
+            CallLayout::NoRows => {}
+            CallLayout::WithoutWords => {
+                self.rows.start_exchange(request.cell(AgentEntry::UnquotedCall { is_repeat: false }));
+            }
+            CallLayout::FullQuote { call, previous } => {
+                self.rows.start_exchange(request.cell(AgentEntry::CallHeading { call, previous }));
+                self.add_quoted_words(call, previous, request);
+            }
+            CallLayout::ShortQuote { call, previous } => {
+                self.rows.start_exchange(request.cell(AgentEntry::CallHeading { call, previous }));
+                self.rows.continue_exchange(request.cell(AgentEntry::SentArguments(ModelCall { args, ..call })));
+            }
+            CallLayout::WithRecord { quote } => {
+                let box_rows: &[RecordRow] =
+                    if is_record_new { &[RecordRow::Top(key), RecordRow::Saved(args), RecordRow::Bottom] } else { &[] };
+                let rows = quote.map(RecordRow::Call).into_iter().chain(box_rows.iter().copied());
+                self.rows.start_exchange_with_rows(rows.map(|row| request.cell(AgentEntry::Record(row))));
+            }
+        }
+    }
+
+    fn add_quoted_words(&mut self, call: ModelCall, previous: Option<ArgsId>, request: SentRequest) {
         let is_real_client = self.trace.observed().is_some();
         if is_real_client {
             // The tool's name is stored among the arguments, but does not count as one.
@@ -124,67 +195,61 @@ impl DiagramBuilder<'_> {
                 self.rows.continue_exchange(request.cell(AgentEntry::RestOfCall));
             }
         }
-
-        if previous == Some(request.args) { AttemptText::ResendsCall } else { AttemptText::SendsCall }
     }
 
-    /// Adds a one-row quote, if there is one, and the box of a new record. The last row here is the attempt's:
-    ///
-    /// ```text
-    /// The first call                    A retry
-    ///
-    /// model writes "March invoice"      model "Bill for March" ignored
-    /// ┏━ harness saves ━━ key 25D8 ┓    harness resends the saved call
-    /// ┃ acme  $49  "March invoice" ┃
-    /// ┗━ under invoice-7 ━━━━━━━━━━┛
-    /// harness then sends it
-    /// ```
-    fn add_record_rows(&mut self, quote: Option<ModelCall>, request: SentRequest) -> AttemptText {
-        let SentRequest { key, args, is_record_new, .. } = request;
-        let box_rows: &[RecordRow] =
-            if is_record_new { &[RecordRow::Top(key), RecordRow::Saved(args), RecordRow::Bottom] } else { &[] };
-        let rows = quote.map(RecordRow::Call).into_iter().chain(box_rows.iter().copied());
-        self.rows.start_exchange_with_rows(rows.map(|row| request.cell(AgentEntry::Record(row))));
-        AttemptText::SendsBoxedRecord { args, is_new: is_record_new }
-    }
-
-    /// Runs side by side have room to quote only a simulated model's retry or rewording. That takes two short rows,
-    /// such as `model rewords` and `sends new words`.
-    fn add_side_by_side_quote(&mut self, pending: PendingCall, request: SentRequest) -> AttemptText {
-        let PendingCall::Quoted { call, previous } = pending else { return AttemptText::NumberOnly };
-        let is_real_client = self.trace.observed().is_some();
-        let is_retry_or_reworded =
-            call.attempt > 1 || *self.trace.args(call.args) != self.trace.task_of(request.agent).args;
-        if is_real_client || !is_retry_or_reworded {
-            return AttemptText::NumberOnly;
+    /// The text of the attempt's own row. A pinned key's record takes priority over a quote.
+    fn attempt_text(&self, layout: CallLayout, request: SentRequest) -> AttemptText {
+        let SentRequest { agent, args, is_record_new, .. } = request;
+        match layout {
+            // `harness then sends it`, or `harness resends the saved call`
+            CallLayout::WithRecord { .. } => AttemptText::SendsBoxedRecord { args, is_new: is_record_new },
+            // `harness saves and sends`, or `harness finds it, resends`
+            _ if record_explains_run(self.trace, agent) => AttemptText::MentionsRecord { is_new: is_record_new },
+            // `harness resends`
+            CallLayout::FullQuote { previous, .. } if previous == Some(args) => AttemptText::ResendsCall,
+            // `harness sends it`
+            CallLayout::FullQuote { .. } | CallLayout::ShortQuote { .. } => AttemptText::SendsCall,
+            // `attempt 2`
+            CallLayout::NoRows | CallLayout::WithoutWords => AttemptText::NumberOnly,
         }
-
-        self.rows.start_exchange(request.cell(AgentEntry::CallHeading { call, previous }));
-        let as_sent = ModelCall { args: request.args, ..call };
-        self.rows.continue_exchange(request.cell(AgentEntry::SentArguments(as_sent)));
-        AttemptText::SendsCall
     }
 
-    /// Without a quote, an attempt normally has no rows above it.
-    ///
-    /// The exception is the first call of a harness that sends only once, because its service does not support keys.
-    /// That call gets a row, so that the later row `model asks again` makes sense:
-    ///
-    /// ```text
-    /// model wants a charge        <- this row
-    /// ...
-    /// model asks again
-    /// harness BLOCKS the repeat
-    /// ```
-    fn add_unquoted_call(&mut self, request: SentRequest) -> AttemptText {
-        let is_first_call = request.is_record_new;
-        let sends_once =
-            self.trace.spec().key_source_of(request.agent).pin_options().is_some_and(PinOptions::sends_once);
-        // If a person decides unknown outcomes, that decision is drawn instead of the blocked repeat.
-        let shows_repeat = self.has_room_for_unquoted_calls() && !self.input.options.has_deciding_person;
-        if is_first_call && sends_once && shows_repeat {
-            self.rows.start_exchange(request.cell(AgentEntry::UnquotedCall { is_repeat: false }));
-        }
-        AttemptText::NumberOnly
+    /// `None` if the agent's key is not pinned.
+    fn pin_options(&self, agent: AgentId) -> Option<&PinOptions> {
+        self.trace.spec().key_source_of(agent).pin_options()
+    }
+}
+
+/// Whether the saved record of a pinned key helps to explain a run, as it does after a restart. If the only trouble is
+/// a network fault, such as a lost response, the key alone explains the run.
+fn record_explains_run(trace: &Trace, agent: AgentId) -> bool {
+    let Some(pin) = trace.spec().key_source_of(agent).pin_options() else { return false };
+    let strategy = trace.strategy_of(agent);
+    let has_custom_key_lifetime = pin.key_lifetime != PinOptions::DEFAULT_KEY_LIFETIME;
+    let retries_with_other_arguments = strategy.drift.is_some();
+    trace.spec().circumstances().iter().any(involves_record)
+        || trace.agents().len() > 1
+        || has_custom_key_lifetime
+        || strategy.crash.is_some()
+        || retries_with_other_arguments
+}
+
+/// Whether the record explains what happens in this circumstance.
+const fn involves_record(circumstance: &Circumstance) -> bool {
+    match circumstance {
+        Circumstance::Rewording(_)
+        | Circumstance::IgnoredKeys
+        | Circumstance::KeyExpiry(_)
+        | Circumstance::SecondWorker(_)
+        | Circumstance::SecondOperation(_)
+        | Circumstance::Restart { .. }
+        | Circumstance::PersonDecides(_)
+        | Circumstance::TurnRepeats(_) => true,
+        Circumstance::LongerTimeout(_)
+        | Circumstance::NoRetry
+        | Circumstance::SlowService(_)
+        | Circumstance::ErrorAfterEffect
+        | Circumstance::Rejected
+        | Circumstance::NoResponses => false,
     }
 }

@@ -8,6 +8,9 @@
 //! model asks again             `Called`. The call is *pending*, and has no row, until the harness acts on it.
 //! harness BLOCKS the repeat    `BlocksRepeat` adds both rows. They form an *exchange*, which has extra space above it.
 //! ```
+//!
+//! The call is *quoted*, which means that its words are shown, if those words explain the run. That is so if the model
+//! has reworded the call, or if a lesson page supplies its text.
 
 use retryscope_core::internal::steps::{self, HarnessStep, RecordState, StepKind};
 use retryscope_core::model::Time;
@@ -26,10 +29,7 @@ impl DiagramBuilder<'_> {
             && step.at <= until
         {
             self.next_step += 1;
-            // Rows must be in time order. An attempt normally gets its row with its request, so it has none yet if the
-            // trace lacks that request. Such attempts come first, and so do earlier key expiries and outages.
-            self.add_attempts_started_before(step.at);
-            self.add_service_changes_until(step.at);
+            self.add_rows_due_by(step.at);
             self.add_step(step);
         }
     }

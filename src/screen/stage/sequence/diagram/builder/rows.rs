@@ -2,27 +2,36 @@
 //!
 //! ```text
 //!        agent_cell   arrow            ledger
-//! 00:00  attempt 1  ├── request 1 ──▶│ charge
-//! 00:30  timed out  │                │
+//! 00:00  attempt 1  ├── request 1 ──▶│ charge    `Arrow::SingleRow`
 //! ```
 //!
-//! Here `start_exchange` adds the first row, `send_to_service` gives it the arrow, and `push_ledger` fills in the
-//! charge. Each row also has a [`Gap`], which says how much blank space may later be inserted above it.
+//! Here `start_exchange` adds the row, `send_to_service` gives it the arrow, and `push_ledger` fills in the charge.
+//!
+//! Only a *quick* message crosses in one row. A slow one runs down a vertical *lane*, and lands in a later row. So does
+//! a quick request if something else happens before it arrives:
+//!
+//! ```text
+//! 00:00  attempt 1  ├──┐             │           `Arrow::Departure`
+//! 00:01  timed out  │  │             │
+//! 00:02             │  └────────────▶│ charge    `Arrow::Landing`
+//! ```
+//!
+//! Each row also has a [`Gap`], which says how much blank space may later be inserted above it.
 
-mod routing;
+use std::collections::{BTreeMap, BTreeSet};
 
 use retryscope_core::model::{AgentId, SimDuration, Time};
-use retryscope_core::trace::{MessageId, Trace};
-use routing::InFlight;
+use retryscope_core::trace::{Message, MessageId, Trace};
 
 use crate::stage::sequence::diagram::spacing::wait_threshold;
 use crate::stage::sequence::diagram::{
-    AgentActivities, AgentActivity, AgentEntry, Cell, Diagram, Gap, LayoutInput, LedgerEntry, Row, RowKind,
+    AgentActivities, AgentActivity, AgentEntry, Arrow, Cell, Diagram, Gap, Lane, LayoutInput, LedgerEntry, Row, RowKind,
 };
+use crate::stage::sequence::messages::is_connection_refusal;
 
 pub(super) struct RowsBuilder<'a> {
     trace: &'a Trace,
-    /// Whether the run is one of several side by side.
+    /// Whether the run is one of several side by side. Every request then lands in a row of its own.
     is_side_by_side: bool,
     /// The longest time that a quick message takes: the network's latency, but at least 1 s (250 ms in a recording).
     /// Any longer pause between events is drawn as a wait.
@@ -33,6 +42,19 @@ pub(super) struct RowsBuilder<'a> {
     /// What the agents are doing now. Each new row gets a copy, which describes the time just above that row.
     activities: AgentActivities,
     in_flight: InFlight,
+}
+
+/// The messages that have left, and will arrive. Each is in one of the first three fields.
+#[derive(Default)]
+struct InFlight {
+    /// The message that is crossing in the last row. If a row is added before it arrives, it gets a lane.
+    unarrived_in_last_row: Option<MessageId>,
+    /// Quick messages to the agent, and copies that closely follow a request. They get their row when they arrive.
+    awaiting_row: BTreeSet<MessageId>,
+    /// The index of the lane of each message that is in one.
+    open_lanes: BTreeMap<MessageId, usize>,
+    /// The horizontal positions that a new lane can reuse, because their message has landed.
+    free_positions: BTreeSet<usize>,
 }
 
 impl<'a> RowsBuilder<'a> {
@@ -92,7 +114,7 @@ impl<'a> RowsBuilder<'a> {
     /// row above.
     pub(super) fn push_ledger(&mut self, cell: Cell<LedgerEntry>, cause: Option<MessageId>) {
         let follows_closely = cell.at.since(self.latest_time) <= self.quick_travel_max;
-        let has_just_arrived = cause.is_some() && cause == self.last_arrival() && follows_closely;
+        let has_just_arrived = cause.is_some() && cause == self.message_ending_in_last_row() && follows_closely;
         match self.diagram.rows.last_mut() {
             Some(row) if has_just_arrived && row.ledger.is_none() => {
                 row.ledger = Some(cell);
@@ -128,8 +150,10 @@ impl<'a> RowsBuilder<'a> {
     }
 
     fn push(&mut self, row: &Row, gap: Gap) {
-        // If the last row's message has yet to arrive, it must run down past the new row, in a vertical *lane*.
-        self.move_unarrived_message_into_lane();
+        // If the last row's message has yet to arrive, it needs a lane after all, to run down past the new row.
+        if let Some(id) = self.in_flight.unarrived_in_last_row.take() {
+            self.depart_from_last_row(self.trace.message(id));
+        }
         self.diagram.rows.push(Row { gap, activities_before: self.activities, ..*row });
         self.latest_time = row.at;
     }
@@ -140,4 +164,165 @@ impl<'a> RowsBuilder<'a> {
             row.until = until;
         }
     }
+}
+
+// The rows in which messages leave and arrive.
+impl RowsBuilder<'_> {
+    /// Sends a message from the last row. If runs are side by side, even a quick one takes a lane.
+    pub(super) fn send_to_service(&mut self, message: &Message) {
+        match travel_time(message) {
+            Some(travel) if travel > self.quick_travel_max || self.is_side_by_side => {
+                self.depart_from_last_row(message);
+            }
+            Some(_) => {
+                self.in_flight.unarrived_in_last_row = Some(message.id);
+                self.set_last_arrow(Arrow::SingleRow(message.id));
+            }
+            // A lost message never gets a lane, because it has no arrival to wait for.
+            None => {
+                self.in_flight.unarrived_in_last_row = None;
+                self.set_last_arrow(Arrow::SingleRow(message.id));
+            }
+        }
+    }
+
+    pub(super) fn send_to_agent(&mut self, message: &Message) {
+        match travel_time(message) {
+            // The error of a refused connection takes a whole round trip. That is its normal speed, so it gets no lane.
+            Some(travel) if travel <= self.quick_travel_max || is_connection_refusal(message) => {
+                self.in_flight.awaiting_row.insert(message.id);
+            }
+            Some(_) => self.depart_from_new_row(message),
+            None => self.push_lost(message),
+        }
+    }
+
+    /// Routes a copy that the network makes of a request.
+    ///
+    /// | The copy arrives | If its original is just leaving | Otherwise |
+    /// |---|---|---|
+    /// | Soon after the original | One row, on arrival | One row, on arrival |
+    /// | Soon, in runs side by side | A lane from the original's arrow | One row, on arrival |
+    /// | Much later | A lane from the original's arrow | A lane from a new row |
+    pub(super) fn send_copy(&mut self, copy: &Message, original: MessageId) {
+        let Some(travel) = travel_time(copy) else { return self.push_lost(copy) };
+        // A copy usually leaves together with its original. So the limit allows one quick trip for the original to
+        // arrive, and as long again for the copy to follow.
+        let follows_original_closely = travel <= self.quick_travel_max + self.quick_travel_max;
+        let branches_if_possible = !follows_original_closely || self.is_side_by_side;
+
+        if branches_if_possible && self.is_original_just_leaving(copy, original) {
+            self.open_lane(copy, self.last_index());
+        } else if follows_original_closely {
+            self.in_flight.awaiting_row.insert(copy.id);
+        } else {
+            self.depart_from_new_row(copy);
+        }
+    }
+
+    /// Whether the original is just leaving in the last row, so that the copy's lane can branch off its arrow:
+    ///
+    /// ```text
+    /// ├──┬─ request 1 ─▶│
+    /// │  ┃ copy         │
+    /// ```
+    fn is_original_just_leaving(&self, copy: &Message, original: MessageId) -> bool {
+        if !self.is_side_by_side {
+            return self.in_flight.unarrived_in_last_row == Some(original);
+        }
+        // Runs side by side never set `unarrived_in_last_row`, because their requests take lanes. Read the row itself.
+        let Some(last_row) = self.diagram.rows.last() else { return false };
+        last_row.at == copy.sent_at && self.diagram.message_in(last_row) == Some(original)
+    }
+
+    /// The diagram of a long run can start midway. This opens a lane for a message that was sent before the first row,
+    /// unless the message is lost.
+    pub(super) fn open_lane_from_above(&mut self, message: &Message) {
+        if message.arrives_at().is_some() {
+            self.open_lane(message, None);
+        }
+    }
+
+    /// Adds the arrival of a message. `received` is the Agent column's entry, if an agent reads the message.
+    pub(super) fn push_arrival(&mut self, message: &Message, at: Time, received: Option<Cell<AgentEntry>>) {
+        if self.in_flight.unarrived_in_last_row == Some(message.id) {
+            self.in_flight.unarrived_in_last_row = None;
+            self.extend_last_row(at);
+            return;
+        }
+
+        self.in_flight.awaiting_row.remove(&message.id);
+        let lane = self.in_flight.open_lanes.get(&message.id).copied();
+        let arrow = lane.map_or(Arrow::SingleRow(message.id), Arrow::Landing);
+        let row = Row { agent_cell: received, arrow: Some(arrow), ..Row::empty(at, RowKind::Event) };
+        self.push(&row, Gap::BeforeEvent);
+        if let Some(lane) = lane {
+            self.in_flight.open_lanes.remove(&message.id);
+            self.diagram.lanes[lane].landing_row = self.last_index();
+            self.in_flight.free_positions.insert(self.diagram.lanes[lane].position);
+        }
+    }
+
+    /// Gives the quick messages that are still in flight at the diagram's end the rows in which they will arrive.
+    fn push_future_arrivals(&mut self) {
+        let awaiting_row = std::mem::take(&mut self.in_flight.awaiting_row).into_iter();
+        let mut arrivals: Vec<_> =
+            awaiting_row.filter_map(|id| Some((self.trace.message(id).arrives_at()?, id))).collect();
+        arrivals.sort_unstable();
+        for (at, id) in arrivals {
+            let row = Row { arrow: Some(Arrow::SingleRow(id)), ..Row::empty(at.max(self.latest_time), RowKind::Event) };
+            self.push(&row, Gap::BeforeEvent);
+        }
+    }
+
+    fn depart_from_new_row(&mut self, message: &Message) {
+        self.push(&Row::empty(message.sent_at, RowKind::Event), Gap::BeforeEvent);
+        self.depart_from_last_row(message);
+    }
+
+    fn depart_from_last_row(&mut self, message: &Message) {
+        let lane = self.open_lane(message, self.last_index());
+        self.set_last_arrow(Arrow::Departure(lane));
+    }
+
+    fn push_lost(&mut self, message: &Message) {
+        let row = Row { arrow: Some(Arrow::SingleRow(message.id)), ..Row::empty(message.sent_at, RowKind::Event) };
+        self.push(&row, Gap::BeforeEvent);
+    }
+
+    fn set_last_arrow(&mut self, arrow: Arrow) {
+        if let Some(row) = self.diagram.rows.last_mut() {
+            row.arrow = Some(arrow);
+        }
+    }
+
+    /// Returns the index of the new lane. `departure_row` is its first row, or `None` if the message left before the
+    /// diagram starts.
+    fn open_lane(&mut self, message: &Message, departure_row: Option<usize>) -> usize {
+        // If no position is free, the open lanes use positions 0 to n - 1, so the next one is n.
+        let position = self.in_flight.free_positions.pop_first().unwrap_or(self.in_flight.open_lanes.len());
+        let is_delayed = travel_time(message).is_some_and(|travel| travel > self.quick_travel_max);
+        self.in_flight.open_lanes.insert(message.id, self.diagram.lanes.len());
+        self.diagram.lanes.push(Lane { message: message.id, position, departure_row, landing_row: None, is_delayed });
+        self.diagram.lanes.len() - 1
+    }
+
+    /// The message whose path ends in the last row, because it has arrived or is lost.
+    fn message_ending_in_last_row(&self) -> Option<MessageId> {
+        match self.diagram.rows.last()?.arrow? {
+            // A quick request gets its arrow when it is sent, so check that it has also arrived.
+            Arrow::SingleRow(id) if self.in_flight.unarrived_in_last_row.is_none() => Some(id),
+            Arrow::Landing(lane) => Some(self.diagram.lanes[lane].message),
+            Arrow::SingleRow(_) | Arrow::Departure(_) => None,
+        }
+    }
+
+    fn last_index(&self) -> Option<usize> {
+        self.diagram.rows.len().checked_sub(1)
+    }
+}
+
+/// `None` if the message is lost.
+fn travel_time(message: &Message) -> Option<SimDuration> {
+    Some(message.arrives_at()?.since(message.sent_at))
 }
