@@ -104,19 +104,18 @@ impl App {
         }
     }
 
-    /// Pressing Home twice restarts the lesson. The app runs `RestartLesson` only after it has asked for confirmation,
-    /// so on a first press, that command merely asks.
-    ///
-    /// | Press | Command | The app then |
-    /// |---|---|---|
-    /// | First | `Perform(FirstPage)` | jumps to the first page, and waits for a second press |
-    /// | First, if a jump would disturb a vote | `RestartLesson` | stays on the page, and asks for a second press |
-    /// | Second | `RestartLesson` | restarts |
+    /// Pressing Home twice restarts the lesson. The first press leaves `RestartLesson` awaiting confirmation.
     fn resolve_home_key(&self) -> Command {
         let is_second_press = self.is_awaiting_confirmation_of(Command::RestartLesson);
-        if is_second_press || self.jump_to_first_page_disturbs_vote() {
+        if is_second_press {
+            return Command::RestartLesson;
+        }
+
+        if self.jump_to_first_page_disturbs_vote() {
+            // Stay on the page. Because this command is not yet confirmed, it only asks for the second press.
             Command::RestartLesson
         } else {
+            // This action runs `go_to_first_page_and_offer_restart`, which waits for the second press.
             Command::Perform(Action::FirstPage)
         }
     }
@@ -136,11 +135,22 @@ impl App {
     }
 
     /// The command for an action in a popup with controls. In the menu, `↓` is `InPopup`, and Enter is `OpenTarget`.
-    ///
-    /// This is a dry run: it applies the action to a copy of the popup's state, and looks at the reply. The real
-    /// selection moves later, when the command runs.
     fn resolve_in_popup_with_controls(&mut self, popup: Layer, action: Action) -> Command {
-        let reply = match popup {
+        match self.predict_reply(popup, action) {
+            ScreenReply::Go(target) => Command::OpenTarget(target),
+            // The popup stays open, and leaves the action to the app.
+            ScreenReply::Ignored => Command::Perform(action),
+            ScreenReply::CloseAndPassOn => {
+                self.close_popup();
+                Command::Perform(action)
+            }
+            _ => Command::InPopup(action),
+        }
+    }
+
+    /// Applies the action to a copy of the popup's state. The real selection moves later, when the command runs.
+    fn predict_reply(&self, popup: Layer, action: Action) -> ScreenReply {
+        match popup {
             Layer::Details { mut first_paragraph } => {
                 details::actions::act(&mut first_paragraph, action, self.details_input().paragraphs.len())
             }
@@ -153,17 +163,6 @@ impl App {
             }
             // The only other popup that gets here is the help, which passes no action on.
             _ => ScreenReply::Handled,
-        };
-
-        match reply {
-            ScreenReply::Go(target) => Command::OpenTarget(target),
-            // The popup stays open, and leaves the action to the app.
-            ScreenReply::Ignored => Command::Perform(action),
-            ScreenReply::CloseAndPassOn => {
-                self.close_popup();
-                Command::Perform(action)
-            }
-            _ => Command::InPopup(action),
         }
     }
 }

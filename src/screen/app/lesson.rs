@@ -62,7 +62,7 @@ impl App {
     }
 
     /// Whether the page is a question, and an audience or the user of a quiz is about to answer it.
-    pub(super) fn awaits_answers(&self) -> bool {
+    pub(super) fn awaits_votes_or_quiz_answer(&self) -> bool {
         self.lesson_on_screen().is_some_and(|lesson| {
             lesson.has_open_question() && (self.has_voting_audience() || lesson.is_quiz_hiding_answers())
         })

@@ -13,10 +13,12 @@
 //! Most of a screen's state is in its [`Place`]. The rest is in public fields of [`App`], which are saved while the
 //! place is covered.
 
+mod public_fields;
 mod released;
 
 use std::mem;
 
+use public_fields::SavedPublicFields;
 use retryscope_core::model::Time;
 
 use super::App;
@@ -24,12 +26,8 @@ use super::lesson::Progress;
 use super::player::OngoingPlayback;
 use crate::lesson::state::LessonState;
 use crate::runs::grid::Grid;
-use crate::runs::message_faults::WhatIf as MessageFaults;
-use crate::screens::compare::state::Compare;
-use crate::screens::editor::state::Edit;
 use crate::screens::run::state::RunState;
 use crate::screens::what_if::state::QuestionList;
-use crate::screens::why::state::Why;
 
 /// The most places that the top one can cover. Each "What if" question opens another run, so the stack needs a limit.
 const DEPTH_MAX: usize = 30;
@@ -258,51 +256,5 @@ impl App {
         // A speaker who was *skimming*, or turning pages in quick succession, has now stopped.
         self.talk.skim_time_left = None;
         self.update_public_screen_field();
-    }
-}
-
-/// State that belongs to one place, but is stored in public fields of [`App`] for API compatibility.
-///
-/// All places share those fields. In the stack `Compare, Run, Compare`, the second comparison overwrites the first.
-/// So `push_place` saves the fields, and `close_screen` restores them.
-#[derive(Debug)]
-struct SavedPublicFields {
-    /// Whether to draw the events that the clock has not reached yet.
-    wants_future_events: bool,
-    why: Option<Why>,
-    /// The "What if" screen's list of faults for one message, if that list is open.
-    message_faults: Option<MessageFaults>,
-    compare: Option<Compare>,
-    /// The player's unfinished edit. It is saved only if the covered place is a challenge.
-    challenge_edit: Option<Edit>,
-}
-
-impl App {
-    /// Called before the top place is covered. The state of "Why" and a challenge's edit are taken, so that the new
-    /// screen starts without them. The other fields are copied, so that it inherits them.
-    fn save_public_fields(&mut self) -> SavedPublicFields {
-        let is_challenge = matches!(self.place.view, PlaceView::Game | PlaceView::Fix);
-        SavedPublicFields {
-            wants_future_events: self.wants_future_events(),
-            why: self.analysis.why.take(),
-            message_faults: self.message_faults().cloned(),
-            compare: self.analysis.compare.clone(),
-            challenge_edit: if is_challenge { self.analysis.edit.take() } else { None },
-        }
-    }
-
-    /// Called once the covered place is on top again.
-    fn restore_public_fields(&mut self, saved: SavedPublicFields) {
-        self.set_wants_future_events(saved.wants_future_events);
-        self.analysis.why = saved.why;
-        self.set_message_faults(saved.message_faults);
-        self.analysis.compare = saved.compare;
-
-        if saved.challenge_edit.is_some() {
-            self.analysis.edit = saved.challenge_edit;
-        } else if self.place.view == PlaceView::Editor {
-            // A challenge that was opened over the editor may have overwritten `analysis.edit`, which both use.
-            self.prepare_editor();
-        }
     }
 }

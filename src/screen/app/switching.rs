@@ -1,4 +1,4 @@
-//! Switches the runs on screen: to another cell, contract or grid, or to the edited run.
+//! Switches the runs on screen: to another cell, contract or grid.
 //!
 //! A *cell* is one run of a grid. Each place has its own grid, and `self.place` is the top place.
 
@@ -6,11 +6,10 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::{Contract, Time};
 use retryscope_core::sim::TooManyEvents;
 
-use super::{App, Place, PlaceOrigin, PlaceView};
+use super::App;
 use crate::explain::wording;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::grid::{Cell, Grid, Sets};
-use crate::screens::reply::SaveRequest;
 use crate::screens::run::state::{CodeSubject, RunState};
 
 impl App {
@@ -62,9 +61,10 @@ impl App {
 
     /// Replaces the grid, keeping the clock and any run that was recorded from a real client.
     pub(super) fn replace_grid(&mut self, mut grid: Grid) -> Result<(), TooManyEvents> {
-        let shows_recorded_run = grid.shows_seen;
+        // A rebuilt grid remembers that the recorded run was selected, but gets the run itself only below.
+        let selects_recorded_run = grid.shows_seen;
         // A cell has no run if its simulation exceeds the event limit. A recorded run needs no simulation.
-        if !shows_recorded_run && grid.run(grid.chosen).is_none() {
+        if !selects_recorded_run && grid.run(grid.chosen).is_none() {
             return Err(TooManyEvents);
         }
 
@@ -113,97 +113,6 @@ impl App {
     /// Makes `spec` the current run, and rebuilds the other runs of the grid to match.
     pub(super) fn replace_current_run(&mut self, spec: &RunSpec) -> Result<(), TooManyEvents> {
         self.replace_grid(self.place.grid.around_edited_spec(spec))
-    }
-
-    /// Runs the edited scenario, keeping the clock. An edit that exceeds the event limit is undone.
-    pub(super) fn show_run_from_editor(&mut self) {
-        // The editor displays any error itself.
-        _ = self.try_show_run_from_editor();
-    }
-
-    pub(super) fn try_show_run_from_editor(&mut self) -> Result<(), TooManyEvents> {
-        let Some(spec) = self.editor_state().map(|edit| edit.spec().clone()) else { return Ok(()) };
-        let was_at_end = self.clock_time() >= self.end_of_run();
-        if let Err(error) = self.replace_current_run(&spec) {
-            if let Some(edit) = &mut self.analysis.edit {
-                edit.undo();
-                edit.refused = Some(format!("{error}."));
-            }
-            return Err(error);
-        }
-
-        // In a level of the game, every edit is graded.
-        if self.is_in_level() {
-            let has_new_progress = self.analysis.challenges.grade_run(self.place.grid.current_run());
-            if has_new_progress {
-                self.save_request = Some(SaveRequest::Progress);
-            }
-            let last_event_time = self.trace().end();
-            self.set_clock(last_event_time);
-            return Ok(());
-        }
-
-        if was_at_end {
-            self.set_clock(self.end_of_run());
-        }
-        self.rebuild_stack_for_changed_run(self.depth_below_analysis_screens(), PlaceOrigin::Edit);
-        Ok(())
-    }
-
-    /// After a reload, every covered screen is about the old scenario. So the stack is rebuilt from its root.
-    pub(super) fn make_escape_lead_to_reloaded_run(&mut self) {
-        let root_depth = 0;
-        self.rebuild_stack_for_changed_run(root_depth, PlaceOrigin::Ordinary);
-    }
-
-    /// The depth of the highest place that does not edit or analyse a run, or 0 (the root) if there is none.
-    fn depth_below_analysis_screens(&self) -> usize {
-        let is_analysis = |view| {
-            matches!(
-                view,
-                PlaceView::Editor | PlaceView::Why | PlaceView::WhatIf | PlaceView::Search | PlaceView::Advice
-            )
-        };
-        self.places().rposition(|place| !is_analysis(place.view())).unwrap_or(0)
-    }
-
-    /// After the current run has been edited or reloaded, keeps Esc from returning to screens about its old version.
-    ///
-    /// The *base* is the place at `base_depth`. Every place between the base and the top is closed, and a run screen
-    /// with the new run is inserted there. If the base or the top is itself a run screen, the new run screen replaces
-    /// it.
-    ///
-    /// | Stack before, from the base up | Stack after |
-    /// |---|---|
-    /// | Summary, Why, Editor | Summary, new Run, Editor |
-    /// | old Run, Why, Editor | new Run, Editor |
-    /// | Summary, Compare, Run | Summary, new Run |
-    fn rebuild_stack_for_changed_run(&mut self, base_depth: usize, origin: PlaceOrigin) {
-        if self.place_below().is_none() {
-            return;
-        }
-        let new_run = Place::new(PlaceView::Run, self.grid().clone(), self.clock_time()).opened_by(origin);
-        let top = Place::new(self.active_view(), self.grid().clone(), self.clock_time());
-
-        // Closing places can reset the editor's state, so set that aside meanwhile.
-        let edit = self.analysis.edit.take();
-        self.close_screens_above(base_depth);
-        let is_base_a_run = self.active_view() == PlaceView::Run;
-        if is_base_a_run {
-            self.replace_top(new_run);
-        } else {
-            self.push_place(new_run);
-        }
-        // Reopen the user's screen. A user who was on a run screen is already back on one.
-        if top.view() != PlaceView::Run {
-            self.push_place(top);
-        }
-        self.analysis.edit = edit;
-    }
-
-    /// Whether going back to this depth would discard an edited run.
-    pub(super) fn has_edits_above(&self, depth: usize) -> bool {
-        self.places().skip(depth + 1).any(|place| matches!(place.origin, PlaceOrigin::Edit))
     }
 }
 

@@ -3,6 +3,7 @@
 //! A page's *stop* is a point at which its run waits for the speaker.
 
 mod comparison;
+mod instructions;
 mod question;
 mod score;
 pub(crate) mod text_only;
@@ -62,7 +63,7 @@ pub(crate) fn voting_line(input: &PageInput<'_>, columns: usize) -> Option<Line<
     if input.lesson.page().kind != PageKind::Question {
         return None;
     }
-    let line = question::instructions_line(input, input.lesson.beat().question.as_ref()?, columns);
+    let line = instructions::instructions_line(input, input.lesson.beat().question.as_ref()?, columns);
     if line.width() == 0 { None } else { Some(line) }
 }
 

@@ -39,8 +39,7 @@ impl App {
         }
         // Taking a quiz includes its questions and its results, but not the review of the answers that follows.
         let is_taking_workshop_quiz = self.is_on_workshop_quiz() && self.lesson_or_quiz.is_quiz_hiding_answers();
-        let is_on_open_question = self.awaits_answers();
-        is_on_open_question || is_taking_workshop_quiz
+        self.awaits_votes_or_quiz_answer() || is_taking_workshop_quiz
     }
 
     /// Whether the user is on the screen of a single run, and its clock has reached the end.

@@ -18,16 +18,47 @@ const KEYS_ON_RUN_MAX: usize = 9;
 /// The key table lists all the digits under this one action.
 const ANY_DIGIT: Action = Action::Nth(0);
 
+/// A key is useful if it works, and is worth its space. The rules for the latter are design choices.
 pub(super) fn is_useful_now(app: &App, context: Context, action: Action) -> bool {
-    // Each special case here is a complete rule. Every other key takes the two general tests in the last arm.
-    match (context, action) {
-        // While the user types, letters are text. That leaves Enter and Esc.
-        (Context::Typing, _) => matches!(action, Action::Open | Action::Close),
-        // A lesson offers its code only on the page that teaches the recipe.
-        (Context::Lesson | Context::Question, Action::Code) => app.is_on_recipe() && !app.is_locked(),
-        (Context::Run, Action::Lesson) => has_lesson_page_to_return_to(app),
-        _ => is_worth_showing(app, context, action) && works_now(app, action),
+    // While the user types, letters are text. That leaves Enter and Esc.
+    if context == Context::Typing {
+        return matches!(action, Action::Open | Action::Close);
     }
+    let is_page = matches!(context, Context::Lesson | Context::Question);
+    let is_summary = context == Context::Summary;
+    // The speaker's prepared answers to the audience's questions are a list to pick from, like the menu.
+    let is_choosing_destination = matches!(context, Context::Menu | Context::PreparedAnswers);
+
+    let is_worth_showing = match action {
+        // A lesson offers its code only on the page that teaches the recipe.
+        Action::Code if is_page => return app.is_on_recipe() && !app.is_locked(),
+
+        Action::Lesson if context == Context::Run => return has_lesson_page_to_return_to(app),
+        Action::Lesson | Action::Summary => !is_choosing_destination && !app.is_on_screen_of(action),
+        Action::Menu => !is_choosing_destination,
+        // The Why screen would give away the answer to a question.
+        Action::Why => context != Context::Question,
+
+        // A question page may play a run before it shows its question. Until then, hide the keys for answering. Hide
+        // `q` too, so that it does not briefly appear in the free space.
+        Action::Nth(_) | Action::HandsOrVotes | Action::Quit if context == Context::Question => {
+            !app.is_page_text_withheld()
+        }
+        Action::Quit if context == Context::Lesson => {
+            let is_last_page = app.lesson_on_screen().is_some_and(LessonState::is_at_end);
+            app.is_on_title_page_with_run() || is_last_page
+        }
+
+        // Stepping is for a run that is paused.
+        Action::StepClock(_) if is_page => !app.player.playing && app.can_page_play(),
+        Action::StepClock(_) if is_summary => !app.player.playing && app.has_more_to_play(),
+
+        // On a lesson page and on the summary, the bar offers "play" or "replay", but never both.
+        Action::Play if is_page || is_summary => offers_play(app),
+        Action::Replay => !offers_play(app),
+        _ => true,
+    };
+    is_worth_showing && works_now(app, action)
 }
 
 fn has_lesson_page_to_return_to(app: &App) -> bool {
@@ -40,35 +71,6 @@ fn works_now(app: &App, action: Action) -> bool {
     // A speaker can lock the keyboard, so that only the keys for presenting work.
     let is_locked_out = app.is_locked() && !action.works_while_locked();
     !is_refused && !is_locked_out
-}
-
-/// These rules are design choices that keep the bar short.
-fn is_worth_showing(app: &App, context: Context, action: Action) -> bool {
-    match (context, action) {
-        // In the menu, the user is already choosing where to go. The same holds in the list of answers that the
-        // speaker has prepared for the audience's questions.
-        (Context::Menu | Context::PreparedAnswers, Action::Summary | Action::Lesson | Action::Menu) => false,
-        // The Why screen would give away the answer to a question.
-        (_, Action::Why) => context != Context::Question,
-        (_, Action::Summary | Action::Lesson) => !app.is_on_screen_of(action),
-
-        (Context::Lesson, Action::Quit) => {
-            let is_title_page = app.is_on_title_page_with_run();
-            let is_last_page = app.lesson_on_screen().is_some_and(LessonState::is_at_end);
-            is_title_page || is_last_page
-        }
-        // A question page may play a run before it shows its question. Until then, hide the keys for answering. Hide
-        // `q` too, so that it does not briefly appear in the free space.
-        (Context::Question, Action::Nth(_) | Action::HandsOrVotes | Action::Quit) => !app.is_page_text_withheld(),
-
-        // Stepping is for a run that is paused.
-        (Context::Lesson | Context::Question, Action::StepClock(_)) => !app.player.playing && app.can_page_play(),
-        (Context::Summary, Action::StepClock(_)) => !app.player.playing && app.has_more_to_play(),
-        // On a lesson page and on the summary, the bar offers "play" or "replay", but never both.
-        (Context::Lesson | Context::Question | Context::Summary, Action::Play) => offers_play(app),
-        (_, Action::Replay) => !offers_play(app),
-        _ => true,
-    }
 }
 
 /// At a planned stop, a page has paused its run for the speaker. The bar then offers `→ play on` instead of `space`.
@@ -97,6 +99,8 @@ fn shortlist(app: &App) -> Option<&'static [Action]> {
 
     // `LockKeyboard` comes first, but has a hint only while the keyboard is locked.
     let wanted: &[Action] = match app.context_of_listed_keys() {
+        // `context_of_listed_keys` gives an unlocked title page with a run this context, because it has extra keys.
+        // For `is_useful_now`, that page is an ordinary `Context::Lesson`.
         Context::FirstPage => &[PageForward, ANY_DIGIT, Summary, Menu, Help, Quit],
         // These two arms are for a lesson page that shows the summary: while its runs play, and afterwards.
         Context::Summary if app.is_page_unfinished() => &[LockKeyboard, PageForward, Play, Help],

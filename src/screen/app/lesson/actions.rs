@@ -51,14 +51,14 @@ impl App {
                 self.open_modal(Modal::PreparedAnswers { selected: 0 });
                 return true;
             }
-            Action::End => self.jump_with(LessonState::go_to_summary_page),
+            Action::End => self.jump_with(LessonState::go_to_closing_page),
             // From an advanced chapter, `s` returns to the end of the talk. A main chapter leaves `s` to the app, which
             // opens the summary over the page.
-            Action::Summary if lesson.is_advanced() => self.jump_with(LessonState::go_to_summary_page),
+            Action::Summary if lesson.is_advanced() => self.jump_with(LessonState::go_to_closing_page),
             Action::Chapter(StepDirection::Forward) => self.jump_with(LessonState::chapter_forward),
             Action::Chapter(StepDirection::Back) => self.jump_with(LessonState::chapter_back),
             Action::FirstPage => {
-                self.go_to_first_page();
+                self.go_to_first_page_and_offer_restart();
                 self.load_page_at_end();
             }
             // Autoplay starts from a finished page, which it turns after some time for reading.
@@ -83,7 +83,7 @@ impl App {
 
     /// Handles a first press of Home. The `Prompt` is invisible, and only makes a second press restart the lesson. A
     /// hint says so if there are votes to clear.
-    fn go_to_first_page(&mut self) {
+    fn go_to_first_page_and_offer_restart(&mut self) {
         self.lesson_or_quiz.go_to_first_page();
         let risk = Risk::ClearsVotes;
         self.prompt = Some(self.prompt_for(Command::RestartLesson, risk));

@@ -12,9 +12,11 @@ use crate::runs::grid::Grid;
 impl App {
     /// Opens a run from a list, paused at its start.
     pub(in crate::app) fn open_run(&mut self, view: PlaceView, run: &RunSpec) {
-        // Reuse the current grid if it has the run, unless the user has switched its service contract. The key `0`
-        // restores the contract that a grid started with. If that contract honours keys, and `run` is about a service
-        // that ignores them, `0` would "restore" a contract that `run` never had.
+        // Reuse the current grid if it has the run, unless the user has switched its service contract. Without that
+        // exception, this could happen:
+        // 1. The grid starts with a service that honours keys, and `p` switches it to one that ignores them.
+        // 2. The user opens a listed run whose service also ignores keys, so the grid is reused.
+        // 3. `0` resets the grid's contract. The service now honours keys, which it never did in the listed run.
         let grid = self.grid();
         let reusable_cell = if grid.is_contract_switched() { None } else { grid.cell_of(run) };
 
@@ -34,7 +36,7 @@ impl App {
             return self.report_too_many_events();
         }
 
-        let restarts = self.shows_summary() && !self.is_cursor_on_run_left_midway();
+        let restarts = self.shows_summary() && !self.is_cursor_on_current_run_before_its_end();
         // The *focused* run is the one that the user is looking at. Its new place keeps the time on the clock.
         self.push_place(self.new_place_for_focused_run(PlaceView::Run));
         if restarts {
@@ -42,9 +44,9 @@ impl App {
         }
     }
 
-    /// Outside a talk, a new summary copies the grid and the clock of the previous screen. So a user who presses `s`
-    /// at 30 s of a run, and then opens that run again, can continue at 30 s.
-    fn is_cursor_on_run_left_midway(&self) -> bool {
+    /// Such a run continues instead of restarting. For example, if the summary took over a run's grid and clock at
+    /// 30 s, reopening that run continues at 30 s.
+    fn is_cursor_on_current_run_before_its_end(&self) -> bool {
         let current_run = self.grid().chosen;
         self.grid().cursor() == current_run && self.clock_time() < self.end_of_run()
     }

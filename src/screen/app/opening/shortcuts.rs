@@ -54,7 +54,7 @@ impl App {
     pub(crate) fn is_on_screen_of(&self, action: Action) -> bool {
         match (self.active_view(), action) {
             // A page can be the lesson's own summary, or belong to a quiz instead of the lesson.
-            (PlaceView::LessonPage, Action::Summary) => self.lesson_or_quiz.is_on_selectable_summary_of_talk(),
+            (PlaceView::LessonPage, Action::Summary) => self.lesson_or_quiz.is_on_last_summary_of_main_lesson(),
             (PlaceView::LessonPage, Action::Lesson) => !self.quiz_covers_lesson(),
             (view, _) => view_opened_by(action) == Some(view),
         }

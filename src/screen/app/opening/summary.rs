@@ -74,7 +74,11 @@ impl App {
         }
 
         // If the lesson is on its last summary page, go back to that page. It has a cursor, like the summary screen.
-        if self.lesson_or_quiz.is_on_selectable_summary_of_talk() { self.depth_of(PlaceView::LessonPage) } else { None }
+        if self.lesson_or_quiz.is_on_last_summary_of_main_lesson() {
+            self.depth_of(PlaceView::LessonPage)
+        } else {
+            None
+        }
     }
 
     /// Highlights a cell of the summary on screen, without opening its run.

@@ -1,7 +1,8 @@
 //! Says whether an action is available right now. For example, `Code` is refused on the summary, which has no code.
 //!
 //! The rules that hold on any screen come first, and those of the open screen last. `working_context()` names the key
-//! bindings that apply: those of an open popup, such as the menu, or else those of the screen.
+//! bindings of the screen, or of an open menu, list or details popup. It ignores the help, the blank screen and the
+//! join screen.
 
 use crate::app::{App, PlaceView};
 use crate::keys::Action::{

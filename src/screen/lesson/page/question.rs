@@ -7,15 +7,8 @@
 //!   3 Two      ████····   6  ████████  14
 //! ```
 //!
-//! The two bars are the *rounds* of voting, before and after a discussion. There are three ways to answer:
-//!
-//! | Who answers | `has_voting_audience()` | `votes_by_phone()` | The bars appear |
-//! |---|---|---|---|
-//! | A single user, who picks an option | no | no | Never |
-//! | An audience, whose hands the speaker counts | yes | no | From the start |
-//! | An audience with phones | yes | yes | With the answer, or on request |
-//!
-//! A beat's *premise*, `say`, is the text that sets the question up.
+//! A single user picks an option. An audience votes instead, by phone or by raising hands. The two bars are its
+//! *rounds* of voting, before and after a discussion.
 //!
 //! A short screen drops text of low priority first.
 
@@ -23,10 +16,11 @@ use ratatui::text::Line;
 use retryscope_core::lesson::{Choice, ResolvedQuestion};
 use retryscope_core::model::text::width;
 
+use super::instructions::instructions_line;
 use super::{add_narration, add_sentences};
 use crate::keys::Action;
 use crate::lesson::input::PageInput;
-use crate::lesson::state::{LessonState, PageKind, SECOND_ROUND};
+use crate::lesson::state::{LessonState, PageKind, Poll, SECOND_ROUND};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
 use crate::widgets::lines::{self, LineBuilder, best_fit};
@@ -35,23 +29,23 @@ use crate::widgets::text_block::{SectionPriority, TextBlock, wrap_prose};
 /// Marks the option that the user picked, if nothing longer fits.
 const SHORTEST_OWN_MARK: &str = "you";
 
-/// The speaker is warned if at least this many votes come from one IP address.
-const SAME_ADDRESS_WARNING: usize = 10;
 const BAR_COLUMNS_MAX: usize = 16;
 /// The columns of an option's marker and number, with their spaces.
 const OPTION_PREFIX_COLUMNS: usize = 5;
 
-/// Adds the premise, the question and its options to a page that also shows a run.
+/// Adds the question, its options and its *premise*, the text that sets it up, above a run. The answer page uses this
+/// too, while its run is still playing.
 pub(super) fn add_above_stage(
     text: &mut TextBlock,
     input: &PageInput<'_>,
     question: &ResolvedQuestion,
     columns: usize,
 ) {
-    // Some questions are asked on a page of text, and the stage appears only afterwards, to play the answer. Their
-    // premise is too long to stay above the stage, so keep only its last sentence.
+    // If the question page had no picture, this is the answer page. The premise was written for a whole page of text,
+    // and is too long to stay above the stage.
+    let is_premise_too_long = input.lesson.is_asked_without_picture();
     let sentences = match &input.lesson.beat().say[..] {
-        [.., last_sentence] if input.lesson.is_asked_without_picture() => std::slice::from_ref(last_sentence),
+        [.., last_sentence] if is_premise_too_long => std::slice::from_ref(last_sentence),
         premise => premise,
     };
     add_sentences(text, input, sentences, StyleRole::Text, columns);
@@ -76,15 +70,15 @@ pub(super) fn add_without_picture(
 fn add_question_and_options(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
-    let highlighted_option = lesson.poll().choice;
-    let single_users_answer = lesson.poll().picked;
-    let selected = if lesson.has_voting_audience() { highlighted_option } else { single_users_answer };
+    let Poll { choice: highlighted, picked, .. } = *lesson.poll();
+    let selected = if lesson.has_voting_audience() { highlighted } else { picked };
+
     headline::add(text, appearance, &question.ask, columns);
     text.add_optional_space();
     for (index, option) in question.options.iter().enumerate() {
         let is_selected = selected == Some(index);
         let row = LineBuilder::list_row(appearance, is_selected);
-        let row = if is_selected && !lesson.has_voting_audience() {
+        let row = if is_picked_by_user(lesson, index) {
             row.styled_text(format!(" {} {} ", index + 1, option.text), appearance.filled(StyleRole::HIGHLIGHT))
         } else {
             row.text(StyleRole::Key, format!(" {} ", index + 1)).text(StyleRole::Text, option.text.to_string())
@@ -181,58 +175,7 @@ fn answer_label(input: &PageInput<'_>, index: usize, option: &Choice, columns: u
     fitting.unwrap_or_else(|| option_label(input.view.appearance, Glyph::Chosen, index, option))
 }
 
-/// How to answer, in as many whole sentences as fit on a line. If not even the first fits, it is truncated.
-pub(super) fn instructions_line(input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) -> Line<'static> {
-    let full_text = instructions(input, question.options.len());
-    let whole_sentences = lines::fitting_sentences(&full_text, |part| width(part) <= columns);
-    let text = if whole_sentences.is_empty() { &full_text } else { whole_sentences };
-    LineBuilder::new(input.view.appearance).truncated_text(StyleRole::Request, text, columns).into_line()
-}
-
-fn instructions(input: &PageInput<'_>, options: usize) -> String {
-    let lesson = input.lesson;
-    let poll = lesson.poll();
-    let is_first_round = !poll.is_second_round();
-    if let Some(option) = lesson.option_being_counted() {
-        let hands = poll.hands[option][poll.round()];
-        return format!("Hands for answer {}: {hands}. Type the number, and press Enter.", option + 1);
-    }
-    if lesson.votes_by_phone() {
-        let toggle = if poll.is_shown { "v hides them" } else { "v shows them" };
-        // Only the speaker can tell a room behind one router from one person voting repeatedly.
-        let most = input.most_votes_from_one_address;
-        let warning = if most >= SAME_ADDRESS_WARNING { format!(", {most} from one address") } else { String::new() };
-        // For example, "18 voted, 12 from one address; v shows them".
-        let count = format!("{} voted{warning}; {toggle}", poll.turnout_this_round());
-        // A narrow screen drops the last sentences. "Second vote" comes first, in case Tab was pressed by mistake.
-        return if is_first_round {
-            format!("{count}. Tab: second vote. k: how to join.")
-        } else {
-            format!("Second vote; Tab goes back. {count}. k: how to join.")
-        };
-    }
-    if lesson.has_voting_audience() {
-        return if is_first_round {
-            format!("First count: 1-{options} adds a hand, V types numbers. Tab: discuss and count again.")
-        } else {
-            format!("Second count; Tab goes back. 1-{options} adds a hand, V types numbers.")
-        };
-    }
-
-    // A single user answers.
-    if poll.is_closed {
-        return "Already revealed. Press Home twice to start over.".to_owned();
-    }
-
-    match (poll.picked, lesson.is_quiz_hiding_answers()) {
-        (Some(_), true) => "Enter continues. You can change answers until the end.".to_owned(),
-        (None, true) => format!("Press 1-{options} to answer. Results come at the end."),
-        (Some(_), false) => "Press Enter to see what happens.".to_owned(),
-        // The key bar says how to answer.
-        (None, false) => String::new(),
-    }
-}
-
+/// Raised hands are shown from the start. Votes by phone are secret until the answer, unless the speaker reveals them.
 fn shows_votes(lesson: &LessonState) -> bool {
     let poll = lesson.poll();
     let counts_hands = lesson.has_voting_audience() && !lesson.votes_by_phone();
@@ -241,7 +184,8 @@ fn shows_votes(lesson: &LessonState) -> bool {
     }
 
     let has_votes = poll.totals_by_option().flatten().any(|count| count > 0);
-    let is_secret = lesson.votes_by_phone() && lesson.page().kind == PageKind::Question && !poll.is_shown;
+    let is_revealed_early = poll.is_shown;
+    let is_secret = lesson.votes_by_phone() && lesson.page().kind == PageKind::Question && !is_revealed_early;
     has_votes && !is_secret
 }
 

@@ -33,15 +33,6 @@ impl LessonState {
         self.has_started_detour = false;
     }
 
-    /// Turns back a page. From the start of a chapter that was picked from a list, it returns to the summary.
-    pub(crate) fn turn_back(&mut self) {
-        if self.is_on_detour() && self.page_index == self.pages_of_current_chapter().start {
-            self.go_to_summary_page();
-        } else {
-            self.turn_to_previous_page();
-        }
-    }
-
     /// Whether `]`, the key for the next chapter, offers the advanced chapters here.
     ///
     /// It does so throughout the main lesson's last chapter. It also does so on the summary, even if another chapter,
@@ -49,7 +40,7 @@ impl LessonState {
     pub(crate) fn leads_to_advanced_chapters(&self) -> bool {
         let is_last_main_chapter = self.beat().chapter + 1 == self.advanced_chapters().start;
         let has_advanced_chapters = self.first_advanced_page.is_some();
-        has_advanced_chapters && (is_last_main_chapter || self.page_index == self.summary_index())
+        has_advanced_chapters && (is_last_main_chapter || self.is_on_closing_page())
     }
 
     /// The keyboard shortcuts that the page offers. Only the last page of the main lesson has one, which lists

@@ -12,24 +12,24 @@ use super::{LessonState, PageKind};
 
 impl LessonState {
     /// Goes to the last summary of the main lesson, or else to its last page.
-    pub(crate) fn go_to_summary_page(&mut self) {
-        self.page_index = self.summary_index();
+    pub(crate) fn go_to_closing_page(&mut self) {
+        self.page_index = self.closing_page_index();
     }
 
     /// Whether this page closes the main lesson: it is the last summary, or the last page if there is no summary.
     pub(crate) fn is_on_closing_page(&self) -> bool {
-        self.page_index == self.summary_index()
+        self.page_index == self.closing_page_index()
     }
 
     /// The index of the main lesson's last summary, or of its last page if it has no summary.
-    pub(super) fn summary_index(&self) -> usize {
+    pub(super) fn closing_page_index(&self) -> usize {
         let main_pages = 0..self.main_page_count();
         self.last_summary_in(main_pages.clone()).unwrap_or(main_pages.end - 1)
     }
 
     /// The run of the main lesson's last summary, if it has one.
     pub(crate) fn summary_run(&self) -> Option<RunSpec> {
-        let beat = self.pages[self.summary_index()].beat;
+        let beat = self.pages[self.closing_page_index()].beat;
         if self.lesson.beats[beat].screen == View::Summary { Some(self.run_of_beat(beat)) } else { None }
     }
 
@@ -41,8 +41,8 @@ impl LessonState {
             && self.last_summary_in(self.pages_of_current_part()) == Some(self.page_index)
     }
 
-    /// Whether this is the last summary of the main lesson. In a lesson without a summary, this is never true.
-    pub(crate) fn is_on_selectable_summary_of_talk(&self) -> bool {
+    /// In a lesson without a summary, this is never true.
+    pub(crate) fn is_on_last_summary_of_main_lesson(&self) -> bool {
         self.is_on_selectable_summary() && !self.is_advanced()
     }
 

@@ -1,10 +1,11 @@
-//! At which beats were the questions, if a workshop's save file does not say?
+//! At which beats were the questions, if a workshop's save file is too old to say?
 //!
-//! The oldest format has only the votes, and a *checkpoint* with the open page and the state of each question. Votes
-//! are stored under a *round number*, from which the beat follows. Votes for beats 2 and 5 give the list `[2, 5]`.
+//! If a lesson was edited after the save, its questions are matched by their order. Given the old beats `[2, 5]`, the
+//! votes for beat 2 go to the first question of the edited lesson, and those for beat 5 go to the second.
 //!
-//! Such a list lacks any question on which nobody voted. In the list `[5]`, beat 5 would be mistaken for the first
-//! question, so the list has to be checked against the checkpoint.
+//! The oldest format has no such list, so it is inferred from the votes. But if nobody voted on beat 2, that gives
+//! `[5]`, and the second question's votes would go to the first. The list is therefore checked against the file's
+//! *checkpoint*, which has the open page and says which answers were revealed.
 
 use std::collections::BTreeSet;
 
@@ -13,34 +14,33 @@ use crate::lesson::state::LessonCheckpoint;
 use crate::lesson::voting::beat_of_round;
 
 impl QuestionBeats {
-    /// Lists the questions that have votes, given the round numbers of those votes. Votes in a quiz are ignored.
+    /// Lists the questions that have votes. Votes are stored under a *round number* that encodes the beat. Votes in a
+    /// quiz are ignored.
     pub fn of_rounds(round_numbers: impl Iterator<Item = u32>) -> Self {
         let beats: BTreeSet<usize> = round_numbers.filter_map(beat_of_round).map(|(beat, _)| beat).collect();
         Self(beats.into_iter().collect())
     }
 
     /// Whether a list from [`Self::of_rounds`] has every question that was asked before the checkpoint was saved.
-    /// For example, in a lesson with three questions:
-    ///
-    /// | List | Revealed answers | Saved page | Questions asked | Accepted |
-    /// |---|---|---|---|---|
-    /// | `[2, 5]` | 2 | 9 | 2 | Yes |
-    /// | `[5]` | 2 | 9 | 2 | No |
-    /// | `[2, 5]` | 1 | 6 | 2, because page 6 is the vote on beat 5 | Yes |
-    /// | `[2]` | 1 | 3 | Perhaps 2, because page 3 is the vote on beat 2 if an unlisted question came first | No |
-    ///
-    /// The last list may be complete, but rejecting it is safer than giving votes to the wrong question.
     pub(crate) fn has_every_asked_question(&self, checkpoint: &LessonCheckpoint) -> bool {
         let Self(listed_beats) = self;
         if listed_beats.len() == checkpoint.question_count() {
             return true;
         }
 
-        // Each beat has one page, and each answer adds a page. So a vote is on the page `beat + revealed_count`.
+        // Each beat has one page, and each answer adds a page. After one answer, a vote on beat 5 is on page 6.
         let revealed_count = checkpoint.revealed_question_count();
-        let may_be_mid_vote = listed_beats.last().is_some_and(|beat| checkpoint.page == beat + revealed_count);
-        let asked_count = if may_be_mid_vote { revealed_count + 1 } else { revealed_count };
-        listed_beats.len() == asked_count
+        let page_if_still_voting = listed_beats.last().map(|last_beat| last_beat + revealed_count);
+        if page_if_still_voting == Some(checkpoint.page) {
+            // Expect the open question as well as the revealed ones, so `[2, 5]` passes, and `[5]` fails.
+            //
+            // `[5]` could be complete: if beat 5 is the first question, page 6 is its answer. But rejecting the list is
+            // safer than giving votes to the wrong question.
+            listed_beats.len() == revealed_count + 1
+        } else {
+            // No listed question is being voted on, so expect only the revealed ones.
+            listed_beats.len() == revealed_count
+        }
     }
 }
 

@@ -10,6 +10,8 @@
 //! The *tail* is the space after the last event. Positions are in terminal columns or in Braille *dots*, two to a
 //! column.
 
+mod thinning;
+
 use std::ops::Range;
 
 use retryscope_core::model::{SimDuration, Time};
@@ -41,8 +43,6 @@ const UNITS_PER_DOT: u64 = UNITS_PER_COLUMN / DOTS_PER_COLUMN;
 /// The columns of the tail: at least enough for a marker, and at most enough for the agent's reported status.
 const TAIL_MIN: u64 = 3;
 const TAIL_MAX: u64 = 12;
-/// How many items [`Axis::thinned`] keeps in each bucket.
-const ITEMS_PER_BUCKET: usize = 4;
 
 impl Axis {
     /// An axis of the given width for a run of which only the idle periods are known. It has at most one fold.
@@ -82,7 +82,9 @@ impl Axis {
         let duration = end.since(Time::ZERO);
         let total_columns = u64::from(columns);
 
-        // Each typical gap between events needs room for a message's label. The tail may grow into the other columns.
+        // The *typical gap* between events is usually one message's time in flight, so it needs room for a label. A run
+        // of 10 s with a typical gap of 2 s needs 5 × 12 = 60 columns. Of 68 columns, that leaves 8 to spare, which go
+        // to the tail, within its limits.
         let needed_columns = duration.as_ms() * MESSAGE_COLUMNS / intervals.typical_gap.as_ms();
         let tail_columns = total_columns.saturating_sub(needed_columns).clamp(tail_columns_min, TAIL_MAX);
 
@@ -128,31 +130,6 @@ impl Axis {
             saved += fold.saved;
         }
         (Time::ZERO + self.scale.duration_of(units_from_start + saved)).min(self.end)
-    }
-
-    /// Picks which of `len` items in time order to draw, so that the cost depends on the width and not on the run.
-    ///
-    /// The axis is divided into buckets of `bucket_dots`. The result has the indices of the very first item and of the
-    /// last few in each bucket. `count_until` must return the number of items up to and including a time.
-    pub fn thinned(&self, len: usize, bucket_dots: usize, count_until: impl Fn(Time) -> usize) -> Vec<usize> {
-        let total_dots = 2 * usize::from(self.columns);
-        if len <= total_dots {
-            return (0..len).collect();
-        }
-
-        // For each bucket, the index of the first item that comes after it.
-        let end_indices = (bucket_dots..total_dots).step_by(bucket_dots).map(|boundary| {
-            let last_instant = self.time(boundary as u64).back(SimDuration::ms(1));
-            count_until(last_instant).min(len)
-        });
-        let mut indices = vec![0];
-        let mut start_index = 1;
-        for end_index in end_indices.chain([len]) {
-            let first_kept = end_index.saturating_sub(ITEMS_PER_BUCKET).max(start_index);
-            indices.extend(first_kept..end_index);
-            start_index = start_index.max(end_index);
-        }
-        indices
     }
 
     /// The columns and the duration of each fold.

@@ -10,8 +10,7 @@ use ratatui::layout::Rect;
 use retryscope_core::internal::spec::Policy;
 use retryscope_core::trace::OutcomeKind;
 
-use super::SummaryTable;
-use super::columns::{COLUMN_WIDTH_MIN, FAULT_NAMES_WIDTH_MIN};
+use super::{COLUMN_WIDTH_MIN, FAULT_NAMES_WIDTH_MIN, SummaryTable};
 use crate::explain::wording;
 use crate::lesson::input::PageInput;
 use crate::runs::grid::Cell;
