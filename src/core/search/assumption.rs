@@ -181,7 +181,7 @@ impl Assumption {
     }
 
     /// Whether to suggest `pinned-key`: the client has one key per operation, but does not save the first arguments.
-    pub(super) fn is_fixed_by_pinned_key(&self) -> bool {
+    pub(super) fn is_same_arguments_with_per_intent_key(&self) -> bool {
         self.kind == AssumptionKind::SameArguments
             && self.profiles.iter().any(|agent| *agent.key_source() == KeySource::PerIntent)
     }

@@ -18,7 +18,8 @@
 //!
 //! The times include deadlines that never become events, such as that timeout or the expiry of a key.
 //!
-//! The same method finds the critical lengths of a *pause*, which is a backoff with jitter. `x` is then its end.
+//! The same method finds the critical lengths of a *pause*, which is a backoff with jitter. `x` can then be its
+//! end or its length, because only the distance from one `x` to the next matters.
 
 mod deadlines;
 
@@ -78,8 +79,8 @@ impl Sweep {
     ///
     /// `run` simulates an arrival at the given time into an empty event list. `plan` holds the other faults.
     ///
-    /// No event records the length of a jittered backoff. If one ends during a longer wait, such as `verify_after`, the
-    /// sweep can miss a stretch, unless `run` appends an event at that end.
+    /// If a backoff has jitter, `run` should also append an event at the end of each pause, or the sweep can miss a
+    /// stretch. Within this crate, `simulate_for_sweep` does that.
     pub fn stretches(
         &mut self,
         participants: &Participants<'_>,
@@ -88,23 +89,14 @@ impl Sweep {
         mut run: impl FnMut(Time, &mut Vec<Event>),
     ) -> (Vec<TimeRange>, bool) {
         let mut ranges: Vec<TimeRange> = Vec::new();
-        self.previous_run.clear();
         let mut at = from;
-        // If the runs for 30.000 s and 30.001 s differ, the next time to try is 30.001 s. That run is already in
-        // `shifted_run`, so it need not be simulated again.
-        let mut can_reuse_shifted_run = false;
+        let mut last_look_ahead = None;
         for _ in 0..CROSSINGS_MAX {
             if at > until {
                 return (ranges, true);
             }
 
-            if can_reuse_shifted_run {
-                std::mem::swap(&mut self.current_run, &mut self.shifted_run);
-            } else {
-                self.current_run.clear();
-                run(at, &mut self.current_run);
-            }
-
+            self.move_to(at, last_look_ahead, &mut run);
             let ahead = self.look_ahead(participants, plan, (at, until), &mut run);
             let last = match ahead {
                 LookAhead::ChangesAtOnce => at,
@@ -116,9 +108,8 @@ impl Sweep {
                 _ => ranges.push(TimeRange { first: at, last }),
             }
 
-            std::mem::swap(&mut self.previous_run, &mut self.current_run);
             at = last + SimDuration::ms(1);
-            can_reuse_shifted_run = matches!(ahead, LookAhead::ChangesAtOnce);
+            last_look_ahead = Some(ahead);
         }
         (ranges, false)
     }
@@ -134,6 +125,19 @@ impl Sweep {
     ) -> (Vec<TimeRange>, bool) {
         let limits = (lengths.first, lengths.last);
         self.stretches(participants, plan, limits, |time, events| run(time.since(Time::ZERO), events))
+    }
+
+    /// Makes `current_run` the run for an arrival at `at`, and keeps the old one as `previous_run`.
+    fn move_to(&mut self, at: Time, last_look_ahead: Option<LookAhead>, run: &mut impl FnMut(Time, &mut Vec<Event>)) {
+        std::mem::swap(&mut self.previous_run, &mut self.current_run);
+        match last_look_ahead {
+            // The sweep has moved by 1 ms, so the look-ahead has already simulated this run.
+            Some(LookAhead::ChangesAtOnce) => std::mem::swap(&mut self.current_run, &mut self.shifted_run),
+            Some(LookAhead::SameUntil(_)) | None => {
+                self.current_run.clear();
+                run(at, &mut self.current_run);
+            }
+        }
     }
 
     /// Compares `current_run`, in which the message arrives at `at`, with an arrival 1 ms later.

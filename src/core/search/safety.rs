@@ -16,33 +16,26 @@
 //! | A *required run* is plausible, so the check simulates it. | Two requests with one key overlap. | "Not safe" |
 //! | An *illustration* is far-fetched, so the check skips it. | A request arrives just after a person has decided, however long that person waits. | Still "Safe, if" the assumption holds |
 //!
+//! This file has the results: the finished [`ExtraRuns`], and a [`Failure`] for a run that does harm.
 //! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
 
 pub(crate) mod assumed;
-mod failure;
+mod simulate;
 pub(crate) mod sweep;
+mod text;
 pub(crate) mod variants;
 
-pub use self::failure::Failure;
-use self::failure::failure_of;
-use super::assumption::witness::{JudgedRun, WitnessError};
-use super::assumption::{self, Assumption};
-use super::bounds::{Bounds, FaultKind, Forbid};
+use super::assumption::Assumption;
+use super::assumption::witness::JudgedRun;
+use super::bounds::Forbid;
+use super::counterexample::Counterexample;
 pub use super::extra::Trigger;
-use super::extra::ordinary::{self, OrdinaryCoverage};
-use super::extra::{crash, exhaustion};
+use super::extra::ordinary::OrdinaryCoverage;
+use super::extra::priority;
+use super::fix::is_wrong as is_duplicate_or_false_report;
 use crate::model::Scenario;
-use crate::model::spec::RunSpec;
-use crate::sim::TooManyEvents;
-use crate::trace::{OutcomeKind, Trace};
-
-impl Bounds {
-    /// Whether the check makes its [`ExtraRuns`]. It does so only if the bounds allow all the usual kinds of fault.
-    /// A user who selects only lost responses, for example, has not asked about crashes.
-    pub(super) fn has_extra_runs(&self) -> bool {
-        self.faults > 0 && FaultKind::USUAL.iter().all(|kind| self.kinds.contains(kind))
-    }
-}
+use crate::model::spec::{HasSpec, RunSpec};
+use crate::trace::{OutcomeKind, Verdict};
 
 /// The runs that the check adds to the bounded search.
 #[derive(Clone, Debug, Default)]
@@ -66,93 +59,6 @@ struct ExtraRun {
     assumption_index: Option<usize>,
 }
 
-impl ExtraRun {
-    /// A run that is not a witness. It is judged by the agent's report and the number of effects. Only a witness also
-    /// checks the effect's arguments, such as the amount charged.
-    fn new(trigger: Trigger, trace: Trace) -> Self {
-        Self { trigger, run: JudgedRun::ignoring_arguments(trace), assumption_index: None }
-    }
-}
-
-impl ExtraRuns {
-    /// Simulates the runs. There are none if `bounds` allows no fault, or leaves out one of [`FaultKind::USUAL`].
-    pub fn new(scenario: &Scenario, bounds: &Bounds) -> Self {
-        Self::of_spec(&RunSpec::from_scenario(scenario.clone()), bounds)
-    }
-
-    /// Like [`Self::new`], for a [`RunSpec`].
-    pub(crate) fn of_spec(spec: &RunSpec, bounds: &Bounds) -> Self {
-        if bounds.has_extra_runs() {
-            Self::simulate_all(spec, bounds)
-        } else {
-            Self::with_assumptions_but_no_runs(spec)
-        }
-    }
-
-    pub(super) fn simulate_all(spec: &RunSpec, bounds: &Bounds) -> Self {
-        Self::crashes_and_exhaustion(spec, bounds).with_ordinary_events(spec, bounds).with_witnesses(spec, bounds)
-    }
-
-    fn crashes_and_exhaustion(spec: &RunSpec, bounds: &Bounds) -> Self {
-        let mut extra = Self::default();
-        for (agent, run) in crash::runs(spec) {
-            match run {
-                Ok(run) => extra.runs.push(ExtraRun::new(Trigger::Crash(agent), run)),
-                Err(TooManyEvents) => extra.is_partial = true,
-            }
-        }
-
-        let exhaustion = exhaustion::runs(spec, &bounds.delays);
-        extra.add(Trigger::Exhaustion, exhaustion.finished);
-        extra.is_partial |= exhaustion.is_partial;
-        extra
-    }
-
-    pub(crate) fn with_ordinary_events(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
-        // There are many such runs, so only a few examples of each outcome are kept.
-        let (examples, coverage) = ordinary::runs(spec, bounds);
-        self.add(Trigger::OrdinaryEvent, examples);
-        self.is_partial |= coverage.has_skipped_runs;
-        self.ordinary_coverage = coverage;
-        self
-    }
-
-    /// Adds the policy's assumptions, and the required runs among their witnesses.
-    fn with_witnesses(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
-        self.assumptions = assumption::of(spec);
-        for (index, assumption) in self.assumptions.iter().enumerate() {
-            for witness in assumption.witnesses() {
-                let trigger = witness.trigger;
-                match witness.run_within(bounds, spec) {
-                    Ok(run) => self.runs.push(ExtraRun { trigger, run, assumption_index: Some(index) }),
-                    Err(WitnessError::TooManyEvents) => self.is_partial = true,
-                    // These witnesses cannot fail the check, and do not make it partial:
-                    // - `OutsideCheck`: an illustration, or a run with a copied request if the bounds exclude copies.
-                    // - `InvalidScenario`: a reworded retry that the scenario does not allow, as with `per-intent`.
-                    Err(WitnessError::OutsideCheck | WitnessError::InvalidScenario) => {}
-                }
-            }
-        }
-        self.runs.sort_by_key(|extra| extra.trigger.order_in_check());
-        self
-    }
-
-    fn add(&mut self, trigger: Trigger, runs: Vec<Trace>) {
-        self.runs.extend(runs.into_iter().map(|run| ExtraRun::new(trigger, run)));
-    }
-
-    pub(super) fn with_assumptions_but_no_runs(spec: &RunSpec) -> Self {
-        Self { assumptions: assumption::of(spec), ..Self::default() }
-    }
-
-    /// Only the crashes and the runs in which every attempt fails. A level of the game adds only these runs to
-    /// the faults that it allows.
-    pub(crate) fn for_challenge(spec: &RunSpec, bounds: &Bounds) -> Self {
-        if bounds.has_extra_runs() { Self::crashes_and_exhaustion(spec, bounds) } else { Self::default() }
-    }
-}
-
-// The results of the runs.
 impl ExtraRuns {
     /// Each trigger that was tried, with its worst outcome. The crashes of all agents count as one.
     pub(crate) fn worst_outcome_by_trigger(&self) -> Vec<(Trigger, OutcomeKind)> {
@@ -191,4 +97,53 @@ impl ExtraRuns {
 
 fn worst_of<'a>(runs: impl Iterator<Item = &'a ExtraRun>) -> Option<OutcomeKind> {
     runs.flat_map(|extra| extra.run.outcomes.iter().copied()).max()
+}
+
+/// A run that fails the check.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Failure {
+    /// The part of the check that found it. A plan from the search has [`Trigger::Faults`].
+    pub trigger: Trigger,
+    /// Its fault plan and outcome.
+    pub counterexample: Counterexample,
+    /// The run, including its crash or its second operation, ready to save or simulate.
+    pub scenario: Scenario,
+    /// The same run as a `RunSpec`, which can also hold a pinned key. `scenario` remains because it is released.
+    spec: RunSpec,
+    /// Whether the agent reports "completed" after one effect with the wrong arguments, such as another amount.
+    effect_has_wrong_arguments: bool,
+}
+
+impl Failure {
+    pub(super) fn new(trigger: Trigger, counterexample: Counterexample, base: &RunSpec) -> Self {
+        let spec = base.edited(|parts| parts.base_scenario = counterexample.scenario(&parts.base_scenario));
+        Self { trigger, scenario: spec.to_scenario(), counterexample, spec, effect_has_wrong_arguments: false }
+    }
+
+    /// Whether only a change to the service can prevent this failure, because even a pinned key would not help.
+    pub(super) fn needs_service_change(&self) -> bool {
+        priority::needs_service_change(self.spec.settings(), &self.counterexample.plan)
+    }
+}
+
+impl HasSpec for Failure {
+    fn spec(&self) -> &RunSpec {
+        &self.spec
+    }
+}
+
+/// The failure of the first agent whose outcome is a forbidden duplicate or false report.
+fn failure_of(trigger: Trigger, run: &JudgedRun, forbid: &[Forbid]) -> Option<Failure> {
+    let JudgedRun { trace, outcomes } = run;
+    let mut wrong =
+        trace.agents().zip(outcomes.iter().copied()).filter(|(_, kind)| is_duplicate_or_false_report(*kind));
+    wrong.find_map(|(agent, kind)| {
+        let verdict = trace.tally().verdict_of(trace.task_id_of(agent));
+        let forbidden = forbid.iter().copied().find(|forbidden_outcome| forbidden_outcome.is(verdict, kind))?;
+        // With exactly one effect, "completed" can be false only because that effect has the wrong arguments.
+        let effect_has_wrong_arguments = kind == OutcomeKind::FalseSuccess && verdict == Verdict::ExactlyOnce;
+        let failure = Failure::new(trigger, Counterexample::of_run(trace, forbidden, kind), trace.spec());
+        Some(Failure { effect_has_wrong_arguments, ..failure })
+    })
 }

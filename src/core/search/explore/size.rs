@@ -153,6 +153,7 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     }
     // A late message as the first fault has an estimate of its own.
     let kinds = bounds.kinds.iter().copied().filter(|kind| !kind.is_late()).collect();
+    // These runs are only measured, so keep this search small: it tries no outage, and varies only one pause.
     let first_fault = Bounds { calls: 1, faults: 1, kinds, pauses: 1, ..Bounds::default() };
     let other_faults = Bounds { faults: bounds.faults - 1, ..bounds.clone() };
 
@@ -166,7 +167,8 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
 
 /// The size of the search, in plans of typical length, if every first fault gave a run like `run`.
 ///
-/// `other_faults` is the search's bounds with one fault fewer.
+/// `other_faults` is the search's bounds with one fault fewer. Suppose that those faults give 1,000 plans, the first
+/// fault can hit 4 calls, there is no jitter, and `run` is 5 times as long as usual. The size is then 1,000 × 4 × 5.
 fn size_after_first_fault(run: &[Event], participants: &Participants<'_>, other_faults: &Bounds) -> u64 {
     /// Long runs are slow to simulate. A plan whose run has 500 events is therefore as much work as 5 typical plans.
     const EVENTS_PER_TYPICAL_RUN: u64 = 100;

@@ -7,10 +7,11 @@
 //! settings. If the strategy has no `crash` field, nothing survives.
 
 mod hint;
-mod second;
+mod shared;
 mod text;
 
 pub(in crate::search) use self::hint::hint;
+use self::shared::{agents_sharing_two_crashes, with_shared_crash};
 pub(in crate::search) use self::text::{describe, describe_late_restart};
 use super::with_fault_plan;
 use crate::model::by_name::Preset;
@@ -31,9 +32,8 @@ type CrashRun = (AgentId, Result<Trace, TooManyEvents>);
 /// The runs in which each agent crashes in turn. Two agents normally give two runs, but an agent that causes no effect
 /// has no worst moment, and is skipped.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Vec<CrashRun> {
-    // Only `base_scenario()`, the scenario before its circumstances, can be edited. But `second-worker` adds an agent,
-    // which has to crash too. So write the circumstances into the base scenario, which then has the same agents and
-    // strategies as `settings()`.
+    // The circumstance `second-worker` adds an agent, which has to crash too. To make that agent's strategy editable,
+    // write the circumstances into the base scenario, as far as its fields can hold them.
     let spec = &spec.with_circumstances_inlined();
 
     let mut runs = Vec::new();
@@ -42,14 +42,21 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Vec<CrashRun> {
             runs.push((agent, run));
         }
     }
-    // This adds runs only if several agents crash twice: once by their `crash` field, and once by `agent-restarts`.
-    runs.extend(second::runs_with_both_crashes(spec));
+
+    // If a strategy's `crash` field is taken, `agent-restarts` remains a circumstance, and adds another crash.
+    // Agents that share the strategy lose that crash when `with_own_crash` gives them copies. So crash them together
+    // as well.
+    for agent in agents_sharing_two_crashes(spec) {
+        if let Some(run) = crash_at_worst_moment(spec, agent, with_shared_crash).transpose() {
+            runs.push((agent, run));
+        }
+    }
     runs
 }
 
 /// Simulates a crash at the time of the agent's first effect. Returns `None` if the agent causes no effect.
 ///
-/// `with_crash` sets the agent's `crash` field, as [`with_own_crash`] does.
+/// `with_crash` sets the agent's `crash` field. It is either [`with_own_crash`] or [`with_shared_crash`].
 fn crash_at_worst_moment(
     spec: &RunSpec,
     agent: AgentId,

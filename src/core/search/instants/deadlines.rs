@@ -124,8 +124,8 @@ pub(super) fn collect_times(
 
 /// The exact length of a backoff without jitter.
 ///
-/// A backoff with jitter may be longer, but its real end is listed too: [`super::simulate_for_sweep`] appends an event
-/// at that time, and `collect_times` lists the time of every event.
+/// With jitter, this length is needless but harmless. The real end is then listed anyway, because
+/// [`super::simulate_for_sweep`] appends an event at that time.
 fn shortest_pause(backoff: &Backoff, earlier_pauses: u32) -> SimDuration {
     backoff.pause(earlier_pauses, |shortest, _longest| shortest)
 }
@@ -155,23 +155,18 @@ fn stored_key_deadlines(contract: &Contract, stored_at: Time) -> impl Iterator<I
 
 /// The deadlines that a harness with a pinned key may count from `start`. Other keys have none.
 ///
-/// Suppose that two workers share a record, and their timeout is 30 s. Worker A first sends the key at 0 s. Worker B
-/// starts at 4 s, and waits for A's result for a third of the timeout.
-///
-/// | Deadline | From A's attempt | From B's start | Meaning |
-/// |---|---|---|---|
-/// | `end_of_wait` | 10 s | 14 s | B resends the key at the earlier of these times. |
-/// | `end_of_margin` | 11 s | 15 s | B allows 1 s for that resend. If the key expires by then, B skips the wait. |
-/// | `key_expiry` | 23 h | never applies | The key is too old, so neither worker resends it. |
-///
-/// A needless time does no harm, so all three are listed for every start, restart and attempt of an agent.
+/// `start` is the time at which an agent starts, restarts or begins an attempt. Which of those times really counts
+/// depends on the key's record. A needless time does no harm, so each of them gets all three deadlines.
 fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, start: Time) -> impl Iterator<Item = Time> {
     let agent_settings = participants.spec(agent);
     let timeout = agent_settings.strategy.timeout;
     let pin = participants.rules().and_then(|rules| rules.for_agent(agent).key_source.pin_options());
     pin.into_iter().flat_map(move |pin| {
+        // Before it resends, the harness waits for an attempt in flight: up to 10 s if the timeout is 30 s.
         let end_of_wait = start + wait_before_resend(timeout);
+        // The harness skips that wait unless the key is still valid 1 s after it, which leaves time to resend.
         let end_of_margin = end_of_wait + SENDING_MARGIN;
+        // From this time on, a key that was first sent at `start` is too old to resend.
         let key_expiry = start + pin.key_lifetime;
         [end_of_wait, end_of_margin, key_expiry]
     })

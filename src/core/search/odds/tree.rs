@@ -88,6 +88,10 @@ impl Branch {
         Self { probability_of_fixed_choices: self.probability_of_fixed_choices * probability, ..self }
     }
 
+    const fn approximated(self) -> Self {
+        Self { is_exact: false, ..self }
+    }
+
     /// The probability of the whole branch. If 10 % of requests are late, and the range of `delay` covers half of
     /// those, it is 0.05.
     fn probability(self, chances: &Chances) -> f64 {
@@ -121,9 +125,8 @@ enum Choice {
 ///       └─ visit_with_fault    calls `visit` with that fault
 /// ```
 ///
-/// To avoid copies, all levels share one plan. It is a stack that holds the choices from the root to the current
-/// branch: each level adds its fault or pause, and removes it before it returns. Only the length of `branch.delay` can
-/// be stale in the plan, so that length is written just before it is needed.
+/// To avoid copies, all levels share one plan, as a stack: each level adds its fault or pause, and removes it before it
+/// returns. The plan's length for `branch.delay` is only a placeholder, which every simulation first overwrites.
 struct Tree<'a> {
     participants: &'a Participants<'a>,
     chances: &'a Chances,
@@ -145,8 +148,8 @@ impl Tree<'_> {
         }
         let Some(delay) = branch.delay else { return self.simulate_and_descend(plan, branch) };
         if branch.probability(self.chances) < self.prune_below {
-            // This branch will be pruned, so splitting it is wasted work.
-            return self.simulate_and_descend(plan, Branch { is_exact: false, ..branch });
+            // `simulate_and_descend` would prune every range, so save the work of splitting.
+            return self.simulate_and_descend(plan, branch.approximated());
         }
 
         for range in self.split_by_event_order(plan, delay) {
@@ -171,12 +174,13 @@ impl Tree<'_> {
             // The simulator draws one length for each pause that was not split, which is an approximation.
             let split_pauses = plan.pauses.len();
             let has_drawn_pause = self.simulator.jittered_pauses().len() > split_pauses;
-            return self.add_leaf(Branch { is_exact: branch.is_exact && !has_drawn_pause, ..branch }, probability);
+            let leaf = if has_drawn_pause { branch.approximated() } else { branch };
+            return self.add_leaf(leaf, probability);
         };
 
         let is_worth_following = probability >= self.prune_below;
         if !is_worth_following {
-            return self.add_leaf(Branch { is_exact: false, ..branch }, probability);
+            return self.add_leaf(branch.approximated(), probability);
         }
         match choice {
             Choice::LengthOf(pause) => self.visit_with_pause(plan, branch, pause),
@@ -209,10 +213,7 @@ impl Tree<'_> {
 
     fn visit_with_pause(&mut self, plan: &mut FaultPlan, branch: Branch, pause: JitteredPause) {
         let source = DelaySource::FirstPause { pause };
-        let delay = RandomDelay::new(source, pause.shortest, pause.longest);
-        // Add the pause with any length for now. `visit` tries the others.
-        source.set_length(plan, pause.shortest);
-        self.visit(plan, Branch { delay: Some(delay), ..branch });
+        self.visit_with_new_delay(plan, branch, source, pause.shortest, pause.longest);
         // Remove that pause again. The plan has no other.
         plan.pauses.clear();
     }
@@ -262,24 +263,30 @@ impl Tree<'_> {
             }
             // The delay can have any length between these limits, such as 40 s and 2 h.
             Lateness::Tail { from, to } => {
-                // Add the fault with any length for now. `visit` tries the others.
-                target.set_fault(plan, kind, *from);
-                let delay = RandomDelay::new(DelaySource::LateMessage(target, kind), *from, *to);
-                let branch = self.freeze_earlier_delay(plan, branch);
-                self.visit(plan, Branch { delay: Some(delay), ..branch });
+                self.visit_with_new_delay(plan, branch, DelaySource::LateMessage(target, kind), *from, *to);
             }
         }
     }
 
-    /// Only one random delay is split at a time. If request 2 is late as well as request 1, the delay of request 1
-    /// stays at the mean of its range from then on. That is an approximation.
-    fn freeze_earlier_delay(&self, plan: &mut FaultPlan, branch: Branch) -> Branch {
-        let Some(earlier) = branch.delay else { return branch };
-        // The branches that were visited before this one have left their own lengths in the shared plan.
-        earlier.write_mean_into(plan);
-        // The range can no longer shrink, so it now counts as a fixed choice.
-        let probability_of_range = earlier.probability(&self.chances.lateness);
-        Branch { delay: None, is_exact: false, ..branch.scaled(probability_of_range) }
+    /// Adds a pause or a late message to the plan, and visits the branch that has it as its random delay.
+    fn visit_with_new_delay(
+        &mut self,
+        plan: &mut FaultPlan,
+        mut branch: Branch,
+        source: DelaySource,
+        shortest: SimDuration,
+        longest: SimDuration,
+    ) {
+        let placeholder = shortest;
+        source.set_length(plan, placeholder);
+
+        // Only one random delay is split at a time. If request 2 is late as well as request 1, the delay of request 1
+        // becomes a fixed choice: it stays at the mean of its range from here on. That is an approximation.
+        if let Some(earlier) = branch.delay {
+            earlier.write_mean_into(plan);
+            branch = branch.scaled(earlier.probability(&self.chances.lateness)).approximated();
+        }
+        self.visit(plan, Branch { delay: Some(RandomDelay::new(source, shortest, longest)), ..branch });
     }
 
     /// Splits a delay into ranges with the same order of events.

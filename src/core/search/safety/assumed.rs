@@ -1,17 +1,17 @@
-//! `explore` has checked a retry policy. Which of the policy's assumptions should the report blame?
+//! `explore` has checked a retry policy. Which of the policy's assumptions have failed?
 //!
-//! An assumption is blamed if it explains a [`Failure`], which is a run with an outcome that `forbid` lists:
+//! An assumption has *failed* if it explains a [`Failure`], which is a run with an outcome that `forbid` lists:
 //!
 //! | Assumption | In the check | Group | The report says |
 //! |---|---|---|---|
-//! | A hashed key never changes. | A reworded retry charges twice. | *Blamed* | "It wrongly assumes that …" |
-//! | Every retry arrives within 24 h. | No run fails for this reason. | *Relied on* | "Safe, if …" |
+//! | A hashed key never changes. | A reworded retry charges twice. | `failed` | "It wrongly assumes that …" |
+//! | Every retry arrives within 24 h. | No run fails for this reason. | `relied_on` | "Safe, if …" |
 //!
 //! [`ExtraRuns`] holds the list of assumptions and their simulated witnesses. Each `index` here refers to that list.
 
 use std::collections::BTreeSet;
 
-pub use super::failure::describe_harm;
+pub use super::text::describe_harm;
 use super::{ExtraRuns, Failure, Trigger, failure_of};
 use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::search::assumption::cause::{self, Cause};
@@ -31,13 +31,13 @@ const PINNED_KEY_RECOMMENDATION: &str =
 /// The assumptions of a policy, grouped by what its check has found.
 #[derive(Clone, Debug, Default)]
 pub struct Assumptions {
-    /// Those that the report blames, beginning with the cause of its counterexample. Empty if the check passes.
+    /// Those that explain some harm, beginning with the cause of the check's failure. Empty if the check passes.
     pub failed: Vec<FailedAssumption>,
     /// All others. The policy is safe only while they hold.
     pub relied_on: Vec<Assumption>,
 }
 
-/// An assumption that the report blames for some harm.
+/// An assumption that explains some harm.
 #[derive(Clone, Debug)]
 pub struct FailedAssumption {
     /// The assumption.
@@ -47,67 +47,70 @@ pub struct FailedAssumption {
 }
 
 impl Assumptions {
-    /// "It wrongly assumes that …" for the first blamed assumption, and one more sentence for any others.
+    /// "It wrongly assumes that …" for the first failed assumption, and one more sentence for any others.
     pub fn describe_failed(&self) -> Vec<String> {
         describe_wrong_assumptions(self.failed.iter().map(|failed| &failed.assumption))
     }
 
     /// A sentence that recommends `pinned-key`, after the verdict "Safe, if …". An unsafe policy gets a fix instead.
-    ///
-    /// The sentence is for the key `per-intent`. That key can pass the check, but relies on unchanged arguments.
     pub fn pinned_key_recommendation(&self) -> Option<String> {
-        self.relied_on.iter().any(Assumption::is_fixed_by_pinned_key).then(|| PINNED_KEY_RECOMMENDATION.to_owned())
+        let pinning_helps = self.relied_on.iter().any(Assumption::is_same_arguments_with_per_intent_key);
+        pinning_helps.then(|| PINNED_KEY_RECOMMENDATION.to_owned())
     }
 
     /// Whether the service rejects every request even without a fault, as when a required key is missing.
     pub fn service_always_rejects_client(&self) -> bool {
         // If `--forbid` names too few outcomes for the rejection to fail the check, the assumption is in `relied_on`.
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
-        all.any(marks_rejected_client)
+        all.any(wrongly_assumes_acceptance)
     }
 }
 
 impl ExtraRuns {
-    /// Divides the policy's assumptions into those that are blamed and those that are relied on.
+    /// Divides the policy's assumptions into those that have failed and those that are relied on.
     ///
-    /// The blamed assumptions are listed in this order:
+    /// The failed assumptions are listed in this order:
     ///
-    /// 1. The causes of `shown_failure`, the report's counterexample. Without one, nothing is blamed.
+    /// 1. The causes of `main_failure`, the run that has made the verdict "Not safe". It is `None` if the check passes.
     /// 2. The causes of a failure of `file_spec`, the user's scenario file, with the fault that the file names.
     /// 3. Any other assumption that has a failing witness.
-    ///
-    /// Each comes with its own example, so even the first may show another run than `shown_failure`.
     pub(crate) fn judge_assumptions(
         &self,
         file_spec: &RunSpec,
         forbid: &[Forbid],
-        shown_failure: Option<&Failure>,
+        main_failure: Option<&Failure>,
     ) -> Assumptions {
-        let Some(shown_failure) = shown_failure else {
+        let Some(main_failure) = main_failure else {
             return Assumptions { failed: Vec::new(), relied_on: self.assumptions.clone() };
         };
 
-        let shown_causes = self.causes_of(shown_failure);
+        let main_causes = self.causes_of(main_failure);
         let file_failure = failure_of_file(file_spec, forbid);
         let file_causes = file_failure.as_ref().map(|failure| self.causes_of(failure)).unwrap_or_default();
 
         // An assumption that explains both failures is listed once.
         let mut judged = Assumptions::default();
-        let mut blamed_indices = BTreeSet::new();
-        for Cause { index, assumption } in shown_causes.iter().chain(&file_causes) {
-            if !blamed_indices.insert(*index) {
+        let mut failed_indices = BTreeSet::new();
+        for Cause { index, assumption } in main_causes.iter().chain(&file_causes) {
+            if !failed_indices.insert(*index) {
                 continue;
             }
 
             let explains_file_failure = file_causes.iter().any(|cause| cause.index == *index);
-            let explained_file_failure = if explains_file_failure { file_failure.as_ref() } else { None };
-            let failure = self.best_example(*index, forbid, explained_file_failure, shown_failure);
+            let example = if explains_file_failure {
+                // The user has asked about this very run.
+                file_failure.clone()
+            } else {
+                // A witness was built for this one assumption, whereas the main failure may break several.
+                self.failing_witness(*index, forbid)
+            };
+            let failure = example.unwrap_or_else(|| main_failure.clone());
             judged.failed.push(FailedAssumption { assumption: assumption.clone(), failure });
         }
 
-        // Each remaining assumption is blamed only if one of its witnesses fails.
+        // Each remaining assumption has failed only if one of its witnesses fails.
         for (index, assumption) in self.assumptions.iter().cloned().enumerate() {
-            if blamed_indices.contains(&index) {
+            if failed_indices.contains(&index) {
                 continue;
             }
             match self.failing_witness(index, forbid) {
@@ -116,22 +119,6 @@ impl ExtraRuns {
             }
         }
         judged
-    }
-
-    /// The run that the report shows under the assumption with this index.
-    fn best_example(
-        &self,
-        index: usize,
-        forbid: &[Forbid],
-        explained_file_failure: Option<&Failure>,
-        shown_failure: &Failure,
-    ) -> Failure {
-        // The user asked about this very run.
-        if let Some(failure) = explained_file_failure {
-            return failure.clone();
-        }
-        // A witness was built for this one assumption, whereas the shown failure may break several.
-        self.failing_witness(index, forbid).unwrap_or_else(|| shown_failure.clone())
     }
 
     /// The assumptions that explain a failure.
@@ -154,7 +141,7 @@ impl ExtraRuns {
     fn failing_witness(&self, index: usize, forbid: &[Forbid]) -> Option<Failure> {
         let assumption = &self.assumptions[index];
         // `failure_of` finds only duplicates and false reports. A client whose requests are all rejected fails too.
-        if marks_rejected_client(assumption) {
+        if wrongly_assumes_acceptance(assumption) {
             return self.failure_if_always_rejected(forbid);
         }
         let witnesses = self.runs.iter().filter(|extra| extra.assumption_index == Some(index));
@@ -172,15 +159,21 @@ impl ExtraRuns {
         if !is_full_check {
             return None;
         }
-        let assumption = self.assumptions.iter().find(|assumption| marks_rejected_client(assumption))?;
+        let assumption = self.assumptions.iter().find(|assumption| wrongly_assumes_acceptance(assumption))?;
         let witness = assumption.breaking_run()?.simulate().ok()?;
-        let counterexample = Counterexample::of_run(&witness, Forbid::Missing, witness.worst());
+
+        // A counterexample has to name a broken rule. The effect is missing, so name that rule, even if `forbid` does
+        // not list it.
+        let reported_as = Forbid::Missing;
+        let counterexample = Counterexample::of_run(&witness, reported_as, witness.worst());
         Some(Failure::new(Trigger::Witness, counterexample, witness.spec()))
     }
 }
 
-/// Unlike other assumptions, `RequestsAccepted` is listed for a policy only if it is already known to be false.
-fn marks_rejected_client(assumption: &Assumption) -> bool {
+/// Whether the policy assumes that the service accepts its requests, although the service rejects them all.
+///
+/// Testing the kind is enough, because a policy whose requests are accepted does not list this assumption at all.
+fn wrongly_assumes_acceptance(assumption: &Assumption) -> bool {
     assumption.kind == AssumptionKind::RequestsAccepted
 }
 

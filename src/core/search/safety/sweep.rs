@@ -3,20 +3,26 @@
 //! The check searches every *plan* (list of faults) within the bounds, such as 3 faults. It then adds [`ExtraRuns`],
 //! such as an agent crash, or an *exhaustion*, in which every attempt fails.
 //!
-//! Both parts go into one [`SweepResult`]. It holds totals, such as how many plans failed, and one example to show to
-//! the user. That example is only a plan and its outcome, such as "response 1 is lost" and a duplicate. If a report
-//! needs the whole run, [`rebuild_failure`] simulates it again.
+//! Both parts go into one [`SweepResult`], which holds one failure to show to the user, and totals over the plans:
+//!
+//! | Run | Can be the example | Counts in the totals |
+//! |---|---|---|
+//! | A plan of the search, or an exhaustion | Yes | Yes |
+//! | Any other extra run | Yes | No |
+//!
+//! So a policy that fails only after a crash has an example of a failure, but zero failing plans.
 
-use std::cell::LazyCell;
+mod rebuild;
+
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use super::{ExtraRun, ExtraRuns, Failure, Trigger, failure_of};
+pub(crate) use self::rebuild::rebuild_failure;
+use super::{ExtraRun, ExtraRuns, Trigger};
 use crate::model::spec::RunSpec;
 use crate::model::{FaultPlan, Scenario};
-use crate::search::assumption::witness::JudgedRun;
-use crate::search::bounds::{Bounds, Forbid};
+use crate::search::bounds::Bounds;
+use crate::search::extra::exhaustion;
 use crate::search::extra::priority::FailureRank;
-use crate::search::extra::{exhaustion, with_fault_plan};
 use crate::search::fix::{self, SweepResult, is_wrong as is_duplicate_or_false_report};
 use crate::trace::OutcomeKind;
 
@@ -46,34 +52,7 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
     result
 }
 
-/// Rebuilds the failing run from a result of [`check`].
-///
-/// The result stores only the run's plan and outcome, so this simulates the plan again. If that gives another outcome,
-/// the failure needed something more, such as a crash, and is taken from the [`ExtraRuns`].
-pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepResult) -> Option<Failure> {
-    let (plan, stored_outcome) = result.example_failure()?;
-    let extra_runs = LazyCell::new(|| ExtraRuns::of_spec(spec, bounds));
-
-    // Judge the run as the search did: count the charges, and do not check details such as their amounts.
-    let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
-
-    // The result does not say which part of the check found the plan, so choose the `Trigger` whose wording fits.
-    // `Faults` lists every fault, which suits up to 3 faulty calls.
-    // `Exhaustion` abridges the repeated faults of a longer extra run: "…; the same up to call 9".
-    let should_abridge = exhaustion::is_too_long_to_list(plan) && extra_runs.has_plan(plan);
-    let trigger_for_wording = if should_abridge { Trigger::Exhaustion } else { Trigger::Faults };
-
-    // Look for a run with exactly the stored outcome, by treating only that outcome as forbidden.
-    let forbidden = [Forbid::Kind(*stored_outcome)];
-    let failure_from_plan_alone = failure_of(trigger_for_wording, &run, &forbidden);
-    failure_from_plan_alone.or_else(|| extra_runs.failure(&forbidden))
-}
-
 impl ExtraRuns {
-    fn has_plan(&self, plan: &FaultPlan) -> bool {
-        self.runs.iter().any(|extra| extra.run.trace.scenario().fault.plan == *plan)
-    }
-
     /// Adds these runs to the result of the search.
     pub(super) fn merge_outcomes_into(
         &self,

@@ -49,6 +49,7 @@ impl PlanWalk<'_> {
             let mut trial_plan = node.plan.clone();
             let simulate_arrival = |at: Time, trial_events: &mut Vec<Event>| {
                 target.set_fault(&mut trial_plan, kind, at - delay_start);
+                // A cancelled search discards this node. Leaving the events empty makes the splitter finish at once.
                 if !is_cancelled() {
                     simulate_for_sweep(&mut self.simulator, participants, &trial_plan, trial_events);
                 }
@@ -67,8 +68,7 @@ impl PlanWalk<'_> {
         if found_all_stretches { Ok(()) } else { Err(TooManyDelays) }
     }
 
-    /// The last arrival time to try, which is normally one horizon after the last report. `None` if the run has no
-    /// report to count from.
+    /// The last arrival time to try, or `None` if the run has no report.
     fn latest_arrival(&self, delay_start: Time, next_pause: Option<JitteredPause>) -> Option<Time> {
         let horizon = self.participants.scenario.horizon;
         let last_report = self.node_events.iter().rfind(|event| matches!(event.what, EventKind::Reported(_)))?;
@@ -76,11 +76,13 @@ impl PlanWalk<'_> {
             // Later events depend on the length of this pause, so stop at its start. Later arrivals are tried further
             // down the tree, once that length is decided.
             Some(pause) => self.node_events[pause.event_index as usize].at,
+            // The run awaits late messages for one horizon after its last report.
             None => last_report.at + horizon,
         };
 
-        // A person who decides an unknown outcome first waits for late requests. That wait can be long enough only if
-        // delays have a fixed maximum. So in such a run, the horizon also serves as the longest delay.
+        // A person who decides an unknown outcome first waits for late requests, for example for 2 h. But a longer wait
+        // postpones the last report, which would let a still later request defeat any wait. So the horizon
+        // also limits the delay itself: with a horizon of 1 h, every request arrives during those 2 h.
         if self.participants.can_person_decide() {
             let longest_delay = horizon;
             return Some(latest.min(delay_start + longest_delay));

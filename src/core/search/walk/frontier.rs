@@ -11,8 +11,17 @@
 //! Making two decisions in either order would give the same combination. So they must be made in the order of simulated
 //! time: once the search has decided something at 40 s, a call that was sent at 31 s can no longer get a fault.
 //!
-//! Within one millisecond, the order is that of the list above. But a call that follows from a decision can always get
-//! a fault, even in the same millisecond. Examples are an immediate retry after a late error, or after a pause of 0 ms.
+//! Ties within one millisecond are broken as follows. A pause can be decided after any of these rows.
+//!
+//! | In the same millisecond as | A fault may follow | An arrival may follow | An outage change may follow |
+//! |---|---|---|---|
+//! | A fault | On a target that is sent afterwards | Yes | Yes |
+//! | An arrival | On a target that the arrival causes | For a higher target, such as call 2 after call 1 | Yes |
+//! | An outage change | On a target that the change causes | No | Yes |
+//! | The start of a pause | On a target that is sent afterwards | No | No |
+//!
+//! The columns are [`Frontier::later_targets`], [`Frontier::earliest_arrival`] and
+//! [`Frontier::earliest_outage_change`].
 
 use super::Target;
 use crate::model::{SimDuration, Time};
@@ -22,9 +31,6 @@ use crate::trace::Event;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Frontier {
     /// The last pause whose length is decided. Everything before its start is decided too.
-    ///
-    /// A later decision does not replace it. Suppose that a pause of 0 ms starts at 30 s, and the retry at 30 s gets a
-    /// fault. That fault alone would allow an arrival at 30 s, which was already tried before the pause was decided.
     last_pause: Option<PauseStart>,
     /// The last decision since `last_pause`, or since the start of the run.
     last_decision: Option<Decision>,
@@ -45,6 +51,31 @@ enum Decision {
     Arrival(Target, Moment),
     /// An outage starts or ends at this moment.
     OutageChange(Moment),
+}
+
+/// The point in a run at which a late message arrives, or an outage starts or ends.
+///
+/// A time alone is not precise enough. Suppose that a late error arrives at 40 s. A lookup that was due at 40 s anyway
+/// counts as before the arrival. A retry at 40 s, which the error causes, counts as after it.
+#[derive(Clone, Debug)]
+struct Moment {
+    at: Time,
+    /// The targets that are sent in this millisecond with or without the decision, like that lookup.
+    already_sent: Vec<Target>,
+}
+
+impl Moment {
+    /// `run_without_decision` is a whole run, simulated before this decision was added. In the example, the error never
+    /// arrives in that run, so the run has the lookup, but not the retry.
+    fn new(at: Time, run_without_decision: &[Event]) -> Self {
+        let same_millisecond = run_without_decision.iter().filter(|event| event.at == at);
+        Self { at, already_sent: same_millisecond.filter_map(Target::sent_in).collect() }
+    }
+
+    /// Whether this moment comes before the sending of `target`.
+    fn is_before(&self, target: Target, sent_at: Time) -> bool {
+        if sent_at == self.at { !self.already_sent.contains(&target) } else { self.at < sent_at }
+    }
 }
 
 impl Frontier {
@@ -116,33 +147,11 @@ impl Frontier {
 
     /// Arrivals and outage changes in a pause's first millisecond are decided before that pause, so the next one comes
     /// at least 1 ms later.
+    ///
+    /// This limit outlasts further decisions. If a pause of 0 ms starts at 30 s, the retry at 30 s can get a fault.
+    /// An arrival at 30 s must not follow that fault, because it was already tried before the pause.
     fn just_after_pause_start(&self) -> Time {
         self.last_pause.map_or(Time::ZERO, |pause| pause.at + SimDuration::ms(1))
-    }
-}
-
-/// The point in a run at which a late message arrives, or an outage starts or ends.
-///
-/// A time alone is not precise enough. Suppose that a late error arrives at 40 s. A lookup that was due at 40 s anyway
-/// counts as before the arrival. A retry at 40 s, which the error causes, counts as after it.
-#[derive(Clone, Debug)]
-struct Moment {
-    at: Time,
-    /// The targets that are sent in this millisecond with or without the decision, like that lookup.
-    already_sent: Vec<Target>,
-}
-
-impl Moment {
-    /// `run_without_decision` is a whole run, simulated before this decision was added. In the example, the error never
-    /// arrives in that run, so the run has the lookup, but not the retry.
-    fn new(at: Time, run_without_decision: &[Event]) -> Self {
-        let same_millisecond = run_without_decision.iter().filter(|event| event.at == at);
-        Self { at, already_sent: same_millisecond.filter_map(Target::sent_in).collect() }
-    }
-
-    /// Whether this moment comes before the sending of `target`.
-    fn is_before(&self, target: Target, sent_at: Time) -> bool {
-        if sent_at == self.at { !self.already_sent.contains(&target) } else { self.at < sent_at }
     }
 }
 

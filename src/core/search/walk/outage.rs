@@ -3,7 +3,7 @@
 //!
 //! All that matters is which messages the outage hits. So it starts just as one reaches the service, and ends 1 ms
 //! after the same or a later one. The search is a tree in which each child [`PlanNode`] adds one decision to its
-//! parent's plan, and the start and the end are two decisions:
+//! parent's plan, and moves its `frontier` to the time of that decision. The start and the end are two decisions:
 //!
 //! ```text
 //! no fault                         request 1 arrives at 2 s
@@ -11,13 +11,6 @@
 //!    ├─ down until 2.001 s         only request 1 is hit
 //!    └─ down until 33.001 s        both are hit
 //! ```
-//!
-//! Decisions are made in the order of simulated time, so that no plan is reached twice. A node's `frontier` marks its
-//! latest decision.
-//!
-//! The search also decides the length of each *pause*, which is a backoff with jitter. `next_pause` is the first pause
-//! whose length is undecided. The times of all arrivals after that pause are still unknown, so an outage is decided
-//! only up to that pause.
 //!
 //! The search simulates a node's plan before it calls these methods, and `self.node_events` holds that run.
 
@@ -70,10 +63,15 @@ impl PlanWalk<'_> {
     }
 
     /// The period in which a child of `node` may start or end the outage.
+    ///
+    /// `next_pause` is the first *pause* (a backoff with jitter) whose length the search has yet to decide.
     fn period_to_decide(&self, node: &PlanNode, next_pause: Option<JitteredPause>) -> RangeInclusive<Time> {
+        // Decisions are made in the order of simulated time, so that no plan is reached twice. The period includes the
+        // millisecond of the node's last decision, unless a decided pause starts in that millisecond.
         let start = node.frontier.earliest_outage_change(&self.node_events);
 
-        // The period ends at the next undecided pause, or else with the run.
+        // The period ends with the run, or at the next pause, whose length shifts the later arrivals. Other children of
+        // this node decide that length, and their children can then start or end the outage after the pause.
         let start_of_pause = next_pause.and_then(|pause| self.node_events.get(pause.event_index as usize));
         let end = start_of_pause.or(self.node_events.last()).map_or(Time::ZERO, |event| event.at);
         start..=end

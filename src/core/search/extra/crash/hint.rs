@@ -9,7 +9,7 @@
 //! "crash": {"at": "2s", "resumeAfter": "5s", "key": "kept", "progress": "lost"}
 //! ```
 
-use super::second::{agents_sharing_second_crash, with_shared_crash};
+use super::shared::{agents_sharing_two_crashes, with_shared_crash};
 use super::text::agent_name;
 use super::{strategy_of, with_own_crash};
 use crate::model::spec::RunSpec;
@@ -70,7 +70,7 @@ fn suggested_crash_time(scenario: &Scenario, crash: &Crash) -> SimDuration {
 /// Whether the run ends without a duplicate or a false report if the agent crashes in this way.
 fn is_harmless(spec: &RunSpec, agent: AgentId, crash: &Crash) -> bool {
     // If agents share a strategy and crash twice, the safety check crashes them together. Test the hint likewise.
-    let with_hint = if agents_sharing_second_crash(spec).contains(&agent) {
+    let with_hint = if agents_sharing_two_crashes(spec).contains(&agent) {
         with_shared_crash(spec, agent, Some(crash.clone()))
     } else {
         with_own_crash(spec, agent, Some(crash.clone()))

@@ -1,56 +1,15 @@
-//! A run that fails the safety check, and how a report describes it.
+//! How a report describes a run that fails the safety check.
 //!
 //! A report gives the run's harm, such as a duplicate, and its causes, such as "the agent crashes after 40 s and
 //! restarts 5 s later".
 
+use super::{Failure, Trigger};
 use crate::model::kind::words;
-use crate::model::spec::{HasSpec, RunSpec};
-use crate::model::{FaultPlan, Scenario, Time};
-use crate::search::assumption::witness::JudgedRun;
-use crate::search::bounds::Forbid;
+use crate::model::{FaultPlan, Time};
 use crate::search::counterexample::Counterexample;
 use crate::search::culprit::CulpritSetting;
+use crate::search::extra::crash;
 use crate::search::extra::exhaustion::describe_abridged;
-use crate::search::extra::{Trigger, crash, priority};
-use crate::search::fix::is_wrong as is_duplicate_or_false_report;
-use crate::trace::{OutcomeKind, Verdict};
-
-/// A run that fails the check.
-#[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
-pub struct Failure {
-    /// The part of the check that found it. A plan from the search has [`Trigger::Faults`].
-    pub trigger: Trigger,
-    /// Its fault plan and outcome.
-    pub counterexample: Counterexample,
-    /// The run, including its crash or its second operation, ready to save or simulate.
-    pub scenario: Scenario,
-    /// The same run as a `RunSpec`, which can also hold a pinned key. `scenario` remains because it is released.
-    spec: RunSpec,
-    /// Whether the agent reports "completed" after one effect with the wrong arguments, such as another amount.
-    effect_has_wrong_arguments: bool,
-}
-
-impl HasSpec for Failure {
-    fn spec(&self) -> &RunSpec {
-        &self.spec
-    }
-}
-
-/// The failure of the first agent whose outcome is a forbidden duplicate or false report.
-pub(super) fn failure_of(trigger: Trigger, run: &JudgedRun, forbid: &[Forbid]) -> Option<Failure> {
-    let JudgedRun { trace, outcomes } = run;
-    let mut wrong =
-        trace.agents().zip(outcomes.iter().copied()).filter(|(_, kind)| is_duplicate_or_false_report(*kind));
-    wrong.find_map(|(agent, kind)| {
-        let verdict = trace.tally().verdict_of(trace.task_id_of(agent));
-        let forbidden = forbid.iter().copied().find(|forbidden_outcome| forbidden_outcome.is(verdict, kind))?;
-        // With exactly one effect, "completed" can be false only because that effect has the wrong arguments.
-        let effect_has_wrong_arguments = kind == OutcomeKind::FalseSuccess && verdict == Verdict::ExactlyOnce;
-        let failure = Failure::new(trigger, Counterexample::of_run(trace, forbidden, kind), trace.spec());
-        Some(Failure { effect_has_wrong_arguments, ..failure })
-    })
-}
 
 /// The harm of a failing run, as the end of the sentence "It can …".
 pub fn describe_harm(failure: &Failure) -> &'static str {
@@ -62,11 +21,6 @@ pub fn describe_harm(failure: &Failure) -> &'static str {
 }
 
 impl Failure {
-    pub(in crate::search) fn new(trigger: Trigger, counterexample: Counterexample, base: &RunSpec) -> Self {
-        let spec = base.edited(|parts| parts.base_scenario = counterexample.scenario(&parts.base_scenario));
-        Self { trigger, scenario: spec.to_scenario(), counterexample, spec, effect_has_wrong_arguments: false }
-    }
-
     /// What goes wrong in the run, as a clause.
     pub fn describe(&self) -> String {
         match self.trigger {
@@ -128,11 +82,6 @@ impl Failure {
             return None;
         }
         Some(culprit.describe(&self.spec))
-    }
-
-    /// Whether only a change to the service can prevent this failure, because even a pinned key would not help.
-    pub(in crate::search) fn needs_service_change(&self) -> bool {
-        priority::needs_service_change(self.spec.settings(), &self.counterexample.plan)
     }
 
     /// For a crash: the state that the agent must save, and how to say so in a scenario file. `None` if the trigger is
