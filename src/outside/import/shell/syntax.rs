@@ -224,6 +224,7 @@ impl PartialLine {
 
     /// Applies a redirection such as `< note.txt`.
     fn finish_redirection(&mut self, operator: &str, word: String) {
+        // `2> err` is not among these, because the tokenizer gives other streams an operator of their own.
         let redirects_output = matches!(operator, ">" | ">>" | ">|" | "&>" | "&>>");
         // Output that goes to `/dev/stdout` or `/dev/stderr` is still printed.
         if redirects_output && !word.starts_with("/dev/std") {
@@ -233,6 +234,8 @@ impl PartialLine {
             "<<<" => self.current.input = Some(StandardInput::Text(word.into())),
             "<" if word == "/dev/null" => self.current.input = None,
             "<" => self.current.input = Some(StandardInput::File(word.into())),
+            // After `echo hi > out`, the file's whole content is known. After `>>`, it is not.
+            // Known limit: `>|` and `&>` also overwrite a file, but its content is not remembered.
             ">" => self.current.overwritten_file = Some(word),
             _ => {}
         }
@@ -245,7 +248,7 @@ impl PartialLine {
     /// |---|---|
     /// | `a; b > out` | `b` |
     /// | `a; b \| c > out` | `b` and `c` |
-    /// | `a; { b; c; } > out` | `b` and `c` |
+    /// | `a; { b; c; } > out` or `a; (b; c) > out` | `b` and `c` |
     fn set_final_output_file(&mut self, file: &str) {
         /// Without this limit, a long line with many redirections would take quadratic time.
         const EARLIER_COMMANDS_MAX: usize = 64;
@@ -316,6 +319,7 @@ fn separator_after(command: &Command, operator: &str) -> Separator {
     }
 }
 
+/// True for `(`, and for a reserved word such as `{`, `if` or `for`.
 fn starts_nesting(token: &Token<'_>) -> bool {
     match token {
         Token::Word(word) => word.literal_text().is_some_and(|word| words::list_contains(NESTING, word)),

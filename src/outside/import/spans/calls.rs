@@ -21,10 +21,29 @@ use super::roles::{self, SpanRole};
 use super::span::{Activity, Span};
 use super::tree::{NearestSpans, SpanIndex, SpanTree};
 use crate::evidence::Fingerprint;
-use crate::evidence::arguments::Arguments;
 use crate::import::access::Access;
 use crate::import::limit::{Limit, LimitHit, SPAN_DEPTH_MAX};
 use crate::import::task::{Call, Delivery, TimedOutcome};
+
+/// `roles` says of each span whether it is a call, a wrapper, a delivery or something else.
+pub(super) fn collect(tree: &SpanTree, roles: &[SpanRole]) -> Calls {
+    let mut builder = CallsBuilder {
+        tree,
+        roles,
+        requests_and_wrappers: roles::enclosing_requests(tree, roles),
+        calls: Calls::default(),
+        nodes_by_wrapper: HashMap::new(),
+    };
+    builder.add_calls();
+    builder.fail_tools_whose_last_step_failed();
+    // A call takes facts such as its arguments and its key from the tool around it.
+    builder.inherit_from_wrappers();
+    // Equal requests from two different tools get different routes, so that they are different tasks.
+    builder.adjust_routes_in_wrappers();
+    builder.add_deliveries();
+    builder.set_enclosing_deliveries();
+    builder.calls
+}
 
 /// An index into a list of [`CallNode`]s.
 pub(super) type NodeIndex = usize;
@@ -38,7 +57,7 @@ pub(super) struct CallNode {
     pub call: Call,
     /// Identifies what was called, such as the method, path and query. A retry has the route of its first attempt.
     pub grouping_route: Fingerprint,
-    /// Whether it reads or writes.
+    /// Whether it is presumed to read or to write. A presumed read is dropped later, unless the log shows its writes.
     pub access: Access,
     pub task_field_hash: Option<Fingerprint>,
     /// The span of its first delivery.
@@ -80,11 +99,6 @@ impl CallNode {
             tool_failed_at: None,
         }
     }
-
-    /// Treats the call as a presumed read. The importer drops such calls, unless the log shows that they wrote.
-    pub(super) const fn presume_read_unless_it_had_effect(&mut self) {
-        self.access = Access::Read;
-    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -118,33 +132,11 @@ impl Calls {
     }
 }
 
-/// `roles` says of each span whether it is a call, a wrapper, a delivery or something else.
-pub(super) fn collect(tree: &SpanTree, roles: &[SpanRole]) -> Calls {
-    let enclosing_requests = roles::enclosing_requests(tree, roles);
-    let mut builder =
-        CallsBuilder { tree, roles, enclosing_requests, calls: Calls::default(), nodes_by_wrapper: HashMap::new() };
-    builder.add_calls();
-    builder.inherit_failures_of_steps();
-    // A call takes facts such as its arguments and its key from the tool around it.
-    builder.inherit_from_wrappers();
-    // Equal requests from two different tools get different routes, so that they are different tasks.
-    builder.adjust_routes_in_wrappers();
-    builder.add_deliveries();
-
-    // A call that lies below a server's span was made while the service handled that delivery.
-    for node in &mut builder.calls.nodes {
-        let enclosing = builder.enclosing_requests.above(node.outermost_span);
-        node.enclosing_delivery =
-            enclosing.and_then(|enclosing| builder.calls.delivery_by_span.get(&enclosing)).copied();
-    }
-    builder.calls
-}
-
 struct CallsBuilder<'a> {
     tree: &'a SpanTree,
     roles: &'a [SpanRole],
     /// Finds the nearest span that is a call, a wrapper, a delivery or a request that is not imported.
-    enclosing_requests: NearestSpans<'a>,
+    requests_and_wrappers: NearestSpans<'a>,
     calls: Calls,
     /// The nodes below each wrapper, in sending order.
     nodes_by_wrapper: HashMap<SpanIndex, Vec<NodeIndex>>,
@@ -159,10 +151,10 @@ impl<'a> CallsBuilder<'a> {
 
     /// The wrappers around a call, the nearest first.
     fn wrappers(&self, call: SpanIndex) -> impl Iterator<Item = SpanIndex> {
-        let enclosing_requests = std::iter::successors(self.enclosing_requests.above(call), |enclosing| {
-            self.enclosing_requests.above(*enclosing)
+        let ancestors = std::iter::successors(self.requests_and_wrappers.above(call), |enclosing| {
+            self.requests_and_wrappers.above(*enclosing)
         });
-        enclosing_requests.take_while(|enclosing| self.roles[*enclosing] == SpanRole::Wrapper)
+        ancestors.take_while(|enclosing| self.roles[*enclosing] == SpanRole::Wrapper)
     }
 
     fn add_calls(&mut self) {
@@ -181,9 +173,9 @@ impl<'a> CallsBuilder<'a> {
         }
     }
 
-    /// Marks a tool's call as failed if its last *step* failed. A step is a child span that is neither a request nor a
-    /// database statement. The tool's own span may have no status, which would read as a success.
-    fn inherit_failures_of_steps(&mut self) {
+    /// A tool's span may have no status, which would read as a success, although its last *step* failed. A step is a
+    /// child span that is neither a request nor a database statement, such as `send_receipt` inside `pay`.
+    fn fail_tools_whose_last_step_failed(&mut self) {
         let mut last_steps: HashMap<NodeIndex, &Span> = HashMap::new();
         for (index, span) in self.tree.spans.iter().enumerate() {
             if let Some(parent) = self.tree.parent(index)
@@ -208,9 +200,13 @@ impl<'a> CallsBuilder<'a> {
             }
         }
     }
-}
 
-/// Whether arguments come from a payload, and not from a span's attributes. Only a payload has fingerprints.
-fn is_logged_payload(arguments: Option<&Arguments>) -> bool {
-    arguments.is_some_and(|arguments| arguments.fingerprints.is_some())
+    /// A call that lies below a server's span was made while the service handled that delivery.
+    fn set_enclosing_deliveries(&mut self) {
+        for node in &mut self.calls.nodes {
+            let enclosing = self.requests_and_wrappers.above(node.outermost_span);
+            node.enclosing_delivery =
+                enclosing.and_then(|enclosing| self.calls.delivery_by_span.get(&enclosing)).copied();
+        }
+    }
 }

@@ -29,6 +29,7 @@ use super::span::Activity;
 use super::sql::Statement;
 use super::tree::{SpanIndex, SpanTree};
 use crate::evidence::Source;
+use crate::import::access::Access;
 use crate::import::options::TrackedOptions;
 use crate::import::write_kind::WriteKind;
 
@@ -71,15 +72,13 @@ pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, opt
             _ => continue,
         };
 
-        // A service that is killed may have logged its `INSERT`, but not the server's span around it. The attributor
-        // uses this flag only for a write with no request above it, whose top is normally its highest logged ancestor.
-        let has_missing_ancestor = work.top(index).parent.is_some();
-        if let Some(attribution) = attributor.attribute(index, has_missing_ancestor) {
+        // A service that is killed may have logged its `INSERT`, but not the server's span around it.
+        if let Some(attribution) = attributor.attribute(index, work.may_have_missing_ancestor(index)) {
             writes.push(AttributedWrite {
                 delivery: attribution.delivery,
                 span: write_span,
                 at: span.end_or_start(),
-                durability: work.durability(index, database, attribution.presumed_outcome),
+                durability: work.durability(index, database, attribution.presumed_handler_outcome),
                 handler: work.handler(index),
             });
         } else if !attributor.is_in_ignored_request(index) {
@@ -117,10 +116,10 @@ fn count_only_named_effects(calls: &mut Calls, options: &TrackedOptions) {
         }
 
         // Not every request is meant to have the named effect. `POST /cart` succeeds without a charge, and must not be
-        // reported for that. Unless `--match` says which requests ought to charge, those that did not count as reads.
-        // Reads are not imported.
+        // reported for that. So unless `--match` says which requests ought to charge, each is presumed to be a read.
+        // The importer keeps a presumed read only if the log shows that it wrote.
         if !options.has_match_option() {
-            node.presume_read_unless_it_had_effect();
+            node.access = Access::Read;
         }
     }
 }

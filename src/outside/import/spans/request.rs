@@ -171,6 +171,12 @@ impl Request {
     }
 }
 
+/// True if the arguments are a request's body or a tool's input, such as `{"amount": 5}`. False if they are only a
+/// span's attributes, such as `order.id`, which get no fingerprints.
+pub(super) fn is_logged_payload(arguments: Option<&Arguments>) -> bool {
+    arguments.is_some_and(|arguments| arguments.fingerprints.is_some())
+}
+
 fn protocol(record: &SpanRecord) -> Protocol {
     if record.attribute(&["rpc.system", "rpc.system.name"]).is_some() && !record.runs_tool() {
         Protocol::Rpc

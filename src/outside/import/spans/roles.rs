@@ -51,12 +51,25 @@ enum CallPathPosition {
     BelowDelivery,
 }
 
+impl CallPathPosition {
+    /// The position of the children of a span that has this position and `role`.
+    const fn below(self, role: SpanRole) -> Self {
+        match role {
+            SpanRole::Call | SpanRole::Wrapper => Self::BelowCall,
+            SpanRole::Proxy => Self::BelowProxy,
+            SpanRole::Delivery => Self::BelowDelivery,
+            SpanRole::IgnoredRequest => Self::OutsideCall,
+            SpanRole::Other => self,
+        }
+    }
+}
+
 /// Returns the role of each span, by its index.
 pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
     // The *candidates* for a call are the client spans that may write: in the example, the tool and both `POST`s.
     let is_candidate = candidates::find(tree, options);
-    let callers = tree.nearest_by_span(|index| is_candidate[index] || is_handler(&tree.spans[index]));
-    let only_forwards = proxies::find_proxies(tree, &is_candidate, &callers);
+    let candidates_and_handlers = tree.nearest_by_span(|index| is_candidate[index] || is_handler(&tree.spans[index]));
+    let only_forwards = proxies::find_proxies(tree, &is_candidate, &candidates_and_handlers);
 
     let mut roles = vec![SpanRole::Other; tree.spans.len()];
     let mut position_of_children = vec![CallPathPosition::OutsideCall; tree.spans.len()];
@@ -64,30 +77,33 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole>
         let position = tree.parent(index).map_or(CallPathPosition::OutsideCall, |parent| position_of_children[parent]);
         roles[index] = match &tree.spans[index].activity {
             Activity::Handler(request) => {
-                let caller_is_tool = callers.above(index).is_some_and(|caller| tree.spans[caller].is_tool());
+                let caller_is_tool =
+                    candidates_and_handlers.above(index).is_some_and(|above| tree.spans[above].is_tool());
                 handler_role(request, position, caller_is_tool, only_forwards[index])
             }
             Activity::Client(request) if is_candidate[index] => client_role(request, position, options),
             _ => SpanRole::Other,
         };
-        position_of_children[index] = match roles[index] {
-            SpanRole::Call | SpanRole::Wrapper => CallPathPosition::BelowCall,
-            SpanRole::Proxy => CallPathPosition::BelowProxy,
-            SpanRole::Delivery => CallPathPosition::BelowDelivery,
-            SpanRole::IgnoredRequest => CallPathPosition::OutsideCall,
-            SpanRole::Other => position,
-        };
+        position_of_children[index] = position.below(roles[index]);
     }
 
-    // A call that contains another candidate only wraps it, as the agent's tool wraps its `POST`.
-    for candidate in (0..tree.spans.len()).filter(|index| is_candidate[*index]) {
-        if let Some(caller) = callers.above(candidate)
-            && roles[caller] == SpanRole::Call
+    turn_outer_calls_into_wrappers(&mut roles, &is_candidate, &candidates_and_handlers);
+    roles
+}
+
+/// A call is a wrapper if it contains another candidate with no handler in between, as the tool contains its `POST`.
+fn turn_outer_calls_into_wrappers(
+    roles: &mut [SpanRole],
+    is_candidate: &[bool],
+    candidates_and_handlers: &NearestSpans<'_>,
+) {
+    for inner in (0..roles.len()).filter(|index| is_candidate[*index]) {
+        if let Some(outer) = candidates_and_handlers.above(inner)
+            && roles[outer] == SpanRole::Call
         {
-            roles[caller] = SpanRole::Wrapper;
+            roles[outer] = SpanRole::Wrapper;
         }
     }
-    roles
 }
 
 /// For each span, the nearest span around it that is a call, a wrapper, a delivery or an ignored request.

@@ -3,17 +3,15 @@
 //! [`SpanTree::nearest_by_span`] then answers a question such as "which server span is above this one?" for all spans
 //! at once.
 
-use std::collections::{HashMap, VecDeque};
+mod adoption;
+
+use std::collections::HashMap;
 
 use super::record::SpanKind;
-use super::request::Protocol;
-use super::span::{Activity, Span};
+use super::span::Span;
 use crate::evidence::Fingerprint;
 use crate::import::format::LogFormat;
 use crate::import::input::time::LATEST_NS;
-
-/// How many of a service's latest tool runs are tried as the sender of a request without a parent.
-const RECENT_TOOLS_MAX: usize = 10;
 
 /// An index into [`SpanTree::spans`].
 pub(super) type SpanIndex = usize;
@@ -50,7 +48,8 @@ impl SpanTree {
         // An exporter that retries a batch writes its spans twice.
         spans.dedup_by_key(|span| (span.id, span.kind, span.start));
         let mut parents = resolve_parents(&spans);
-        adopt_requests_of_tools(&spans, &mut parents);
+        // A request that names no parent may still have been sent by the tool that was running at the time.
+        adoption::adopt_requests_of_tools(&spans, &mut parents);
         let top_down = order_and_break_cycles(&mut parents);
         Self { spans, parents, top_down }
     }
@@ -117,69 +116,6 @@ fn resolve_parents(spans: &[Span]) -> Vec<Option<SpanIndex>> {
         parents[server] = Some(client);
     }
     parents
-}
-
-/// Makes a tool run the parent of an HTTP request that names no parent, but was evidently sent by that tool.
-///
-/// Some frameworks do not propagate context into a tool, so its requests start traces of their own. For example, if
-/// `pay` ran twice in a trace, and a `POST /charges` was sent during each run, both requests are adopted. If only one
-/// run had such a request, it may be a coincidence, and nothing is adopted.
-fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
-    type ToolInTrace = Fingerprint;
-    type Route = Fingerprint;
-    struct Adoption {
-        tool_run: SpanIndex,
-        request: SpanIndex,
-    }
-
-    // The latest tool runs of each service.
-    let mut recent_tools: HashMap<&str, VecDeque<SpanIndex>> = HashMap::new();
-    let mut run_counts: HashMap<ToolInTrace, usize> = HashMap::new();
-    let mut candidates: HashMap<(ToolInTrace, Route), Vec<Adoption>> = HashMap::new();
-    for (index, span) in spans.iter().enumerate() {
-        let Activity::Client(request) = &span.activity else { continue };
-        if request.protocol == Protocol::Tool {
-            *run_counts.entry(tool_in_trace(span)).or_default() += 1;
-            let recent = recent_tools.entry(&span.service_name).or_default();
-            recent.truncate(RECENT_TOOLS_MAX - 1);
-            recent.push_front(index);
-        } else if span.is_root()
-            && request.protocol == Protocol::Http
-            && !request.has_read_only_method()
-            && let Some(recent) = recent_tools.get(&*span.service_name)
-            && let Some(tool_run) = likely_sender(span, recent, spans)
-        {
-            let adoption = Adoption { tool_run, request: index };
-            candidates.entry((tool_in_trace(&spans[tool_run]), request.route)).or_default().push(adoption);
-        }
-    }
-
-    // Every run of the tool must have sent a request on the route.
-    for ((tool, _), adoptions) in candidates {
-        // The adoptions are in time order, so each chunk is taken for one run.
-        let runs_with_request = adoptions.chunk_by(|first, second| first.tool_run == second.tool_run).count();
-        if runs_with_request == run_counts[&tool] {
-            for adoption in adoptions {
-                parents[adoption.request] = Some(adoption.tool_run);
-            }
-        }
-    }
-}
-
-/// The only tool that ran for the whole time of a request, among the tools that started before it.
-fn likely_sender(request: &Span, earlier_tools: &VecDeque<SpanIndex>, spans: &[Span]) -> Option<SpanIndex> {
-    // A missing end compares as earlier than any time, so an unfinished tool is not the sender of a finished request.
-    let mut running = earlier_tools.iter().copied().filter(|tool| spans[*tool].end >= request.end);
-    let tool = running.next()?;
-    let is_only_tool = running.next().is_none();
-    // A tool may recover from a failed request, but a successful request does not explain a failed tool.
-    let outcomes_are_compatible = spans[tool].failure.is_none() || request.failure.is_some();
-    (is_only_tool && outcomes_are_compatible).then_some(tool)
-}
-
-/// Equal for all runs of one tool in one trace.
-fn tool_in_trace(tool: &Span) -> Fingerprint {
-    Fingerprint::of((&tool.trace_id, tool.request().map(|request| &request.target)))
 }
 
 /// Orders spans parents first. A cycle is cut above its earliest span.

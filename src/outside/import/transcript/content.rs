@@ -51,42 +51,69 @@ impl ToolResult {
     pub(super) fn from_output(call_id: &Value, output: &Value) -> Self {
         /// The exit code of `timeout(1)`, which Codex uses too.
         const TIMED_OUT: i64 = 124;
-        let mut result = Self { id: identifier(call_id), ..Self::default() };
-        let innermost = result.remove_wrappers(output, RESULT_DEPTH_MAX);
 
-        let exit_code = result
+        let mut metadata = WrapperMetadata::default();
+        let Innermost { value, mut text, is_too_deep } = remove_wrappers(output, &mut metadata, RESULT_DEPTH_MAX);
+
+        let exit_code = metadata
             .exit_code
-            .or_else(|| ["exit_code", "exitCode", "returncode"].iter().find_map(|name| innermost[name].as_i64()))
-            .or_else(|| exit_code_in(&result.text));
-        result.exit_code = exit_code;
-        result.is_error |= exit_code.is_some_and(|code| code != 0);
+            .or_else(|| ["exit_code", "exitCode", "returncode"].iter().find_map(|name| value[name].as_i64()))
+            .or_else(|| exit_code_in(&text));
         // The call's outcome is later read from its text, so the text must mention the timeout.
-        if exit_code == Some(TIMED_OUT) && !result.text.contains("timed out") {
-            result.text.insert_str(0, "timed out: ");
+        if exit_code == Some(TIMED_OUT) && !text.contains("timed out") {
+            text.insert_str(0, "timed out: ");
         }
-        result
+
+        Self {
+            id: identifier(call_id),
+            text,
+            is_error: metadata.is_error || exit_code.is_some_and(|code| code != 0),
+            exit_code,
+            duration_ns: metadata.duration_ns,
+            is_too_deep,
+            ..Self::default()
+        }
+    }
+}
+
+/// The content inside all the wrappers.
+struct Innermost {
+    value: Value,
+    text: String,
+    is_too_deep: bool,
+}
+
+/// Adds the facts in each wrapper that it removes to `metadata`.
+fn remove_wrappers(raw: &Value, metadata: &mut WrapperMetadata, wrappers_left: usize) -> Innermost {
+    let parsed = raw.as_str().and_then(parse_embedded);
+    let value = parsed.as_ref().unwrap_or(raw);
+
+    let content = wrapper_content(value);
+    if let Some(content) = content
+        && wrappers_left > 0
+    {
+        metadata.add(value);
+        return remove_wrappers(content, metadata, wrappers_left - 1);
     }
 
-    /// Sets `text` from the innermost value, and returns that value. Also reads each wrapper's metadata.
-    fn remove_wrappers(&mut self, raw: &Value, wrappers_left: usize) -> Value {
-        let parsed = raw.as_str().and_then(parse_embedded);
-        let value = parsed.as_ref().unwrap_or(raw);
-
-        if let Some(inner) = wrapper_content(value) {
-            if wrappers_left > 0 {
-                self.read_wrapper(value);
-                return self.remove_wrappers(inner, wrappers_left - 1);
-            }
-            self.is_too_deep = true;
-        }
-
+    Innermost {
+        is_too_deep: content.is_some(),
         // The text comes from `raw` and not from the parsed `value`, so that it keeps its original spelling.
-        self.text = text_of_innermost(raw);
-        parsed.unwrap_or_else(|| raw.clone())
+        text: text_of_innermost(raw),
+        value: parsed.unwrap_or_else(|| raw.clone()),
     }
+}
 
-    /// Takes a wrapper's error flag, exit code and duration. The values of an outer wrapper take precedence.
-    fn read_wrapper(&mut self, wrapper: &Value) {
+#[derive(Default)]
+struct WrapperMetadata {
+    is_error: bool,
+    exit_code: Option<i64>,
+    duration_ns: Option<u64>,
+}
+
+impl WrapperMetadata {
+    /// Any wrapper can flag an error. The exit code and duration of an outer wrapper take precedence.
+    fn add(&mut self, wrapper: &Value) {
         self.is_error |= wrapper["isError"] == true
             || wrapper["is_error"] == true
             || wrapper["success"] == false
@@ -132,6 +159,7 @@ fn parse_python_repr(text: &str) -> Option<Value> {
 /// |---|---|
 /// | `{"type": "text", "text": "ok"}`, alone or as a list of one | `"ok"` |
 /// | `{"content": "ok"}` or `{"output": "ok", "success": true}` | `"ok"` |
+/// | `[{"json": {"id": 7}}]` or `{"kwargs": {"id": 7}}` | `{"id": 7}` |
 /// | `{"content": [], "structuredContent": {"id": 7}}` | `{"id": 7}` |
 /// | `{"id": 7, "content": "Hi"}`, a string, or a list of two blocks | `None` |
 fn wrapper_content(output: &Value) -> Option<&Value> {
@@ -169,7 +197,8 @@ fn envelope_content(output: &Value) -> Option<&Value> {
     let is_mcp_result = output["content"].is_array() || members.contains_key("isError");
     let is_tool_message = members.contains_key("tool_call_id");
     let is_envelope = has_no_other_data || is_codex_command || is_mcp_result || is_tool_message;
-    // LangChain puts a message's fields in `kwargs`.
+    // LangChain puts a message's fields in `kwargs`. Known limit: its full form, which also has `lc` and `type`,
+    // passes none of the tests above.
     if is_envelope { ["output", "content", "kwargs"].iter().find_map(|name| members.get(*name)) } else { None }
 }
 

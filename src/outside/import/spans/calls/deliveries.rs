@@ -17,11 +17,11 @@
 
 use std::collections::HashMap;
 
-use super::{CallNode, CallsBuilder, NodeIndex, is_logged_payload};
+use super::{CallNode, CallsBuilder, NodeIndex};
 use crate::evidence::Fingerprint;
 use crate::import::access::Access;
 use crate::import::limit::{CANDIDATE_CALLS_MAX, Limit};
-use crate::import::spans::request::{Protocol, Request};
+use crate::import::spans::request::{Protocol, Request, is_logged_payload};
 use crate::import::spans::roles::SpanRole;
 use crate::import::spans::span::Span;
 use crate::import::spans::tree::SpanIndex;
@@ -71,7 +71,7 @@ impl CallsBuilder<'_> {
 
     /// The call above a server's or proxy's span.
     fn call_by_ancestry(&self, server: SpanIndex) -> Option<NodeIndex> {
-        let enclosing = self.enclosing_requests.above(server)?;
+        let enclosing = self.requests_and_wrappers.above(server)?;
         if let Some(&node) = self.calls.node_by_span.get(&enclosing) {
             return Some(node);
         }
@@ -89,7 +89,7 @@ impl CallsBuilder<'_> {
     fn calls_by_content(&self) -> HashMap<Fingerprint, Vec<NodeIndex>> {
         let mut by_content: HashMap<Fingerprint, Vec<NodeIndex>> = HashMap::new();
         for (node_index, node) in self.calls.nodes.iter().enumerate() {
-            let enclosing = self.enclosing_requests.above(node.outermost_span);
+            let enclosing = self.requests_and_wrappers.above(node.outermost_span);
             let is_made_by_service = enclosing.is_some_and(|enclosing| self.roles[enclosing] == SpanRole::Delivery);
             if !is_made_by_service
                 && let Some(request) = self.tree.spans[node.span].request()
@@ -112,11 +112,11 @@ impl CallsBuilder<'_> {
 
         // If the span names no parent, the client passed on no trace context. The call may then be in any trace.
         if server.is_root() {
-            // If every call already has a delivery, this span is taken for a redelivery.
+            // Nothing suggests that a call is missing. So if every call has a delivery, this span is a redelivery.
             return undelivered.next().or(last_sent_before_arrival);
         }
-        // The client did pass on its trace context, but a span above the server's is missing from the log. The call
-        // must still be in the same trace.
+        // The client did pass on its trace context, so the call must be in the same trace. But a span above the
+        // server's is missing from the log. That span may be a further call, so no redelivery is assumed.
         undelivered.find(|node| self.tree.spans[nodes[*node].span].trace_id == server.trace_id)
     }
 
@@ -127,30 +127,19 @@ impl CallsBuilder<'_> {
         // protocol is unknown. Reads are not reported, so presuming a read avoids a false alarm.
         let is_unknown_child_span = request.protocol == Protocol::Unknown && !span.is_root();
         if request.protocol == Protocol::Message || is_unknown_child_span {
-            node.presume_read_unless_it_had_effect();
+            node.access = Access::Read;
         }
         self.calls.nodes.push(node);
         self.calls.nodes.len() - 1
     }
 
-    /// Adds the server span at `index` to a call as a delivery, and fills in the facts that only the server logged.
+    /// Adds the server span at `index` to a call as a delivery.
     fn add_server_span(&mut self, call_node: NodeIndex, index: SpanIndex, span: &Span, request: &Request) {
         let node = &mut self.calls.nodes[call_node];
-        let is_message = request.protocol == Protocol::Message;
         node.server_span.get_or_insert(index);
-        node.task_field_hash = node.task_field_hash.or(request.task_field_hash);
-        node.call.key.fill_if_missing(&request.key);
-        // Take the server's arguments only if they are the request's payload. Otherwise they are attributes of its
-        // span, such as a new order's ID, which may differ between duplicates.
-        if node.call.arguments.is_none() && is_logged_payload(request.arguments.as_deref()) {
-            node.call.arguments.clone_from(&request.arguments);
-        }
-        // The server's span may show that a `POST` only reads, as for a GraphQL query. But a message may have several
-        // consumers, so one that only reads does not show that the whole call does.
-        if request.access == Access::Read && !is_message {
-            node.access = Access::Read;
-        }
+        take_facts_from_server(node, request);
 
+        let is_message = request.protocol == Protocol::Message;
         let has_span_in_between = self.tree.parent(index).is_some_and(|parent| parent != node.span);
         let delivery = Delivery {
             arrived_at: span.start,
@@ -165,6 +154,24 @@ impl CallsBuilder<'_> {
         };
         let reference = self.calls.add_delivery(call_node, delivery);
         self.calls.delivery_by_span.insert(index, reference);
+    }
+}
+
+/// Fills in the facts about a call that only the server logged.
+fn take_facts_from_server(node: &mut CallNode, at_server: &Request) {
+    node.task_field_hash = node.task_field_hash.or(at_server.task_field_hash);
+    node.call.key.fill_if_missing(&at_server.key);
+
+    // Take the server's arguments only if the client sent them, like the body `{"amount": 5}`. Otherwise they are
+    // attributes of the server's span, such as a new order's ID, which may differ between duplicates.
+    if node.call.arguments.is_none() && is_logged_payload(at_server.arguments.as_deref()) {
+        node.call.arguments.clone_from(&at_server.arguments);
+    }
+
+    // The server's span may show that a `POST` only reads, as for a GraphQL query. But a message may have several
+    // consumers, so one that only reads does not show that the whole call does.
+    if at_server.access == Access::Read && at_server.protocol != Protocol::Message {
+        node.access = Access::Read;
     }
 }
 

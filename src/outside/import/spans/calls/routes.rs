@@ -77,22 +77,31 @@ impl CallsBuilder<'_> {
         first_requests
     }
 
-    /// If a tool's call has the logged route of a wrapper, it takes the grouping route of that wrapper's first request.
-    /// This joins two kinds of calls to their task:
+    /// If a call has the logged route of a wrapper, it is taken for an attempt at that wrapper's first request.
+    ///
+    /// Such a call can be a tool's run that logged no request:
     ///
     /// ```text
-    /// pay  timed out                   A run that logged no request is itself a call, named like the wrapper below.
+    /// pay  timed out          This call is named like the wrapper on the next line,
     /// pay
-    /// └ POST /charges  201             The first run joins this request.
-    ///
-    /// order
-    /// └ POST /orders, an SDK's span    An SDK that is asked for one order does not mean to make two.
-    ///   ├ POST /orders  201
-    ///   └ POST /orders  201            This request is named like its wrapper, so it joins the first.
+    /// └ POST /charges  201    so it joins this request.
     /// ```
     ///
-    /// Known limit: the wrapper may be anywhere in the trace. Once the trace has that SDK's span, the `POST /orders` of
-    /// all tools share one grouping route.
+    /// It can also be a request inside a tool, if an SDK's span has the same name. The earlier successes then no longer
+    /// count, because an SDK that is asked for one order does not mean to make two:
+    ///
+    /// ```text
+    /// order                   the tool
+    /// └ POST /orders          the SDK's span
+    ///   ├ POST /orders  201
+    ///   └ POST /orders  201   This call is named like its wrapper, so it joins the first.
+    /// ```
+    ///
+    /// Known limits:
+    ///
+    /// - The two requests stay apart if the SDK's span is outside any tool, or has a name such as `orders.create`.
+    /// - The wrapper may be anywhere in the trace. Once the trace has that SDK's span, the `POST /orders` of all tools
+    ///   share one grouping route.
     fn join_calls_named_like_wrappers(&mut self, first_requests: &FirstRequests) {
         for node in self.calls.nodes.iter_mut().filter(|node| node.is_tool_or_inside_tool) {
             let logged_route = LoggedRouteInTrace::of(&self.tree.spans[node.span]);

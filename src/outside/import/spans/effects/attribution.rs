@@ -24,7 +24,7 @@ use crate::import::task::Delivery;
 pub(super) struct Attribution {
     pub delivery: DeliveryRef,
     /// How the service's work probably ended. It applies only if no server's span above the write says so.
-    pub presumed_outcome: WorkOutcome,
+    pub presumed_handler_outcome: WorkOutcome,
 }
 
 pub(super) struct Attributor<'a> {
@@ -46,9 +46,9 @@ impl<'a> Attributor<'a> {
     }
 
     /// Finds the delivery that made a write, and adds an implied one if necessary.
-    pub(super) fn attribute(&mut self, write: SpanIndex, has_missing_ancestor: bool) -> Option<Attribution> {
+    pub(super) fn attribute(&mut self, write: SpanIndex, may_have_missing_ancestor: bool) -> Option<Attribution> {
         let Some(request) = self.enclosing_requests.at_or_above(write) else {
-            return self.attribute_by_trace(write, has_missing_ancestor);
+            return self.attribute_by_trace(write, may_have_missing_ancestor);
         };
         let delivery = match self.roles[request] {
             SpanRole::Delivery => *self.calls.delivery_by_span.get(&request)?,
@@ -57,11 +57,11 @@ impl<'a> Attributor<'a> {
             _ => return None,
         };
         // A client's span does not say how the service's work ended.
-        Some(Attribution { delivery, presumed_outcome: WorkOutcome::NotLogged })
+        Some(Attribution { delivery, presumed_handler_outcome: WorkOutcome::NotLogged })
     }
 
     /// The write has no request above it, so this guesses among the calls with the same trace id.
-    fn attribute_by_trace(&mut self, write: SpanIndex, has_missing_ancestor: bool) -> Option<Attribution> {
+    fn attribute_by_trace(&mut self, write: SpanIndex, may_have_missing_ancestor: bool) -> Option<Attribution> {
         let span = &self.tree.spans[write];
         let nodes = &self.calls.nodes;
         let by_trace = self.nodes_by_trace.get_or_insert_with(|| nodes_by_trace(self.tree, nodes));
@@ -71,10 +71,11 @@ impl<'a> Attributor<'a> {
         // A span is exported when it ends. If a service is killed during a request, it may have exported the write's
         // span, but not the server's. So the write goes to the latest earlier call that has no server span.
         let mut latest_calls = in_trace[..earlier_count].iter().rev().take(CANDIDATE_CALLS_MAX);
-        if has_missing_ancestor && let Some(&node) = latest_calls.find(|node| nodes[**node].server_span.is_none()) {
+        if may_have_missing_ancestor && let Some(&node) = latest_calls.find(|node| nodes[**node].server_span.is_none())
+        {
             return Some(Attribution {
                 delivery: self.implied_delivery(node, write),
-                presumed_outcome: WorkOutcome::Failed,
+                presumed_handler_outcome: WorkOutcome::Failed,
             });
         }
 
@@ -86,12 +87,12 @@ impl<'a> Attributor<'a> {
         {
             return Some(Attribution {
                 delivery: DeliveryRef { node, delivery: 0 },
-                presumed_outcome: WorkOutcome::Succeeded,
+                presumed_handler_outcome: WorkOutcome::Succeeded,
             });
         }
 
         // `latest_calls` left out some of the earlier calls, so the user is warned.
-        if has_missing_ancestor && earlier_count > CANDIDATE_CALLS_MAX {
+        if may_have_missing_ancestor && earlier_count > CANDIDATE_CALLS_MAX {
             self.calls.limit_hits.push(span.limit_hit_here(Limit::Callers));
         }
         None

@@ -48,19 +48,19 @@ impl<'a> UnitsOfWork<'a> {
     }
 
     /// Decides whether a write was committed. If its unit has neither a `COMMIT` nor a `ROLLBACK`, that depends on how
-    /// the handler ended. If the unit has no handler either, `presumed_outcome` is used instead.
+    /// the handler ended. If the unit has no handler either, `presumed_handler_outcome` is used instead.
     pub(super) fn durability(
         &self,
         write: SpanIndex,
         database: Option<DatabaseId>,
-        presumed_outcome: WorkOutcome,
+        presumed_handler_outcome: WorkOutcome,
     ) -> Durability {
         let span = &self.tree.spans[write];
         let by_transaction = match database {
             Some(database) => {
                 let in_unit =
                     self.boundaries.get(&(self.unit_id(write), database)).map(Vec::as_slice).unwrap_or_default();
-                let outcome = self.outcome_of_handler(write).unwrap_or(presumed_outcome);
+                let outcome = self.outcome_of_handler(write).unwrap_or(presumed_handler_outcome);
                 Durability::of_write(in_unit, span.end_or_start(), outcome)
             }
             // An effect outside a database, such as an e-mail, cannot be rolled back.
@@ -81,8 +81,13 @@ impl<'a> UnitsOfWork<'a> {
         self.tops.at_or_above(span).filter(|top| self.tree.spans[*top].kind.is_server_or_consumer())
     }
 
+    /// Whether the top of the span's unit names a parent. Unless that top is a handler, the log lacks the parent.
+    pub(super) fn may_have_missing_ancestor(&self, span: SpanIndex) -> bool {
+        self.top(span).parent.is_some()
+    }
+
     /// The top of the unit that contains `span`.
-    pub(super) fn top(&self, span: SpanIndex) -> &'a Span {
+    fn top(&self, span: SpanIndex) -> &'a Span {
         &self.tree.spans[self.tops.at_or_above(span).unwrap_or(span)]
     }
 

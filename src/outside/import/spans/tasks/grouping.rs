@@ -54,19 +54,19 @@ impl TaskBuilder<'_> {
         let call_facts = node.call.grouping_facts(node.grouping_route);
 
         LoggedCall {
-            // This lets `POST /orders?client_order_id=a1` match a retry that made up a new ID.
+            // A client may make up a new ID for each attempt. This lets `?client_order_id=a1` match its retry, `a2`.
             route_without_ids: request.and_then(|request| request.route_without_ids),
             // The host must come from the URL that the client called, so a server's span cannot supply it.
             host: if node.call.is_logged_by_client { request.and_then(|request| request.host) } else { None },
             client: node.call.is_logged_by_client.then(|| Fingerprint::of(&span.service_name)),
             server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service_name)),
 
-            // A value that all attempts at one task share, such as an order number.
-            operation_id: node.task_field_hash.or_else(|| self.operation_id_from_attributes(node)),
+            operation_id: self.declared_operation_id(node),
             // `group` sets this afterwards, to link the calls of work that ran twice, such as the two charges.
             rerun_fingerprint: None,
 
-            // After a failure, the retry is first sought in this scope, and then wherever else it is expected.
+            // After a failure, the retry is first sought in this scope. It may also be expected elsewhere, as in the
+            // next run of a failed job, or in a new trace if the client starts one for each call.
             scope: conversation.unwrap_or(trace),
             expected_retry_location: retry_location::expected(self.tree, node, conversation),
 
@@ -90,9 +90,13 @@ impl TaskBuilder<'_> {
         Some(Fingerprint::of((trace, self.deletions.count_before(node))))
     }
 
-    fn operation_id_from_attributes(&self, node: &CallNode) -> Option<Fingerprint> {
-        // The server's span may be the only one with the attribute.
-        self.annotations.operation_id_hash(node.span).or_else(|| self.annotations.operation_id_hash(node.server_span?))
+    /// The ID that all attempts at one task share. It is never guessed: either the user names its field, as in
+    /// `--task-field order_id`, or a span has the attribute `retryscope.task.id`.
+    fn declared_operation_id(&self, node: &CallNode) -> Option<Fingerprint> {
+        // Look in the call's arguments, then in the client's attributes, and then in the server's.
+        node.task_field_hash
+            .or_else(|| self.annotations.operation_id_hash(node.span))
+            .or_else(|| self.annotations.operation_id_hash(node.server_span?))
     }
 }
 

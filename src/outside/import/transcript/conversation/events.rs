@@ -1,12 +1,14 @@
 //! Recognises a tool call that an agent's transcript logs more than once.
 //!
 //! Most transcripts log only the model's *request* for a call. The Codex harness also logs *events* when it runs the
-//! tool. So each of these pairs of entries is a single call, whose id is `a`:
+//! tool. Each of these pairs of entries is a single call, whose id is `a`:
 //!
 //! ```text
-//! request a, event a    the model asks for the call, and Codex runs it
-//! event a, request a    the same, logged in the opposite order
-//! event a, event a      the start and the end of a call whose request is not logged
+//! request a, event a        The model asks for the call, and Codex runs it.
+//! event a, request a        The same happens, but is logged in the opposite order.
+//! event a, event a          A call starts and ends, and its request is not logged.
+//! snapshot a, snapshot a    Some formats log a request again after each change to its message.
+//! request a, copy of a      A resumed session starts with exact copies of earlier calls.
 //! ```
 //!
 //! Equal ids alone do not prove that two entries are one call, because a later call may reuse an id.
@@ -22,12 +24,14 @@ type ToolNameHash = Fingerprint;
 
 #[derive(Debug, Default)]
 pub(super) struct SeenCalls {
+    /// The *identity* of each call: a hash that only its exact copies share.
     identities: HashSet<Fingerprint>,
     /// The ids of the calls whose first entry was an event.
     ids_first_seen_in_event: HashSet<Fingerprint>,
     /// An event is *recent* until the model requests a new call, or the user speaks and so starts a new turn.
-    recent: HashMap<IdAndTurnHash, ToolNameHash>,
-    /// If this request is a script that is still running, new events are taken for that script's calls.
+    tools_of_recent_events: HashMap<IdAndTurnHash, ToolNameHash>,
+    /// Kept for [`super::scripts`]. While a request such as `exec "tools.pay(...)"` runs, that module takes a new event
+    /// of `pay` for a call made by the request's code.
     pub latest_request_id: String,
 }
 
@@ -37,8 +41,8 @@ impl Conversation {
         if self.pairs_with_earlier_entry(call) {
             return false;
         }
-        // Apart from those pairs, a resumed session may start with exact copies of earlier calls. A call and its copy
-        // have the same *identity*, a hash. It is `None` if neither the call nor its log line has a unique id.
+
+        // The identity is `None` if neither the call nor its log line has a unique id.
         let identity = call.identity(origin);
         let is_copy = identity.is_some_and(|identity| !self.seen_calls.identities.insert(identity));
         if is_copy {
@@ -55,11 +59,10 @@ impl Conversation {
         match call.logged_as {
             LoggedAs::HarnessEvent => {
                 self.seen_calls.ids_first_seen_in_event.insert(Fingerprint::of(&call.id));
-                self.seen_calls.recent.insert(self.id_and_turn(call), Fingerprint::of(&call.name));
+                self.seen_calls.tools_of_recent_events.insert(self.id_and_turn(call), Fingerprint::of(&call.name));
             }
-            // Some formats log a request again after each change to its message. Each such entry is a *snapshot*.
             LoggedAs::Request | LoggedAs::RequestSnapshot => {
-                self.seen_calls.recent = HashMap::new();
+                self.seen_calls.tools_of_recent_events = HashMap::new();
                 self.seen_calls.latest_request_id.clone_from(&call.id);
             }
         }
@@ -71,7 +74,7 @@ impl Conversation {
             return false;
         }
 
-        let tool_of_recent_event = self.seen_calls.recent.get(&self.id_and_turn(call));
+        let tool_of_recent_event = self.seen_calls.tools_of_recent_events.get(&self.id_and_turn(call));
         match call.logged_as {
             // A further snapshot of a known request.
             LoggedAs::RequestSnapshot => true,

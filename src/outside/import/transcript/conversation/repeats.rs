@@ -15,7 +15,7 @@ use super::{Write, unconfirmed};
 use crate::evidence::Fingerprint;
 use crate::import::task::{CallOutcome, TimedOutcome};
 
-pub(super) fn revise_outcomes(writes: &mut [Write], changes: &Changes) {
+pub(super) fn doubt_outcomes_of_repeated_writes(writes: &mut [Write], changes: &Changes) {
     revise_repeated_failures(writes, changes);
     revise_calls_that_later_succeed(writes, changes);
 }

@@ -27,17 +27,17 @@ impl Conversation {
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
-        // An error such as "something went wrong" has so far counted as no effect. If the agent sent the same request
-        // again with no change in between, such as an edit, an effect now counts as possible.
-        repeats::revise_outcomes(&mut writes, &self.changes);
+        // An error such as "something went wrong" has so far counted as no effect. But if the agent repeats the write
+        // without correcting anything, the write was presumably valid, and the error may have come after its effect.
+        repeats::doubt_outcomes_of_repeated_writes(&mut writes, &self.changes);
         let mut writes_by_task = grouping::group_by_task(writes);
 
         let other_owner = |index: ToolCallIndex| owners.other_owner(self.call_identities[index], conversation_id);
         writes_by_task.retain(|writes| !is_copied_task(writes, other_owner));
         mark_writes_counted_elsewhere(&mut writes_by_task, other_owner);
 
-        // Running the shell line above twice gives a task for `a` and a task for `b`, but is one mistake. Both come
-        // from the same tool calls, so only `a` is emitted, unless exactly one of them shows a problem.
+        // Running the shell line above twice gives a task for `a` and a task for `b`, but is one mistake. So only `a`
+        // is emitted. If just one of the two shows a problem, both are emitted, so that the problem is not lost.
         let tasks = writes_by_task.into_iter().map(|writes| {
             let origin = TaskOrigin::of(&writes);
             (self.build_task(writes, conversation_id), origin)

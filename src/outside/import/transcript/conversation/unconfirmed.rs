@@ -16,6 +16,7 @@ use crate::import::task::CallOutcome;
 
 /// The outcome that replaces the success of `first`. `None` if it remains a success.
 pub(super) fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<CallOutcome> {
+    // A result can have an id without being a confirmation, like `{"id": 7, "status": "pending"}`.
     if object_ids_show_effects(first, repeat) {
         return None;
     }
@@ -76,20 +77,20 @@ fn success_looks_different(first: &Write, repeat: &Write, changes: &Changes) -> 
     // Neither result is a confirmation. That leaves a weaker sign: the same call got different results in one turn. For
     // example, `send_email` first returns `{}`, and then a short message. Two `Unclear` results differ if their
     // wording differs.
-    is_same_turn(first, repeat)
-        && first.confirmation != repeat.confirmation
-        && is_different_result_suspicious(first, repeat)
-}
-
-fn is_different_result_suspicious(first: &Write, repeat: &Write) -> bool {
-    if !first.is_shell_or_code() {
-        // `send_email` should answer alike each time, whereas `browser_click` describes whichever page it leads to.
-        return access::tool_name_writes(&first.tool_name);
+    if !is_same_turn(first, repeat) || first.confirmation == repeat.confirmation {
+        return false;
     }
-    let printed_nothing = first.confirmation == Some(ResultConfirmation::Empty);
-    // Printed text is compared only between equal command lines, because `curl -d a=1 URL` and
-    // `curl -d a=1 URL | tail -1` make the same write with different output.
-    printed_nothing || command_line(first) == command_line(repeat)
+
+    // That sign counts only if the two calls should have answered alike.
+    if first.is_shell_or_code() {
+        // `curl -d a=1 URL` and `curl -d a=1 URL | tail -1` make the same write with different output, so the lines
+        // must be equal. Known limit: an empty output is suspicious even if the lines differ, as by `> /dev/null`.
+        let printed_nothing = first.confirmation == Some(ResultConfirmation::Empty);
+        printed_nothing || command_line(first) == command_line(repeat)
+    } else {
+        // `send_email` should answer alike each time, whereas `browser_click` describes whichever page it leads to.
+        access::tool_name_writes(&first.tool_name)
+    }
 }
 
 fn command_line(write: &Write) -> Option<Value> {

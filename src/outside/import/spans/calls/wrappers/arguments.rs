@@ -6,8 +6,7 @@
 //! A call's idempotency key has three states. It is `Known` if it was logged, and `Absent` if the log shows no sign of
 //! one. It is `Unknown` if it may be hidden: it was redacted, or a tool did not log the arguments that would hold it.
 
-use crate::import::spans::calls::is_logged_payload;
-use crate::import::spans::request::Request;
+use crate::import::spans::request::{Request, is_logged_payload};
 use crate::import::task::{Call, LoggedKey};
 
 /// `is_tool_logged_twice` says that the wrapper lies around another span of the same tool, as `shop_pay` around `pay`.
