@@ -85,32 +85,39 @@ impl ResponseComparison {
         self.has_unique_object_ids || !self.distinguishing.is_empty()
     }
 
-    /// Whether two responses describe the same order. The first rule that applies decides.
+    /// Whether two responses describe the same order.
     pub(super) fn compare_results(&self, one: &Reply, other: &Reply) -> ResultRelation {
-        // `{"id": 7}` and `{"id": 8}` are two orders.
+        // `{"id": 7}` and `{"id": 8}` are two orders. A top-level `id` is trusted more than any other object id, even
+        // if a retry was seen to change it, because that retry may have made a duplicate.
         if one.fields.differs_at(&other.fields, TOP_LEVEL_ID_PATH) && !self.has_nested_order_id() {
             return ResultRelation::Different;
         }
 
-        // Suppose that `order_number` and `invoice_number` are distinguishing. If both agree, there is one order.
+        // Suppose that `order_number` and `invoice_number` are distinguishing.
         let some_agree = self.distinguishing.iter().any(|path| one.fields.agrees_at(&other.fields, path));
         let some_differ = self.distinguishing.iter().any(|path| one.fields.differs_at(&other.fields, path));
-        if some_agree && !some_differ {
-            return ResultRelation::ProbablySame;
+        match (some_agree, some_differ) {
+            (true, false) => ResultRelation::ProbablySame,
+            // Both numbers differ, which only an equal object id outweighs.
+            (false, true) => match self.compare_object_ids(one, other) {
+                ResultRelation::ProbablySame => ResultRelation::ProbablySame,
+                ResultRelation::Different | ResultRelation::Unclear => ResultRelation::Different,
+            },
+            // Order 7 with two invoice numbers is a tie, which an id of the response cannot break.
+            (true, true) if self.object_id_is_per_response => ResultRelation::Unclear,
+            // The fields are tied or absent.
+            (true, true) | (false, false) => self.compare_object_ids(one, other),
         }
-        // Order 7 with two invoice numbers is a tie, which only an id of the order itself may break.
-        if some_agree && some_differ && self.object_id_is_per_response {
-            return ResultRelation::Unclear;
-        }
+    }
 
-        // If separate orders never share an object id, an equal id outweighs any fields that differ.
-        if self.has_unique_object_ids && one.has_same_object_id(other) {
-            return ResultRelation::ProbablySame;
+    fn compare_object_ids(&self, one: &Reply, other: &Reply) -> ResultRelation {
+        if one.has_same_object_id(other) && self.has_unique_object_ids {
+            ResultRelation::ProbablySame
+        } else if one.has_different_object_id(other) && !self.object_id_is_per_response {
+            ResultRelation::Different
+        } else {
+            ResultRelation::Unclear
         }
-
-        let fields_show_two_orders = some_differ && !some_agree;
-        let ids_show_two_orders = one.has_different_object_id(other) && !self.object_id_is_per_response;
-        if fields_show_two_orders || ids_show_two_orders { ResultRelation::Different } else { ResultRelation::Unclear }
     }
 
     /// Whether a nested `id` distinguishes the orders, as in `{"id": "msg_2", "order": {"id": 7}}`. The top-level `id`

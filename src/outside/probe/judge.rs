@@ -66,19 +66,19 @@ pub(super) struct Finding {
     pub(super) summary: String,
     pub(super) defect: Option<Defect>,
     /// The cause of the defect, if the trial itself shows one. Otherwise [`Cause::usual_for`] applies.
-    pub(super) cause: Option<Cause>,
+    pub(super) cause_shown_by_trial: Option<Cause>,
     /// Which of the check's trials led to this finding.
     pub(super) trial_index: usize,
 }
 
 impl Finding {
     pub(super) fn new(status: Status, summary: impl Into<String>) -> Self {
-        Self { status, summary: summary.into(), defect: None, cause: None, trial_index: 0 }
+        Self { status, summary: summary.into(), defect: None, cause_shown_by_trial: None, trial_index: 0 }
     }
 
     /// Only a defect has a cause, so any other finding stays as it is.
     fn with_cause(self, cause: Cause) -> Self {
-        if self.defect.is_some() { Self { cause: Some(cause), ..self } } else { self }
+        if self.defect.is_some() { Self { cause_shown_by_trial: Some(cause), ..self } } else { self }
     }
 }
 
@@ -223,7 +223,7 @@ impl Judge<'_> {
     }
 
     /// The response to the trial's first request, which must be a new, successful operation.
-    fn ensure_first_succeeded(&self) -> RuleResult<&Reply> {
+    fn ensure_first_succeeded_with_effect(&self) -> RuleResult<&Reply> {
         let first = self.trial.first();
         match first.success() {
             None => Err(self.first_request_failed_finding()),

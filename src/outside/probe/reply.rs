@@ -1,6 +1,10 @@
 //! A response, classified and redacted.
 //!
 //! The probe keeps excerpts with masked secrets to show in reports, and fingerprints to compare with other responses.
+//!
+//! A service may echo a value that the probe generated, as in `{"id": 7, "key": "k1"}`. That key differs between
+//! operations, and could be mistaken for the service's own id. So `evidence` and `fields` come from a *normalised*
+//! response, in which such values are erased. The excerpts come from the response as it arrived.
 
 mod similarity;
 
@@ -27,7 +31,7 @@ use crate::mcp::outcome;
 pub(super) struct Reply {
     /// The HTTP status. `None` for an MCP server that responds on its standard output.
     pub(super) status: Option<u16>,
-    /// Fingerprints of the id, the `Location` and the body as a whole.
+    /// The `outcome`, such as success or unreadable, and fingerprints of the id, the `Location` and the whole body.
     pub(super) evidence: evidence::Response,
     /// Why the request failed, such as a timeout or a refusal. `None` for a success.
     pub(super) failure: Option<FailureReason>,
@@ -49,7 +53,7 @@ pub(super) struct Reply {
     pub(super) location: Option<String>,
     /// The start of the body, masked for display.
     pub(super) excerpt: String,
-    /// Taken from the header before masking, because masking could make different responses look equal.
+    /// Shows whether a replay kept the exact `Location`. Masking or normalising could make two locations look equal.
     pub(super) location_fingerprint: Option<Fingerprint>,
     /// Only for comparisons. It must never be shown.
     unmasked_excerpt: String,
@@ -66,17 +70,15 @@ impl Reply {
         let evidence = if is_tool_result {
             outcome::classify_http_response(response.status(), response.headers(), normalised.rpc_response.as_ref())
         } else {
-            let headers = normalised.headers.iter().map(|(name, value)| (*name, value.as_str()));
-            evidence::Response::http(status, headers, normalised.body.as_deref().map(str::as_bytes))
+            normalised.http_evidence(status)
         };
-        // A tool may report its failure outside its output, as with `isError`, so classify its whole message.
-        let failure = if evidence.outcome.looks_successful() {
-            None
-        } else if let Some(rpc_response) = &rpc_response {
-            Some(failure_reason(RawResponse::Rpc(&rpc_response.json), request))
-        } else {
-            Some(failure_reason(RawResponse::Http { status, body: Some(&normalised.json) }, request))
+        let whole_response = match &rpc_response {
+            // `normalised.json` has only the tool's output, but a failure can show outside it, as with `isError`.
+            Some(message) => RawResponse::Rpc(&message.json),
+            None => RawResponse::Http { status, body: Some(&normalised.json) },
         };
+        let failure =
+            if evidence.outcome.looks_successful() { None } else { Some(failure_reason(whole_response, request)) };
 
         let has_replay_header = normalised.headers.iter().any(|(name, value)| fields::marks_replay(name, value));
         let has_replay_meta =
@@ -150,8 +152,6 @@ impl Reply {
 }
 
 /// The parts of a response, without the values that the probe itself generated for the request, such as the key.
-///
-/// A service may echo those values. They differ between operations, and so could be mistaken for the service's own ids.
 struct NormalisedResponse<'a> {
     headers: Vec<(&'a str, String)>,
     location: Option<String>,
@@ -175,6 +175,11 @@ impl<'a> NormalisedResponse<'a> {
             body,
             rpc_response: rpc_response.map(|message| Message::parse(erase(&message.text))),
         }
+    }
+
+    fn http_evidence(&self, status: u16) -> evidence::Response {
+        let headers = self.headers.iter().map(|(name, value)| (*name, value.as_str()));
+        evidence::Response::http(status, headers, self.body.as_deref().map(str::as_bytes))
     }
 
     fn text(&self) -> &str {

@@ -47,7 +47,7 @@ pub(crate) struct Judgement {
     /// If this run had no fault, what it shows about the client, such as which requests write.
     pub baseline_for_later_runs: Baseline,
     /// Whether the client failed, and no run without a fault has checked that it can complete at all.
-    pub is_completion_unchecked: bool,
+    pub has_client_failed_without_baseline: bool,
     /// Whether any request passed through because it did not match `--match`.
     pub has_unmatched_request: bool,
     /// Whether requests of several kinds, such as `POST /login` and `POST /orders`, were all taken for writes.

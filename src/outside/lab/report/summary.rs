@@ -112,8 +112,8 @@ enum ExpectationSource {
 }
 
 impl RunSummary {
-    /// Why the run fails in the table of `--faults`, which ignores the outcome that a scenario file expects.
-    pub(super) fn failure_in_fault_table(&self) -> Option<String> {
+    /// Why the run would fail if its scenario file expected no particular outcome. `--faults` judges runs this way.
+    pub(super) fn failure_ignoring_scenario_expect(&self) -> Option<String> {
         let expected_outcome = None;
         self.failure(expected_outcome)
     }

@@ -53,7 +53,7 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
         _ = writeln!(
             out,
             "{} {name}{} {charges:>7}  {:<9}  {:<15} {attempts:>8}  {:<10} {:>6}",
-            if run.failure_in_fault_table().is_some() { "!" } else { " " },
+            if run.failure_ignoring_scenario_expect().is_some() { "!" } else { " " },
             " ".repeat(name_width - width(&name)),
             run.report_word(),
             run.outcome_text(),
@@ -141,7 +141,7 @@ pub fn json(client: &str, runs: &[RunSummary]) -> String {
 pub fn junit(client: &str, runs: &[RunSummary]) -> String {
     let case = |run: &RunSummary| Case {
         name: run.result.fault.clone(),
-        found: match run.failure_in_fault_table() {
+        found: match run.failure_ignoring_scenario_expect() {
             None => Found::Passed,
             Some(reason) if run.result.cut_off => Found::Error(reason),
             Some(reason) => Found::Failure(reason),
@@ -187,7 +187,7 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
 /// Each distinct piece of advice once, with the faults under which the run failed that way.
 fn faults_by_advice(runs: &[RunSummary]) -> Vec<(&Advice, Vec<&str>)> {
     let mut groups: Vec<(&Advice, Vec<&str>)> = Vec::new();
-    for run in runs.iter().filter(|run| run.failure_in_fault_table().is_some()) {
+    for run in runs.iter().filter(|run| run.failure_ignoring_scenario_expect().is_some()) {
         let Some(advice) = &run.advice else { continue };
         match groups.iter_mut().find(|(other, _)| *other == advice) {
             Some((_, faults)) => faults.push(&run.result.fault),

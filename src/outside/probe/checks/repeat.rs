@@ -7,11 +7,8 @@
 //! `finish_single_operation_trial` stores it for judging and starts an empty one.
 //!
 //! A service *locks* a key while it handles a request, so a retry may get "409, in progress" at first. The probe
-//! therefore resends for a limited time. Two terms say when it stops:
-//!
-//! - A *lasting refusal* is one that waiting will not change, such as "409, already done" or "422, wrong payload".
-//! - The *final answer* to a repeat is the result itself, or the particular lasting refusal that this service gave in
-//!   `replay`. That check runs first, so all the others can use `retry_until_final_answer`.
+//! therefore resends for a limited time, normally until the *final answer*: the result, or this service's way of saying
+//! "already done". The `replay` check runs first and learns those responses, so it needs stopping rules of its own.
 //!
 //! A [`Template`] builds the requests. A check that needs another URL or body has its own, in `self.target.variants`.
 
@@ -66,7 +63,7 @@ impl Runner<'_> {
         }
 
         // A duplicate may show in the count much later than the first effect did.
-        self.await_late_effects().await;
+        self.calibrate_for_slow_duplicates().await;
         self.finish_single_operation_trial(Check::Replay).await;
         Ok(())
     }
@@ -142,7 +139,8 @@ impl Runner<'_> {
             sleep(TIME_TO_STORE_RESPONSE).await;
             *request.http.body_mut() = reorder(request.http.body());
 
-            // The service may take the reordered JSON for another payload, and refuse it with a 422. Stop there too.
+            // The service may take the reordered JSON for another payload, and refuse it with a 422. That is not its
+            // way of saying "already done", so it is no final answer, but further retries would be just as pointless.
             let is_payload_refused = |retry: &Exchange| retry.is_refused() && !retry.is_retry_later_error();
             self.retry_until_final_answer_or(Role::Retry, &request, self.lock_wait(), is_payload_refused).await;
         }
@@ -206,6 +204,7 @@ fn got_result(retry: &Exchange, original: &Reply) -> bool {
     reply.has_same_content(original) || (reply.is_success() && !is_interim(reply, original))
 }
 
+/// A *lasting refusal* is one that waiting will not change, such as "409, already done".
 fn got_result_or_lasting_refusal(retry: &Exchange, original: &Reply) -> bool {
     got_result(retry, original) || retry.reply().is_some_and(|reply| is_lasting_refusal(reply, original))
 }

@@ -78,12 +78,14 @@ impl Runner<'_> {
         self.finish_variant_trial(check, role, effects_to_await).await;
     }
 
-    /// Resends while the service says "come back later", to see how it handles the request in the end. A final answer,
-    /// such as the service's usual "409, already done", also ends the resending.
+    /// Resends while the service says "come back later", to see how it handles the request in the end.
     async fn send_under_used_key(&mut self, role: Role, request: &Request) {
-        // The service should refuse another body, so there is no better response to wait for.
-        let accepts_any_response = role == Role::OtherBody;
-        let should_stop = |exchange: &Exchange| accepts_any_response || !exchange.is_retry_later_error();
+        let should_stop = |exchange: &Exchange| match role {
+            // The service should refuse another body, so there is no better response to wait for.
+            Role::OtherBody => true,
+            _ => !exchange.is_retry_later_error(),
+        };
+        // A *final answer* is a result, or the service's usual "409, already done".
         self.retry_until_final_answer_or(role, request, self.lock_wait(), should_stop).await;
     }
 
@@ -95,14 +97,15 @@ impl Runner<'_> {
 
     /// Finishes a trial of `reuse_key`. If the variant has another user, this also counts as that user.
     async fn finish_variant_trial(&mut self, check: Check, role: Role, effects_to_await: u64) {
+        // This is Ann's count. If she cannot see Bob's order, the wait times out, and only his own count shows it.
         self.count_until_effects_reach(effects_to_await).await;
         if role == Role::OtherUser {
             self.current_trial.other_users_count_increase = self.other_users_increase_since_baseline().await;
         }
-        let is_effect_missing = self.current_trial_effects().is_some_and(|effects| effects < effects_to_await);
+        let is_main_count_short = self.current_trial_effects().is_some_and(|effects| effects < effects_to_await);
         self.store_trial_when_count_is_steady(check).await;
 
-        if is_effect_missing {
+        if is_main_count_short {
             // The count itself may have stopped working. Test it by sending one more order.
             self.verify_count_rises().await;
         }

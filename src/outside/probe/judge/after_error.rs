@@ -1,11 +1,12 @@
 //! Judges the `after-error` check. The probe has sent `--failing-data`, a body that makes the service's handler fail,
 //! and has then retried it. The retry may fail again, or succeed with one effect. It must not write a second time.
 //!
-//! The check also fails if the key is *stuck*, which can happen in two ways:
-//!
-//! - The service *locks* the key while the handler runs, and forgets to unlock it after the error. Every retry then
-//!   gets "409, in progress".
-//! - The service marks the key as used, although nothing was written. Every retry then gets "409, already done".
+//! | After a 500, the retry gets | Effects | Finding |
+//! |---|---|---|
+//! | 201 | 1 | Pass |
+//! | The same 500, from a new run of the handler | 0 | Pass |
+//! | "409, in progress" | 0 or 1 | Fail: the key is *stuck*, because the service did not unlock it after the error. |
+//! | "409, already done" | 0 | Fail: the key is stuck, because it counts as used although nothing was written. |
 //!
 //! `self.trial` holds the request and its retries. `self.counted_effects` is the number of their effects, or `None`
 //! without a reliable `--count`.
@@ -17,7 +18,10 @@ use crate::probe::trial::{Exchange, ExchangeResult};
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum RetryOutcome {
     Succeeded,
+    /// The handler's error came back.
     FailedAgain,
+    /// For example, a 500 with a new message. It probably comes from the handler, but could report a locked key.
+    FailedDifferently,
     /// For example, "409, already done".
     RefusedAsDone,
     /// For example, "409, in progress", or a timeout.
@@ -48,7 +52,7 @@ impl Judge<'_> {
         Ok(match (outcome, self.counted_effects) {
             (RetryOutcome::StillPending, _) | (RetryOutcome::RefusedAsDone, Some(0)) => self.stuck_key_finding(),
             (RetryOutcome::Succeeded, Some(0)) => fail(Defect::LostWrite, "the retry succeeded, with no effect"),
-            (RetryOutcome::FailedAgain, _)
+            (RetryOutcome::FailedAgain | RetryOutcome::FailedDifferently, _)
             | (RetryOutcome::Succeeded | RetryOutcome::RefusedAsDone, None | Some(1..)) => {
                 self.pass_or_warn_after_error(outcome)
             }
@@ -66,10 +70,12 @@ impl Judge<'_> {
 
         if retry.success().is_some() {
             RetryOutcome::Succeeded
-        } else if is_handler_error {
-            RetryOutcome::FailedAgain
-        } else {
+        } else if !is_handler_error {
             RetryOutcome::RefusedAsDone
+        } else if got_other_error(self.trial.first(), retry) {
+            RetryOutcome::FailedDifferently
+        } else {
+            RetryOutcome::FailedAgain
         }
     }
 
@@ -81,8 +87,7 @@ impl Judge<'_> {
         if self.counted_effects.is_none() && !retry.is_marked_replay() {
             return warn(DUPLICATES_UNTESTED);
         }
-        // A 500 with a new message may be the way in which this service reports a locked key.
-        if outcome == RetryOutcome::FailedAgain && got_other_error(first, retry) {
+        if outcome == RetryOutcome::FailedDifferently {
             return warn("no duplicate, but the retry got a different error; check that it is not a lock");
         }
         if is_rejected_as_invalid(first) {
@@ -117,7 +122,8 @@ fn seems_to_be_handler_error(first: &Exchange, retry: &Exchange) -> bool {
     {
         return true;
     }
-    // A locked key or a timeout is not the handler's error.
+    // A locked key or a timeout is not the handler's error. A lock shows as a new request to come back later, such as
+    // "in progress" or `Retry-After`. A bare 409 does not show one.
     if retry.found_key_locked_after(first) || matches!(retry.result, ExchangeResult::TimedOut) {
         return false;
     }

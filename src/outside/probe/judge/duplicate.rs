@@ -7,7 +7,7 @@
 //! |---|---|---|---|
 //! | 2 | any | any | A duplicate |
 //! | 1 | `{"id": 7}` | `{"id": 8}` | No duplicate, but the id has changed |
-//! | 1 | "Created order 7" | "Created order 8" | The same, if ordinary retries keep the number |
+//! | 1 | "Created order 7" | "Created order 8" | The id has changed, if ordinary retries keep the number. |
 //! | No count | `{"id": 7}` | `{"id": 8}` | A duplicate |
 //! | No count | "Created order 7" | "Created order 8" | A duplicate |
 //! | No count | `{"id": 7}` | `{"id": 7}` | No duplicate |
@@ -39,12 +39,14 @@ impl Judge<'_> {
     /// Whether two results differ in a value that identifies the order.
     ///
     /// The probe has learned those values from ordinary retries. If such retries keep the number in "Created order 7",
-    /// then "Created order 8" is `Different`. If they change it, it could be a timestamp, and the pair is `Unclear`.
+    /// then "Created order 8" is `Different`. If they change it, its meaning is unknown, and the pair is `Unclear`.
     pub(super) fn has_clearly_different_results(&self) -> bool {
         self.any_two_results(|one, other| self.comparison.compare_results(one, other) == ResultRelation::Different)
     }
 
     /// Catches a service that makes a new order even for an ordinary retry, so that its order numbers are `Unclear`.
+    ///
+    /// Recognised timestamps and trace ids are ignored. Any other changing number can be mistaken for an order number.
     fn unclear_results_show_two_effects(&self) -> bool {
         // The results must prove two effects. `estimate` counts one for the first success, and one for each further id
         // or number. It adds none for a later result with `Idempotent-Replayed: true`, even if that has a new number.
@@ -57,7 +59,7 @@ impl Judge<'_> {
         // Require `Unclear`, because a new number is harmless if other fields show that the order is `ProbablySame`.
         self.any_two_results(|one, other| {
             self.comparison.compare_results(one, other) == ResultRelation::Unclear
-                && one.has_different_id_or_number(other)
+                && one.differs_in_id_or_only_in_numbers(other)
         })
     }
 

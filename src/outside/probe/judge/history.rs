@@ -23,7 +23,7 @@ impl Judge<'_> {
         let (Ok(finding) | Err(finding)) = self.audit(&operations);
         Finding {
             summary: format!("{} (--seed {})", finding.summary, self.observations.seed),
-            cause: finding.defect.map(|defect| self.history_cause(defect, operations.len())),
+            cause_shown_by_trial: finding.defect.map(|defect| self.history_cause(defect, operations.len())),
             ..finding
         }
     }

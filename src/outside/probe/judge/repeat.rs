@@ -19,7 +19,7 @@ impl Judge<'_> {
     }
 
     fn ensure_retry_was_recognised(&self, occasion: &str) -> RuleResult {
-        self.ensure_first_succeeded()?;
+        self.ensure_first_succeeded_with_effect()?;
         self.ensure_no_duplicate()?;
         self.ensure_retry_got_final_answer(occasion)?;
         self.ensure_one_effect_is_proven()?;
@@ -41,7 +41,7 @@ impl Judge<'_> {
 
     /// The retry has sent `{"b": 2, "a": 1}` for `{"a": 1, "b": 2}`.
     pub(super) fn judge_reordered_json(&self) -> RuleResult<Finding> {
-        self.ensure_first_succeeded()?;
+        self.ensure_first_succeeded_with_effect()?;
         self.ensure_no_duplicate()?;
         let retry = self.trial.last();
         if retry.is_refused() && !self.retry_got_final_answer() {

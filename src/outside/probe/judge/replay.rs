@@ -29,10 +29,10 @@ enum LockSuspicion {
 
 impl Judge<'_> {
     pub(super) fn judge_replay(&self) -> RuleResult<Finding> {
-        let original = self.ensure_first_succeeded()?;
+        let original = self.ensure_first_succeeded_with_effect()?;
         self.ensure_no_duplicate()?;
-        // A refusal counts as final unless it tells the client to come back later. So "409, in progress" ends the check
-        // here, but a bare 409 goes on to `judge_refused_retry`.
+        // Each kind of 409 is a refusal. Only "409, in progress" is also a *retry-later error*, which is not final
+        // and so ends the check here. The other two go on to `judge_refused_retry`.
         let which_retry = "of a completed request";
         self.ensure_retry_got_final_answer(which_retry)?;
         if let Some(refusal) = self.trial.last().reply().filter(|reply| reply.is_refusal()) {
@@ -55,6 +55,8 @@ impl Judge<'_> {
         let returns_finished_order = refusal.has_same_content(original);
         let looks_like_conflict = !returns_finished_order && self.resembles_changed_body_refusal(refusal);
 
+        // The first request succeeded, and no duplicate was seen. Without a count, "1 effect" assumes that a refused
+        // retry wrote nothing.
         let observed = format!("1 effect, but the retry got {status} instead of {}", original.describe_status());
         match self.lock_suspicion(refusal, original) {
             LockSuspicion::Strong => {
@@ -79,7 +81,7 @@ impl Judge<'_> {
         if refusal.has_same_content(original) || refusal.status == Some(422) {
             return LockSuspicion::RuledOut;
         }
-        // A 400 or a "409, already processed" would be an unusual way to report a lock.
+        // A bare 409 may mean "in progress". A 400 or a "409, already processed" would be an unusual way to say so.
         if !refusal.may_mean_in_progress {
             return LockSuspicion::Weak;
         }

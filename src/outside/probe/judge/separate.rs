@@ -30,12 +30,13 @@ impl Judge<'_> {
         if second.is_refused() {
             return Ok(warn(format!("the same payload under a new key was refused with {}", second.describe_status())));
         }
-        // Each request has a key of its own, so both must succeed. Otherwise, end with a finding about the failed one.
+        // Each request has a key of its own, so both must succeed. An effect is not required yet, because even
+        // the first request may have been replayed, if an earlier check sent the same payload.
         let original = self.trial.first().success().ok_or_else(|| self.first_request_failed_finding())?;
         let reply = second.success().ok_or_else(|| Self::finding_for_failed_operation(second))?;
 
         // For example, `{"id": 1}` and `{"id": 2}`, or "order 1" and "order 2".
-        let are_results_distinct = reply.has_different_id_or_number(original);
+        let are_results_distinct = reply.differs_in_id_or_only_in_numbers(original);
 
         // The message mentions paths if each operation has its own, as with the URL `/orders/{{uuid}}`.
         let keys = if self.observations.has_url_per_operation { "2 keys and paths" } else { "2 keys" };
@@ -57,7 +58,7 @@ impl Judge<'_> {
     ///
     /// With such a service, the count rises for the very first order, and never again for the same payload. The probe
     /// then distrusts the count (`StoppedRising`), which is why `counted_effects` is `None`. But if both keys also got
-    /// the same ids, the count was probably right.
+    /// the same ids, such as order 7 with payment 1, the count was probably right.
     fn deduplicates_by_payload(&self, original: &Reply, reply: &Reply) -> bool {
         // A 202 (Accepted) only says that the work was queued, so its effect may be yet to come.
         if reply.status == Some(202) {
@@ -69,21 +70,21 @@ impl Judge<'_> {
     /// The check sends two payloads under one key, and expects the second to be refused with 422.
     pub(super) fn judge_changed_body(&self, control: Option<&Trial>) -> RuleResult<Finding> {
         let second = self.trial.last();
-        let original = self.ensure_first_succeeded()?;
+        let original = self.ensure_first_succeeded_with_effect()?;
         let option_in_messages = "--other-data";
         let handling = self.handling_of_second(original, option_in_messages, control)?;
         Ok(match (handling, second.success()) {
             (Handling::Executed, _) => {
                 fail(Defect::Duplicate, "a different payload under the same key was carried out too")
             }
-            (Handling::Replayed, Some(reply)) if self.may_be_update(original, reply) => {
+            (Handling::SeemsReplayed, Some(reply)) if self.may_be_update(original, reply) => {
                 warn("a different payload to the same path was accepted, and may have updated the resource")
             }
-            (Handling::Replayed, Some(_)) => {
+            (Handling::SeemsReplayed, Some(_)) => {
                 fail(Defect::WrongReplay, "a different payload got a success response, but was not carried out")
             }
             // A replay without a success is an error that quotes the original, such as a 409 with the stored order.
-            (Handling::Replayed, None) | (Handling::Refused | Handling::Failed, _) => {
+            (Handling::SeemsReplayed, None) | (Handling::Refused | Handling::Failed, _) => {
                 let status = second.describe_status();
                 if second.is_refused_with(422) {
                     pass(format!("a different payload under the same key is refused with {status}"))
@@ -108,10 +109,12 @@ impl Judge<'_> {
     /// "--other-user". Both appear only in the messages.
     pub(super) fn judge_key_scope(&self, part: &str, option: &str, control: Option<&Trial>) -> RuleResult<Finding> {
         let status = self.trial.last().describe_status();
-        let original = self.ensure_first_succeeded()?;
+        let original = self.ensure_first_succeeded_with_effect()?;
         let reveals_id = self.trial.last().reply().is_some_and(|reply| self.reveals_id_of(original, reply));
         Ok(match self.handling_of_second(original, option, control)? {
-            Handling::Replayed => fail(Defect::WrongReplay, format!("another {part} got the first {part}'s response")),
+            Handling::SeemsReplayed => {
+                fail(Defect::WrongReplay, format!("another {part} got the first {part}'s response"))
+            }
             Handling::Executed => pass(format!("the same key is a new operation for another {part}")),
             // The first request has completed, so an error such as "409, in progress" means that its lock remains.
             Handling::Refused | Handling::Failed if self.trial.last().is_retry_later_error() => {
@@ -130,6 +133,8 @@ impl Judge<'_> {
         // An equal id is not enough, because it may be one that all orders share, such as `{"shop_id": 5}`.
         let is_about_same_order = self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame;
         // A response can be about the same order without showing its id, for example if only an invoice number agrees.
-        is_about_same_order && (reply.has_same_object_id(original) || reply.has_same_content(original))
+        // An equal body shows the id even without an id field, as in the text "Created order 1".
+        let shows_id = reply.has_same_object_id(original) || reply.has_same_content(original);
+        is_about_same_order && shows_id
     }
 }

@@ -18,16 +18,17 @@ use crate::probe::trial::{Exchange, Trial};
 impl Observations {
     pub(in crate::probe) fn got_final_answer(&self, retry: &Exchange) -> bool {
         let Some(reply) = retry.reply() else { return false };
-        let Some(replay_trial) = self.trials_of(Check::Replay).first() else { return false };
-        let Some(usual_success) = replay_trial.first().success() else { return false };
+        let Some(usual_success) = self.usual_success() else { return false };
         if reply.is_success() {
             return !is_interim(reply, usual_success);
         }
+        self.usual_refusal().is_some_and(|usual_refusal| matches_usual_refusal(reply, usual_refusal))
+    }
 
-        // The `replay` check retried a completed request. If its last retry was refused for good, that response is how
-        // this service says "already done".
-        let Some(usual_retry_response) = replay_trial.last().reply() else { return false };
-        is_lasting_refusal(usual_retry_response, usual_success) && matches_usual_refusal(reply, usual_retry_response)
+    /// How this service says "already done": the response to the last retry of `replay`, if that was refused for good.
+    fn usual_refusal(&self) -> Option<&Reply> {
+        let last_response = self.trials_of(Check::Replay).first()?.last().reply()?;
+        is_lasting_refusal(last_response, self.usual_success()?).then_some(last_response)
     }
 
     /// The successes of a trial that report a finished operation.
@@ -36,10 +37,11 @@ impl Observations {
     }
 }
 
-/// Suppose that the usual refusal is "409, order 1 exists". Then "409, order 2 exists" matches it. The same response
-/// with an added `Retry-After` header does not match, because it asks the client to come back.
 fn matches_usual_refusal(reply: &Reply, usual_refusal: &Reply) -> bool {
-    reply.is_same_kind_as(usual_refusal) && reply.is_retry_later_error() == usual_refusal.is_retry_later_error()
+    // "409, order 2 exists" is of the same kind as "409, order 1 exists", but "409, wrong amount" is not.
+    let is_same_apart_from_order = reply.is_same_kind_as(usual_refusal);
+    // An added `Retry-After` header changes the meaning, because it asks the client to come back.
+    is_same_apart_from_order && reply.is_retry_later_error() == usual_refusal.is_retry_later_error()
 }
 
 /// Whether the successful `reply` only says that the result is not ready, such as a 202 from a service whose `usual`

@@ -86,7 +86,7 @@ fn is_new_result(exchange: &Exchange, earlier: &[Exchange]) -> bool {
         .iter()
         .filter(|other| task_of(other) == task_of(exchange) && !other.is_marked_replay())
         .filter_map(Exchange::success)
-        .all(|other| reply.has_different_id_or_number(other))
+        .all(|other| reply.differs_in_id_or_only_in_numbers(other))
 }
 
 /// Whether the exchange at `index`, or another of the same task, has been given an effect.

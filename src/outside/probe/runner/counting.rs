@@ -26,7 +26,7 @@ use crate::probe::progress::Pace;
 use crate::probe::target::{CountSource, std_duration};
 use crate::probe::trial::Trial;
 
-/// The shortest timeout for a later effect that a response has promised.
+/// The shortest timeout for an effect that a response has promised, other than the probe's very first effect.
 const EFFECT_TIMEOUT_MIN: Duration = Duration::from_millis(500);
 /// The least idle time that reveals late effects and other writers.
 const IDLE_WAIT: Duration = Duration::from_millis(750);
@@ -126,8 +126,9 @@ impl Runner<'_> {
         self.observations.count_reliability = CountReliability::Noisy;
     }
 
-    /// Waits for effects of the current trial that come much later than its first, and allows for that lag from now on.
-    pub(in crate::probe) async fn await_late_effects(&mut self) {
+    /// A duplicate may lag much more than the first effect, and so outlast the quiet time. The first check therefore
+    /// makes this one longer wait. If an effect appears, all further trials allow for that lag.
+    pub(in crate::probe) async fn calibrate_for_slow_duplicates(&mut self) {
         if self.has_reliable_count() {
             sleep(IDLE_WAIT).await;
             if self.attribute_increase().await.is_some_and(|increase| increase > 0) {

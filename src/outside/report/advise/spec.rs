@@ -15,14 +15,13 @@
 use std::fmt::{self, Write};
 
 use retryscope_core::advise::Remedy;
-use retryscope_core::internal::advise::{
-    CiSearch, SpecAdvice, all_questions, answer_index_in, answer_text_in, is_relevant,
-};
+use retryscope_core::internal::advise::{SpecAdvice, all_questions, answer_index_in, answer_text_in, is_relevant};
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use serde_json::{Value, json};
 
+use super::ci::{ci_caveat, ci_commands, ci_line};
 use crate::report::fix::ClientFix;
 use crate::report::json::pretty;
 use crate::report::markdown::cell;
@@ -45,6 +44,7 @@ pub fn text(advice: &SpecAdvice, file: &str, length: ReportLength) -> String {
     let own_fault = if advice.spec().base_scenario().fault.plan.is_empty() { "" } else { ", and the file's own fault" };
     report.add_line(format!("Bounds: {}{own_fault}.", advice.describe_bounds()));
     // If a new policy is enough, the fix's instructions (`fix_outline`) have already said what was not tested.
+    // An already safe policy and a stopgap both need that sentence here.
     let is_new_policy_enough = matches!(advice.results().mend, Remedy::Policy(_));
     if !is_new_policy_enough {
         report.add_line(advice.untested_sentence());
@@ -84,8 +84,9 @@ fn add_fix(report: &mut Outline, advice: &SpecAdvice) {
     if let Some(changes) = &changes {
         fix::add_snippet(report, changes);
     }
-    let material_arguments_line = changes.as_ref().and_then(Changes::material_arguments_line);
-    fix::add_instructions(report, advice.fix_outline(), material_arguments_line.as_ref());
+    // One of the instructions lists the material arguments, which the snippet shows too.
+    let line_omitted_from_short_report = changes.as_ref().and_then(Changes::material_arguments_line);
+    fix::add_instructions(report, advice.fix_outline(), line_omitted_from_short_report.as_ref());
     report.add_lines(failure.and_then(|failure| failure.hint()));
 }
 
@@ -163,8 +164,8 @@ fn write_counterexample(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Resul
 }
 
 fn write_scenario_and_ci(out: &mut impl Write, advice: &SpecAdvice, file: &str) -> fmt::Result {
-    let is_fix_safe = advice.results().is_recommendation_safe();
-    let with_policy = if is_fix_safe { "with the recommended policy" } else { "with the policy for today's service" };
+    let is_stopgap = !advice.results().is_recommendation_safe();
+    let with_policy = if is_stopgap { "with the policy for today's service" } else { "with the recommended policy" };
     writeln!(out, "\n## The scenario file\n\n`{file}`, {with_policy}:\n")?;
     writeln!(out, "```json\n{}```\n", pretty(&advice.recommended_spec()))?;
 
@@ -223,45 +224,4 @@ pub fn json(advice: &SpecAdvice, file: &str, has_no_answers: bool) -> String {
         "checklist": advice.checklist(),
         "ci": ci_line(advice, file),
     }))
-}
-
-/// The CI commands that test the recommended policy, joined by `&&`.
-pub(super) fn ci_line(advice: &SpecAdvice, file: &str) -> String {
-    ci_commands(advice.ci_search().as_ref(), file).join(" && ")
-}
-
-/// The CI commands one by one, because not every shell has `&&`. `search` is the widest search for faults that the
-/// recommended policy passes, if it passes any.
-fn ci_commands(search: Option<&CiSearch>, file: &str) -> Vec<String> {
-    let file = shell_quoted(file);
-    let mut commands = vec![format!("retryscope check {file}")];
-    commands.extend(search.map(|search| format!("retryscope explore {file} {}", search.command_options())));
-    commands
-}
-
-fn shell_quoted(file: &str) -> String {
-    let is_safe_unquoted = file.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
-    if is_safe_unquoted { file.to_owned() } else { format!("'{}'", file.replace('\'', r"'\''")) }
-}
-
-/// A warning about the CI commands. A stopgap policy is not safe, so they either fail or leave some faults out.
-fn ci_caveat(advice: &SpecAdvice, search: Option<&CiSearch>, file: &str) -> Option<String> {
-    // `meanwhile` holds the stopgap policy, if one is needed.
-    let is_stopgap_policy = advice.results().meanwhile.is_some();
-    if !is_stopgap_policy {
-        return None;
-    }
-
-    let has_no_fix = matches!(advice.results().mend, Remedy::None);
-    let until = if has_no_fix { "" } else { " until the service has changed" };
-
-    // `retryscope check` runs the recommended scenario once, without a fault. That can still fail, for example if the
-    // scenario crashes the agent.
-    if advice.recommended_spec().simulate().is_ok_and(|run| !run.unmet_expectations().is_empty()) {
-        return Some(format!("This check fails{until}: the outcome is wrong even without a fault."));
-    }
-    match search {
-        Some(search) => search.describe_omitted_faults(),
-        None => Some(format!("This checks only one run. `retryscope explore {file}` fails{until}.")),
-    }
 }

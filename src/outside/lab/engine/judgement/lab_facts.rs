@@ -58,14 +58,14 @@ impl EngineState {
         }
 
         // If the client failed, and has never run without a fault, nothing has checked that it can complete at all.
-        let is_completion_unchecked = self.has_client_failed() && run.earlier_baseline.is_none();
+        let has_client_failed_without_baseline = self.has_client_failed() && run.earlier_baseline.is_none();
 
         let is_last_call = |number: u32| number as usize == self.simulator.calls();
         let mut judgement = Judgement {
             // Decided above.
             assessment,
             at_most_once_violation,
-            is_completion_unchecked,
+            has_client_failed_without_baseline,
             shortfall,
             protocol,
             retry_difference,

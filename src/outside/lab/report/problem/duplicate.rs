@@ -1,19 +1,11 @@
 //! Finds the likeliest reason why a run had too many effects.
 //!
-//! Usually, the lab knows the two requests through which a task took effect twice, and compares their keys:
+//! Usually, the lab knows the two requests through which a task took effect twice, and compares their keys. For
+//! example, the keys `a` and `b` give `NewKey`, and the key `a` both times gives `KeyIgnored`. If the lab knows only
+//! the total, such as 3 effects instead of 2, it looks for a cause that fits the whole run.
 //!
-//! | The two requests had | Problem |
-//! |---|---|
-//! | No idempotency keys | `NoKey` |
-//! | The keys `a` and `b` | `NewKey` |
-//! | The key `a` both times | `KeyIgnored` |
-//! | The key `a`, and arrived together | `KeyNotLocked` |
-//! | The key `a`, and the first failed after its effect | `KeyReleased` |
-//! | No idempotency keys, but the operation ID 7 both times | `SameOperationId` |
-//! | Keys, but the mock's contract takes none | `KeylessApi`, or `CopiedToKeylessApi` if the network made the copy |
-//! | No sign of being a retry or a copy | `UnexplainedEffects` |
-//!
-//! If the lab knows only the total, such as 3 effects instead of 2, it looks for a cause that fits the whole run.
+//! Two findings take precedence over the keys: the lab may have counted something that is not an effect, or the client
+//! may have put its key in the wrong place.
 
 use std::collections::BTreeMap;
 
@@ -58,8 +50,10 @@ impl Problem {
         simulator: &Live,
         options: &Options,
     ) -> Self {
+        // The `key` of a request without an idempotency key holds its operation ID, if it has one.
+        let have_same_key_or_id = pair.first.key.is_some() && pair.first.key == pair.second.key;
         // A real service may keep separate keys for each caller, and so miss a retry that has other credentials.
-        if !is_mock(simulator) && have_same_key_or_id(pair) && !pair.has_same_caller {
+        if !is_mock(simulator) && have_same_key_or_id && !pair.has_same_caller {
             return Self::CallerChanged;
         }
 
@@ -72,7 +66,7 @@ impl Problem {
             // A real service may deduplicate by the operation ID, but fail to do so for copies that arrive together.
             Some(Same) if are_simultaneous_copies(pair, simulator) && !is_mock(simulator) => Self::KeyNotLocked,
             Some(Same) => Self::SameOperationId,
-            None if have_same_key_or_id(pair) => Self::of_repeated_key(pair, simulator, options),
+            None if have_same_key_or_id => Self::of_repeated_key(pair, simulator, options),
             None => Self::of_missing_or_new_key(pair, simulator),
         }
     }
@@ -102,7 +96,8 @@ impl Problem {
 
     /// Without a repeated key, no service could have recognised the second request.
     fn of_missing_or_new_key(pair: &RepeatedEffect, simulator: &Live) -> Self {
-        // The client resent its request, which no key would have made safe with this API.
+        // The client resent its request, which no key would have made safe with this API. A copy by the network is no
+        // resend, so it gets `CopiedWithoutKey` below, whatever the API.
         if is_keyless_mock(simulator) && !are_copies(pair) {
             return Self::KeylessApi;
         }
@@ -147,11 +142,6 @@ impl Problem {
             Self::UnexplainedEffects
         }
     }
-}
-
-/// The `key` of a request without an idempotency key holds its operation ID, if it has one.
-fn have_same_key_or_id(pair: &RepeatedEffect) -> bool {
-    pair.first.key.is_some() && pair.first.key == pair.second.key
 }
 
 /// Whether the client sent one request, and the network delivered it twice.

@@ -18,7 +18,7 @@ use crate::lab::report::result::LabResult;
 use crate::lab::report::summary::RunSummary;
 
 impl Problem {
-    /// The first problem that is found wins. Returns `None` if the run has none.
+    /// The steps are in order of precedence. Returns `None` if the run has no problem.
     pub(in crate::lab::report) fn of(
         summary: &RunSummary,
         judgement: &Judgement,
@@ -28,9 +28,10 @@ impl Problem {
         Self::of_interference_by_proxy(summary, judgement)
             .or_else(|| Self::of_bad_retry_or_duplicate(summary, judgement, simulator, options))
             .or_else(|| Self::of_time_limit(&summary.result, judgement))
-            .or_else(|| Self::of_refusal(summary, judgement, options))
-            .or_else(|| Self::of_stuck_count(summary, judgement))
-            .or_else(|| Self::of_unsent_or_missed_write(&summary.result, judgement, options))
+            .or_else(|| Self::of_refusal_that_prevented_test(summary))
+            .or_else(|| Self::of_client_failing_regardless_of_fault(summary, judgement, options))
+            .or_else(|| Self::of_harmful_key_refusal(summary, judgement, options))
+            .or_else(|| Self::of_untested_write(summary, judgement, options))
             .or_else(|| Self::of_outcome(summary, judgement, simulator, options))
     }
 
@@ -77,66 +78,68 @@ impl Problem {
         None
     }
 
-    /// Blames a refusal if it prevented the test. If a refusal by the lab only left an effect missing, `of_outcome`
-    /// weighs it against the other causes of that.
-    fn of_refusal(summary: &RunSummary, judgement: &Judgement, options: &Options) -> Option<Self> {
+    /// The lab itself can refuse a request, such as one with an unreadable body. That prevents the test in two cases.
+    fn of_refusal_that_prevented_test(summary: &RunSummary) -> Option<Self> {
         let result = &summary.result;
-
-        // The lab accepted some writes and refused another, so it cannot tell whether a task is missing.
-        if result.verdict.is_none() && summary.doubts.contains(&Doubt::Refused) {
-            return Some(Self::RefusedByLab);
-        }
-        // The refusal left the run without a write, or without a working client.
-        let has_no_accepted_write = result.attempts == 0;
-        if has_lab_refused_a_request(result) && (has_no_accepted_write || has_failed_regardless_of_fault(judgement)) {
-            return Some(Self::RefusedByLab);
-        }
-
-        // The mock's contract can also refuse a request, for example because its key is missing. A client can recover
-        // from that, so blame this refusal only if something went wrong.
-        let has_gone_wrong = lacks_required_effect(summary, options)
-            || has_failed_regardless_of_fault(judgement)
-            || is_client_report_wrong(summary);
-        if let Some(refusal) = judgement.key_refusal
-            && has_gone_wrong
-        {
-            return Some(Self::KeyRefused(refusal));
-        }
-        None
+        let has_refused_every_write = has_lab_refused_a_request(result) && result.attempts == 0;
+        // If the lab accepted other writes, it doubts whether a task is missing, unless `--expect` settles that.
+        let has_refusal_left_verdict_open = result.verdict.is_none() && summary.doubts.contains(&Doubt::Refused);
+        (has_refused_every_write || has_refusal_left_verdict_open).then_some(Self::RefusedByLab)
     }
 
-    /// A count may read only one page of a list, and so stay at 100, say, despite the write. That can explain a missing
-    /// effect or a doubt about the count, but no other doubt.
-    fn of_stuck_count(summary: &RunSummary, judgement: &Judgement) -> Option<Self> {
-        let are_all_doubts_about_count =
-            summary.doubts.iter().all(|doubt| matches!(doubt, Doubt::CountIncomplete | Doubt::UncountedWrite));
-        let may_lack_effect = matches!(summary.result.verdict, None | Some(Verdict::Missing));
-        if judgement.count_stuck_at_page_size.is_some() && are_all_doubts_about_count && may_lack_effect {
+    /// Such a client always gets its problem here. The lab and its setup are suspected first, and the client last.
+    fn of_client_failing_regardless_of_fault(
+        summary: &RunSummary,
+        judgement: &Judgement,
+        options: &Options,
+    ) -> Option<Self> {
+        if !has_failed_regardless_of_fault(judgement) {
+            return None;
+        }
+
+        if has_lab_refused_a_request(&summary.result) {
+            Some(Self::RefusedByLab)
+        } else if let Some(refusal) = judgement.key_refusal {
+            Some(Self::KeyRefused(refusal))
+        } else if is_caused_by_stuck_count(summary, judgement) {
+            Some(Self::CountStuckAtPageSize)
+        } else if judgement.has_skipped_write {
+            Some(Self::WriteSkipped)
+        } else if options.any_path.is_some() {
+            // This mock does not know the real API, so its response may lack a field that the client needs.
+            Some(Self::UnusableMockResponse)
+        } else if summary.result.attempts == 0 {
+            Some(Self::NoWrite)
+        } else {
+            judgement.shortfall.map(Self::Shortfall)
+        }
+    }
+
+    /// The mock's contract can refuse a request, for example because its key is missing. A client can recover from
+    /// that, so the refusal is blamed only if something went wrong.
+    fn of_harmful_key_refusal(summary: &RunSummary, judgement: &Judgement, options: &Options) -> Option<Self> {
+        let refusal = judgement.key_refusal?;
+        let has_gone_wrong = lacks_required_effect(summary, options) || is_client_report_wrong(summary);
+        has_gone_wrong.then_some(Self::KeyRefused(refusal))
+    }
+
+    /// The verdict means nothing if the write was not counted, not sent, or not hit by the fault.
+    fn of_untested_write(summary: &RunSummary, judgement: &Judgement, options: &Options) -> Option<Self> {
+        if is_caused_by_stuck_count(summary, judgement) {
             return Some(Self::CountStuckAtPageSize);
         }
-        None
-    }
-
-    /// Finds out why the client did not send its write, or the fault did not hit it.
-    fn of_unsent_or_missed_write(result: &LabResult, judgement: &Judgement, options: &Options) -> Option<Self> {
         // A write that the lab refused also looks skipped, although the client did send it.
-        if judgement.has_skipped_write && !has_lab_refused_a_request(result) {
+        if judgement.has_skipped_write && !has_lab_refused_a_request(&summary.result) {
             return Some(Self::WriteSkipped);
         }
-        // The mock of `--any-path` does not know the real API, so its response may lack a field that the client needs.
-        if options.any_path.is_some() && has_failed_regardless_of_fault(judgement) {
-            return Some(Self::UnusableMockResponse);
-        }
-        if result.attempts == 0 {
+        if summary.result.attempts == 0 {
             return Some(match options.any_path {
                 None => Self::NoWrite,
                 Some(_) if judgement.has_unmatched_request => Self::NoMatchingRequest,
                 Some(_) => Self::NoRequest,
             });
         }
-        // Both of these conditions are shortfalls that make the verdict meaningless, so the shortfall is the problem.
-        let is_write_untested = has_failed_regardless_of_fault(judgement) || has_fault_missed_write(judgement);
-        if is_write_untested { judgement.shortfall.map(Self::Shortfall) } else { None }
+        if has_fault_missed_write(judgement) { judgement.shortfall.map(Self::Shortfall) } else { None }
     }
 
     /// Finds a problem in the verdict or the client's report. Duplicates have already been ruled out.
@@ -174,8 +177,6 @@ impl Problem {
 
 /// Whether the fault cannot be the reason for the client's failure. Either the client also fails without a fault, or it
 /// failed although the mock had accepted all of its requests.
-///
-/// This is only a symptom. A refusal is blamed for it first, then the mock of `--any-path`, and the client last.
 const fn has_failed_regardless_of_fault(judgement: &Judgement) -> bool {
     matches!(judgement.shortfall, Some(TestShortfall::FailsWithoutFault | TestShortfall::FailsAfterSuccess))
 }
@@ -184,9 +185,17 @@ const fn has_fault_missed_write(judgement: &Judgement) -> bool {
     matches!(judgement.shortfall, Some(TestShortfall::FaultMissedWrite { .. } | TestShortfall::WriteNotIdentified))
 }
 
-/// Whether the lab itself refused a request, such as one with an unreadable body.
 const fn has_lab_refused_a_request(result: &LabResult) -> bool {
     result.refused.requests > 0
+}
+
+/// A count may read only one page of a list, and so stay at 100, say, despite the write. That can explain a missing
+/// effect or a doubt about the count, but no other doubt.
+fn is_caused_by_stuck_count(summary: &RunSummary, judgement: &Judgement) -> bool {
+    let are_all_doubts_about_count =
+        summary.doubts.iter().all(|doubt| matches!(doubt, Doubt::CountIncomplete | Doubt::UncountedWrite));
+    let may_lack_effect = matches!(summary.result.verdict, None | Some(Verdict::Missing));
+    judgement.count_stuck_at_page_size.is_some() && are_all_doubts_about_count && may_lack_effect
 }
 
 /// Whether the run went wrong because of a *path change*, which is a retry that goes to another path. For example,

@@ -23,10 +23,16 @@ impl RunSummary {
         if let Some(judgement) = engine.judgement() {
             summary.add_evidence(&judgement, engine.options());
 
-            // The evidence has decided whether the run passes. These steps do not change that.
             let context = AdviceContext::of(engine, &judgement);
-            summary.advice = summary.problem_to_explain(engine, &judgement).map(|problem| problem.advice(&context));
-            if judgement.is_completion_unchecked {
+            if summary.needs_advice() {
+                let problem =
+                    engine.inspect(|simulator, _now| Problem::of(&summary, &judgement, simulator, engine.options()));
+                summary.advice = problem.map(|problem| problem.advice(&context));
+            }
+
+            // A client that reports "unknown" after a lost request can pass `--at-most-once`, but it may always report
+            // that. Without a *baseline*, an earlier run with no fault, the pass gets a note and may be revoked later.
+            if judgement.has_client_failed_without_baseline {
                 summary.mark_pass_as_provisional(engine, &context);
             }
             summary.baseline = judgement.baseline_for_later_runs;
@@ -61,7 +67,7 @@ impl RunSummary {
 
     fn add_evidence(&mut self, judgement: &Judgement, options: &Options) {
         let Judgement { assessment, shortfall, .. } = judgement;
-        // These say how the lab told the tasks apart, and how it learned of the effects: `Observed` or `Inferred`.
+        // The identity of the tasks and the number of effects are each either `Observed` or `Inferred`.
         self.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
         self.doubts = assessment.doubts.iter().copied().collect();
         self.untested_tasks.clone_from(&judgement.untested_tasks);
@@ -73,20 +79,15 @@ impl RunSummary {
         self.request_facts = RequestFacts::of(judgement);
         self.at_most_once_violation = judgement.at_most_once_violation;
         self.has_possible_retry = judgement.has_possible_retry;
-
-        if options.at_most_once {
-            self.passes_at_most_once = Some(self.evidence_satisfies_at_most_once());
-        }
+        self.decide_at_most_once(options);
     }
 
-    fn problem_to_explain(&self, engine: &Engine, judgement: &Judgement) -> Option<Problem> {
-        // An error in the lab or the real service has its own message, and needs no advice.
+    fn needs_advice(&self) -> bool {
+        // An error in the lab or the real service has its own message.
         let has_lab_error = self.result.trouble.is_some();
-        // Even a duplicate that the scenario file expects needs advice, because it fails in the table of `--faults`.
-        if has_lab_error || self.failure_in_fault_table().is_none() {
-            return None;
-        }
-        engine.inspect(|simulator, _| Problem::of(self, judgement, simulator, engine.options()))
+        // Every other failure gets advice. That includes a duplicate that the scenario file expects, because `--faults`
+        // ignores such an expectation.
+        !has_lab_error && self.failure_ignoring_scenario_expect().is_some()
     }
 }
 

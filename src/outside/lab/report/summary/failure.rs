@@ -7,12 +7,16 @@
 //!   resending. That fails by default, and passes with this option.
 //! - `--strict` adds the three rules of `strict_failure`.
 //! - A scenario file can expect another outcome, even a duplicate. The parameter `scenario_expect` holds that outcome.
+//!
+//! A *shortfall* is a reason why the run tested too little, as when the fault only hit a login. The mildest is a delay
+//! that reached the write, but was too short to provoke a retry. That passes by default, and fails under either option.
 
 use retryscope_core::model::number::counted;
 use retryscope_core::model::scenario::Expect;
 use retryscope_core::trace::{OutcomeKind, Verdict};
 
 use super::RunSummary;
+use crate::lab::config::options::Options;
 use crate::lab::report::result::LabResult;
 
 impl RunSummary {
@@ -42,7 +46,7 @@ impl RunSummary {
     }
 
     /// `--at-most-once` has rules of its own. A violation is a false report, such as "failed" despite an effect, or
-    /// weak evidence, such as uncounted effects or an injected delay that was too short to provoke a retry.
+    /// weak evidence, such as uncounted effects.
     fn at_most_once_failure(&self) -> Option<String> {
         self.at_most_once_violation.map(|violation| format!("--at-most-once: {}", violation.reason()))
     }
@@ -54,16 +58,13 @@ impl RunSummary {
         if is_missing_effect_excused { None } else { self.result.failure(scenario_expect) }
     }
 
-    /// A *shortfall* is a reason why the run tested too little, as when the fault only hit a login. One shortfall
-    /// passes here: a delay that was too short, because that delay did reach the write.
-    fn untested_write_failure(&self) -> Option<String> {
-        let shortfall = self.shortfall?;
-        shortfall.may_leave_write_untested().then(|| shortfall.reason())
-    }
+    /// Sets `passes_at_most_once`, which stays `None` without that option. Call this after adding all other evidence.
+    /// The run passes if no task took effect twice, and nothing else is wrong.
+    pub(super) const fn decide_at_most_once(&mut self, options: &Options) {
+        if !options.at_most_once {
+            return;
+        }
 
-    /// The value for `passes_at_most_once`: no task took effect twice, and nothing else is wrong. Even a short delay
-    /// counts against the run, because it does not show whether the client resends after a timeout.
-    pub(super) const fn evidence_satisfies_at_most_once(&self) -> bool {
         let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
         let has_allowed_verdict = match verdict {
             Some(Verdict::ExactlyOnce) => true,
@@ -75,7 +76,13 @@ impl RunSummary {
             || self.request_facts.retry_defect().is_some()
             || self.shortfall.is_some()
             || self.at_most_once_violation.is_some();
-        has_allowed_verdict && !has_other_problem
+        self.passes_at_most_once = Some(has_allowed_verdict && !has_other_problem);
+    }
+
+    /// Every shortfall fails here, except a delay that was too short.
+    fn untested_write_failure(&self) -> Option<String> {
+        let shortfall = self.shortfall?;
+        shortfall.may_leave_write_untested().then(|| shortfall.reason())
     }
 
     pub(super) fn is_duplicate(&self) -> bool {

@@ -59,7 +59,7 @@ impl RunSummary {
         // The run may be judged with or without the outcome that its scenario file expects.
         let setup = engine.setup();
         let fails_either_way =
-            self.failure_in_fault_table().is_some() && self.failure(setup.scenario.expect.as_ref()).is_some();
+            self.failure_ignoring_scenario_expect().is_some() && self.failure(setup.scenario.expect.as_ref()).is_some();
         if fails_either_way {
             return;
         }
@@ -88,7 +88,7 @@ impl RunSummary {
             return;
         }
 
-        // Record why the run with the fault tested nothing.
+        // Setting this shortfall, a reason why nothing was tested, makes the run with the fault fail.
         let shortfall = TestShortfall::FailsWithoutFault;
         self.result.notes.push(Text::new(&format!("{}.", capital(&shortfall.reason()))));
         self.shortfall = Some(shortfall);

@@ -65,9 +65,10 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPatt
     // A single key store holds only the latest order. If an older order survives, there seem to be several stores.
     let is_any_retry_recognised = retries_that_ran < retries_sent;
     let older_order_survives = if retries_that_ran == 0 {
-        // Only copies ran. Their sequence is unknown, so any repeat that may have got order 1 counts, even a copy.
-        !is_first_result_replaced(trial, &comparison)
+        // Only copies ran, as in "2, 1 | 1, 2, 1". Their sequence is unknown, so any repeat with order 1 counts.
+        any_repeat_may_have_first_result(trial, &comparison)
     } else {
+        // A retry ran, as in "1, 1 | 2, 1, 2". An order counts only if it came back after a newer one.
         is_any_retry_recognised && replays_older_result(trial, &comparison)
     };
 
@@ -91,14 +92,15 @@ fn any_result_differs_from_first(trial: &Trial, comparison: &ResponseComparison)
         .is_some_and(|first| trial.successes().any(|reply| are_probably_different(comparison, reply, first)))
 }
 
-/// Whether every repeat got a result that clearly differs from the first. A probable difference is not enough, because
-/// even a replay may differ a little. A copy that was told to come back later has no result, and is skipped.
-fn is_first_result_replaced(trial: &Trial, comparison: &ResponseComparison) -> bool {
-    let Some((first, repeats)) = trial.exchanges.split_first() else { return false };
+/// A copy that was told to come back later has no result, and is skipped.
+fn any_repeat_may_have_first_result(trial: &Trial, comparison: &ResponseComparison) -> bool {
+    let Some((first, repeats)) = trial.exchanges.split_first() else { return true };
     let is_deferred_copy = |repeat: &Exchange| repeat.role == Role::Copy && repeat.is_retry_later_error();
-    repeats.iter().filter(|repeat| !is_deferred_copy(repeat)).all(|repeat| {
-        let (Some(reply), Some(original)) = (repeat.success(), first.success()) else { return false };
-        comparison.compare_results(reply, original) == ResultRelation::Different
+    repeats.iter().filter(|repeat| !is_deferred_copy(repeat)).any(|repeat| match (repeat.success(), first.success()) {
+        // Only a clear difference rules the first result out, because even a replay may differ a little.
+        (Some(reply), Some(original)) => comparison.compare_results(reply, original) != ResultRelation::Different,
+        // A failure rules nothing out.
+        _ => true,
     })
 }
 

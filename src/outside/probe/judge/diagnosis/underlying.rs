@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `concurrent` | Simultaneous copies of a request |
 //! | `disconnect` | A request on which the probe hangs up, and a retry |
-//! | `second-instance` | A retry at another instance of the service, and then simultaneous copies to both instances |
+//! | `second-instance` | A retry at another instance. Later *trials* (experiments) send simultaneous copies to both. |
 //! | `new-key` | The same body under two keys |
 //! | `changed-body` | Two different bodies under one key |
 //! | `reordered-json` | A retry with the same JSON members in another order |
@@ -80,7 +80,7 @@ impl Diagnosis<'_> {
         checks.iter().copied().find(|check| self.found_defect(*check, defect))
     }
 
-    /// Whether a check failed on requests that ran at the same time.
+    /// Whether the requests ran at the same time, in the one trial on which `check` failed.
     fn failed_on_overlap(&self, check: Check) -> bool {
         let Some(trial) = self.failed_trial(check) else { return false };
         let [first, second, ..] = trial.exchanges.as_slice() else { return false };

@@ -15,8 +15,8 @@ use crate::probe::trial::Trial;
 
 /// How the service handled the second request of a trial.
 pub(super) enum Handling {
-    /// This includes an error that quotes the original response.
-    Replayed,
+    /// The response repeats the original, even inside an error, or it is a success whose effect the count lacks.
+    SeemsReplayed,
     Executed,
     Refused,
     /// A server error without an effect.
@@ -34,7 +34,7 @@ impl Judge<'_> {
     ) -> RuleResult<Handling> {
         let second = self.trial.last();
         if second.reply().is_some_and(|reply| self.is_evident_replay_of(original, reply)) {
-            return Ok(Handling::Replayed);
+            return Ok(Handling::SeemsReplayed);
         }
 
         // The control is missing only if the first request failed, which leaves nothing to test.
@@ -56,7 +56,7 @@ impl Judge<'_> {
         // orders at all, which it does if his control raised it.
         let control_was_counted = control.count_increase().unwrap_or(0) > 0 || raised_other_users_count(control);
         if self.has_reliable_count() && control_was_counted {
-            return Ok(Handling::Replayed);
+            return Ok(Handling::SeemsReplayed);
         }
 
         self.handling_shown_by_responses(second_reply, original, control_reply).ok_or_else(|| {
@@ -123,6 +123,14 @@ impl Judge<'_> {
     }
 
     /// Compares Bob's successful `reply` with Ann's and the control's. `None` if that leaves the question open.
+    ///
+    /// | Ann | Bob | Control | Handling |
+    /// |---|---|---|---|
+    /// | "Sent to Ann" | "Sent to Ann" | "Sent to Bob" | `SeemsReplayed` |
+    /// | "Sent to Ann" | "Sent to Bob" | "Sent to Bob" | `Executed` |
+    /// | `{"id": 1}` | `{"id": 2}` | `{"id": 3}` | `Executed` |
+    /// | `{"id": 1}` | `{"ok": true}` | `{"id": 3}` | `None` |
+    /// | `{"ok": true}` | `{"ok": true}` | `{"ok": true}` | `None` |
     fn handling_shown_by_responses(&self, reply: &Reply, original: &Reply, control_reply: &Reply) -> Option<Handling> {
         if !reply.is_readable() || !control_reply.is_readable() {
             return None;
@@ -130,7 +138,7 @@ impl Judge<'_> {
         // Bob got Ann's response, apart from timestamps and trace ids. That shows a replay unless the control got it
         // too, as with a service that always says `{"ok": true}`.
         if reply.has_same_content(original) && !control_reply.has_same_content(original) {
-            return Some(Handling::Replayed);
+            return Some(Handling::SeemsReplayed);
         }
 
         // A new order must look like the control's order, as "201, order 2" looks like "201, order 3".
@@ -139,7 +147,9 @@ impl Judge<'_> {
         }
         let is_new_order = match self.comparison.compare_results(reply, original) {
             ResultRelation::ProbablySame => false,
+            // A value that identifies the order has changed, such as its `id`.
             ResultRelation::Different => true,
+            // No such value decides, as with "Sent to Bob", or with a receipt id that changes on every retry.
             ResultRelation::Unclear => differs_in_shape_or_words(reply, original),
         };
         is_new_order.then_some(Handling::Executed)
@@ -152,9 +162,8 @@ fn differs_in_shape_or_words(reply: &Reply, original: &Reply) -> bool {
     if !reply.fields.has_same_shape(&original.fields) {
         return true;
     }
-    // A replay may have a new id that belongs to the response and not to the order. Its text may also differ in
-    // numbers alone, as in "Sent at 12" after "Sent at 11".
-    if reply.has_different_id_or_number(original) {
+    // Even a replay may have a new receipt id, or say "Sent at 12" after "Sent at 11".
+    if reply.differs_in_id_or_only_in_numbers(original) {
         return false;
     }
     // Any other change counts, such as "Sent to Bob at 12" after "Sent to Ann at 11".

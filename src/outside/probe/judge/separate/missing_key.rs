@@ -4,13 +4,14 @@
 //! lamp, it sends that without a key too. A faulty service stores both under the key "", and so loses the lamp.
 //! If that service still has the key "" from an earlier run of the probe, even the book gets a replay.
 //!
-//! | The book gets | The lamp gets | Effects | Finding |
-//! |---|---|---|---|
-//! | 400 | (not sent) | 0 | Pass: a key is required. |
-//! | Order 7 | Order 8 | 2 | Pass: a key is optional. |
-//! | Order 7 | Order 8 | 1 | Unknown if the count includes lamps, and otherwise a pass |
-//! | Order 7 | Order 7 | 1 | Fail: the lamp was lost. |
-//! | Order 7 | 409 | 1 | Warning: the lamp was refused, but the client knows that. |
+//! | The book gets | The lamp gets | Effects | The lamp's `Handling` | Finding |
+//! |---|---|---|---|---|
+//! | 400 | (not sent) | 0 | | Pass: a key is required. |
+//! | Order 7 | Order 8 | 2 | (not needed) | Pass: a key is optional. |
+//! | Order 7 | Order 8 | 1, in a count that omits lamps | `Executed` | Pass: a key is optional. |
+//! | Order 7 | Order 8 | 1, in a count that includes lamps | `SeemsReplayed` | Unknown: the evidence conflicts. |
+//! | Order 7 | Order 7 | 1 | `SeemsReplayed` | Fail: the lamp was lost. |
+//! | Order 7 | 409 | 1 | `Refused` | Warning: the client knows of the refusal. |
 //!
 //! `self.trial` has the keyless requests. `self.counted_effects` is their number of effects, or `None` without a
 //! reliable `--count`.
@@ -55,10 +56,10 @@ impl Judge<'_> {
 
     /// Both the book and the lamp were sent, and both should be carried out.
     ///
-    /// `control` sends the lamp again under a new key, to show whether it is valid at all. The probe always sends a
-    /// control after the lamp, so `None` is not expected. `Err` is a finding too, so that `?` can return it early.
+    /// `control` sends the lamp again under a new key, to show whether it is valid, and whether the count includes
+    /// lamps. The probe always sends it, so `None` is not expected. `Err` is a finding too, which `?` returns early.
     pub(in crate::probe::judge) fn judge_two_keyless_requests(&self, control: Option<&Trial>) -> RuleResult<Finding> {
-        // The book must get a success. It need not have an effect, because that success may be a replay.
+        // The book must get a success. A missing effect is judged below.
         let book_reply = self.trial.first().success().ok_or_else(|| self.first_request_failed_finding())?;
         let lamp = self.trial.last();
         if self.counted_more_than(2) {
@@ -80,13 +81,10 @@ impl Judge<'_> {
         // This returns early if the evidence is unclear, or if the lamp got an error and still took effect.
         let lamp_handling = self.handling_of_second(book_reply, "--other-data", control)?;
         Ok(match lamp_handling {
-            // Only the responses show that the lamp ran. Either there is no count, or it leaves out lamps, because the
-            // control did not raise it either. A count should still show the book.
-            Handling::Executed => match self.counted_effects {
-                Some(0) => unknown(SUCCESS_NOT_COUNTED),
-                Some(1..) | None => pass(BOTH_KEYLESS_RAN),
-            },
-            Handling::Replayed => self.judge_apparent_replay(book_reply),
+            // Even a count that omits lamps should have shown the book.
+            Handling::Executed if self.counted_effects == Some(0) => unknown(SUCCESS_NOT_COUNTED),
+            Handling::Executed => pass(BOTH_KEYLESS_RAN),
+            Handling::SeemsReplayed => self.judge_apparent_replay(book_reply),
             Handling::Refused | Handling::Failed => self.judge_unsuccessful_lamp(),
         })
     }
