@@ -6,6 +6,7 @@
 mod body;
 mod comparison;
 mod effect_range;
+mod id_list;
 mod ids;
 
 use serde_json::Value;

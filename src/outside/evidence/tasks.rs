@@ -91,6 +91,11 @@ pub(super) struct GroupedCall {
     pub task: usize,
     /// The value by which the service could recognise a repeat: the idempotency key, or else the operation ID.
     pub key_or_operation_id: Option<Fingerprint>,
+    has_ended: bool,
+
+    // How it compares with the earlier calls of its task.
+    /// How surely it belongs to the task. An unchanged retry is `Firm`, while the same order under a new key normally
+    /// `SharesOnlyPayload`, and may be a second order.
     pub bond: TaskBond,
     pub reuses_first_calls_key: bool,
     /// Whether its payload is the first call's, apart from fields such as a timestamp.
@@ -99,7 +104,6 @@ pub(super) struct GroupedCall {
     pub has_essential_change: bool,
     /// Whether the client had received a success for the task before it sent this call.
     pub follows_success: bool,
-    has_ended: bool,
 }
 
 #[derive(Debug, Default)]
@@ -134,12 +138,12 @@ impl Tasks {
         let call = GroupedCall {
             task: task_index,
             key_or_operation_id,
+            has_ended: false,
             bond: TaskBond::between(task, identity),
             reuses_first_calls_key: identity.key.is_some() && identity.key == first.key,
             has_original_payload: identity.payload.stable == first.payload.stable,
             has_essential_change: identity.route_and_essential_payload() != first.route_and_essential_payload(),
             follows_success: task.client_saw_success(),
-            has_ended: false,
         };
 
         let is_marked_as_repeat = call.reuses_first_calls_key || identity.has_explicit_operation_id();
@@ -147,25 +151,6 @@ impl Tasks {
         self.has_uncertain_grouping |= !is_grouping_certain(&call, identity, task);
         self.calls.push(call);
         task_index
-    }
-
-    /// Returns the index of the new task.
-    fn start_task(&mut self, identity: &Identity) -> usize {
-        let previous_call_with_key_failed =
-            identity.key_or_operation_id().is_some_and(|key| self.last_call_with_key_failed(key));
-        self.all.push(Task {
-            identity: *identity,
-            first_call: self.calls.len(),
-            last_call: self.calls.len(),
-            successes: 0,
-            latest_failure: None,
-            first_call_after_failure: None,
-            was_faulted: false,
-            has_unmarked_repeat_after_success: false,
-            began_while_other_task_awaited_retry: self.awaiting_retry_count > 0,
-            previous_call_with_key_failed,
-        });
-        self.all.len() - 1
     }
 
     /// A call's operation ID, unless the call or the first call of its task is known to have an idempotency key.

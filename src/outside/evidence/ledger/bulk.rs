@@ -66,7 +66,7 @@ impl Ledger {
         // `--expect 2` is itself such a sign, as long as the run has had fewer than two effects.
         let user_expects_more_effects = self.expect_option().is_some_and(|intended| self.total_effects < intended);
         // If both responses name order 1, one of them is probably a replay.
-        let got_same_object = second.response.names_same_object(&first.response);
+        let got_same_object = second.response.has_same_primary_id_or_location(&first.response);
         self.has_more_items_than_effects(second.task)
             || user_expects_more_effects
             || got_same_object

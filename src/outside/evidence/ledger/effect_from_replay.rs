@@ -64,6 +64,7 @@ impl Ledger {
         // If a call has no key, the service may deduplicate it by its operation ID, which then serves as its key.
         let key_has_no_credited_effect =
             self.tasks.calls[call].key_or_operation_id.is_some() && !self.has_effect_under_same_key(call);
-        key_has_no_credited_effect && response.names_other_object(&self.deliveries[earlier_success].response)
+        key_has_no_credited_effect
+            && response.has_other_primary_id_or_location(&self.deliveries[earlier_success].response)
     }
 }

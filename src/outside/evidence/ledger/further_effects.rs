@@ -32,7 +32,7 @@ impl Judge<'_> {
         let first_success = &self.ledger.deliveries[first_successful_delivery].response;
         let further_objects = self.deliveries(task).filter(|delivery| {
             // A further object has another id or `Location` than the first success. Other text is not enough.
-            let differs_from_first = delivery.response.names_other_object(first_success);
+            let differs_from_first = delivery.response.has_other_primary_id_or_location(first_success);
             // If the responses name orders 1, 2 and 2, order 2 must be counted only once.
             let is_first_mention = delivery.returned_object == ReturnedObject::DiffersFromEarlier;
             differs_from_first && is_first_mention

@@ -59,7 +59,7 @@ impl LinkRule {
         let route_and_payload_without_uuids = outline.without_uuids;
 
         let shared = match self {
-            // These two compare nothing. `fingerprint_as_retry` checks that the retry has no ID.
+            // These two compare nothing. `RetryLinks` checks for an ID when it records a task's possible retries.
             Self::AnyTask | Self::AnyTaskWithoutOperationId => Fingerprint::of(()),
             Self::SameOperationId => Fingerprint::of(operation_id?),
             // The *essential* payload is the payload without its free text.
@@ -80,17 +80,5 @@ impl LinkRule {
         };
         // The fingerprints of all rules share one index, so the rule is part of the hash.
         Some(Fingerprint::of((self, shared)))
-    }
-
-    /// Like `fingerprint`, for the later of two tasks. Only `AnyTaskWithoutOperationId` treats that task differently.
-    pub(super) fn fingerprint_as_retry(self, retry: &Identity) -> Option<Fingerprint> {
-        match self {
-            Self::AnyTaskWithoutOperationId if retry.operation_id.is_some() => None,
-            _ => self.fingerprint(retry),
-        }
-    }
-
-    pub(super) fn all_fingerprints(identity: &Identity) -> impl Iterator<Item = Fingerprint> {
-        Self::ALL.into_iter().filter_map(|rule| rule.fingerprint(identity))
     }
 }

@@ -1,11 +1,14 @@
 //! A client intends to order a book and a lamp, and `retryscope lab --expect 2` has counted two effects. That looks
 //! like a pass. But was the book ordered twice, and the lamp lost?
 //!
-//! The main sign of that is a task without an effect. But such a task is not always lost. The lab groups requests into
-//! a task only if they look alike. If "a book" is retried as "one book", the retry becomes a task of its own, and has
-//! no effect if the service deduplicates it. The lab *excuses* a task that seems to be such an attempt.
+//! The main sign of that is a task without an effect. But the lab lists a reworded retry as a task too, and such a
+//! retry needs no effect. Suppose that "a book" takes effect under the key k1, but gets a 500:
 //!
-//! The total is trusted if no task seems lost, and no guess of the lab's is suspected of hiding a loss.
+//! | Second request | Third request | The task without an effect | Result |
+//! |---|---|---|---|
+//! | "One book", k1: deduplicated | "A lamp", k2: takes effect | Succeeds right after the failure | `Trusted` |
+//! | "A lamp", k1: takes effect | "One book", k1: rejected | Only has the key that all tasks have | `Doubtful` |
+//! | "One book", k2: takes effect | "A lamp", k3: rejected | Shows no sign of being a retry | `HidesLostTask` |
 
 mod duplicate;
 mod duplicate_evidence;
@@ -42,18 +45,19 @@ impl Judge<'_> {
             return TotalCheck::HidesLostTask;
         }
 
-        // The main rule: one operation may have taken effect twice, and another had no effect.
-        let may_have_duplicate = self.may_have_duplicate();
-        if may_have_duplicate {
+        // The main rule: two of the credited effects may be one operation, and another operation had no effect.
+        let credits_suggest_duplicate = self.credits_suggest_duplicate();
+        if credits_suggest_duplicate {
             // A write that the lab itself blocked, such as an oversized one, is lost. It never became a task.
             if self.ledger.lab_blocked_write() {
                 return TotalCheck::HidesLostTask;
             }
-            // Excuse the tasks that closely match a task with an effect, and then those that look like rewordings.
+            // A task is *excused* if it seems to be another attempt at an operation that took effect. It may match that
+            // request apart from, say, its access token. Or it may have other words, but come right after a failure.
             let unmatched = self.unmatched_writes_without_effect();
             let seemingly_lost = self.without_rewordings(unmatched);
             if !seemingly_lost.is_empty() {
-                // The loss is not proven if each of these may still be a retry, as from a concurrent client.
+                // These are the second and the third row of the table.
                 return if self.all_have_weak_sign_of_retry(&seemingly_lost) {
                     TotalCheck::Doubtful(NEEDS_OPERATION_IDS)
                 } else {
@@ -62,14 +66,15 @@ impl Judge<'_> {
             }
         }
 
-        match self.doubt_about_hidden_loss(may_have_duplicate) {
+        match self.doubt_about_hidden_loss(credits_suggest_duplicate) {
             Some(doubt) => TotalCheck::Doubtful(doubt),
             None => TotalCheck::Trusted,
         }
     }
 
-    /// No task seems lost, but that may be due to one of three wrong guesses.
-    fn doubt_about_hidden_loss(&self, may_have_duplicate: bool) -> Option<Doubt> {
+    /// No task seems lost, but that may be due to one of three wrong guesses. The credits need not suggest a duplicate
+    /// here, because a second book may have been credited to another task.
+    fn doubt_about_hidden_loss(&self, credits_suggest_duplicate: bool) -> Option<Doubt> {
         // A loss can only hide behind a duplicate, which takes two effects.
         if self.ledger.total_effects < 2 {
             return None;
@@ -83,8 +88,8 @@ impl Judge<'_> {
         if self.late_effect_may_hide_loss() {
             return Some(Doubt::HiddenLoss);
         }
-        // "A lamp" was taken for a rewording of "a book".
-        if self.excused_task_may_be_lost(may_have_duplicate) {
+        // "A lamp" was taken for a rewording of "a book", although no key, operation ID or replay confirms that.
+        if self.excused_task_may_be_lost(credits_suggest_duplicate) {
             // If the run already has operation IDs, asking for them would not help.
             return Some(if self.run_has_explicit_operation_ids { Doubt::HiddenLoss } else { NEEDS_OPERATION_IDS });
         }

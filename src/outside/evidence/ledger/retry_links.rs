@@ -38,13 +38,13 @@ impl<'a> RetryLinks<'a> {
         for (task_index, (task, task_result)) in ledger.tasks.all.iter().zip(&ledger.task_results).enumerate() {
             let has_effect = task_result.effects > 0;
             if has_effect {
-                links.record_effect_after_failures(task_index, &task.identity);
+                links.record_possible_retry(task_index, &task.identity);
             }
             if !ledger.failed_for_client(task_index) {
                 continue;
             }
 
-            for fingerprint in LinkRule::all_fingerprints(&task.identity) {
+            for fingerprint in LinkRule::ALL.into_iter().filter_map(|rule| rule.fingerprint(&task.identity)) {
                 links.failed.insert(fingerprint);
                 if task.was_faulted {
                     links.failed_under_fault.insert(fingerprint);
@@ -58,14 +58,19 @@ impl<'a> RetryLinks<'a> {
     }
 
     /// Records a task with an effect under each fingerprint that it shares with an earlier failed task.
-    fn record_effect_after_failures(&mut self, task: usize, identity: &Identity) {
+    fn record_possible_retry(&mut self, task: usize, identity: &Identity) {
         // Until a task has failed, there is no need to compute any fingerprint.
         if self.failed.is_empty() {
             return;
         }
 
         for rule in LinkRule::ALL {
-            if let Some(fingerprint) = rule.fingerprint_as_retry(identity)
+            // This rule is one-sided, so equal fingerprints cannot express it: the original may have `order_id=7`, but
+            // the retry must have no ID. The rule is only used to look for a retry, and never for an original.
+            if matches!(rule, LinkRule::AnyTaskWithoutOperationId) && identity.operation_id.is_some() {
+                continue;
+            }
+            if let Some(fingerprint) = rule.fingerprint(identity)
                 && self.failed.contains(&fingerprint)
             {
                 self.last_retry_with_effect.insert(fingerprint, task);
@@ -82,19 +87,6 @@ impl<'a> RetryLinks<'a> {
         let Some(fingerprint) = self.fingerprint(failed_task, rule) else { return false };
         // Tasks are numbered in order of arrival. If any linked task came after this one, then the last one did.
         self.last_retry_with_effect.get(&fingerprint).is_some_and(|last| *last > failed_task)
-    }
-
-    /// Whether a task that is linked to this one took effect although it failed, so that this task may be its retry.
-    ///
-    /// The order of the two is not checked. If they are one operation, it has its effect whichever came first.
-    pub(super) fn has_possible_original_with_effect(&self, task_without_effect: usize, rule: LinkRule) -> bool {
-        self.fingerprint(task_without_effect, rule)
-            .is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
-    }
-
-    /// Whether a fault touched a linked task that failed, in which case this operation has been tested.
-    pub(super) fn original_was_faulted(&self, unfaulted_task: usize, rule: LinkRule) -> bool {
-        self.fingerprint(unfaulted_task, rule).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
     }
 
     /// Whether a later task took effect that could be this failed task's retry, however much that retry has changed.
@@ -116,5 +108,18 @@ impl<'a> RetryLinks<'a> {
             LinkRule::SameExceptUuids,
         ];
         rules.into_iter().any(|rule| self.has_possible_retry_with_effect(task, rule))
+    }
+
+    /// Whether a task that is linked to this one took effect although it failed, so that this task may be its retry.
+    ///
+    /// The order of the two is not checked. If they are one operation, it has its effect whichever came first.
+    pub(super) fn has_possible_original_with_effect(&self, task_without_effect: usize, rule: LinkRule) -> bool {
+        self.fingerprint(task_without_effect, rule)
+            .is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
+    }
+
+    /// Whether a fault touched a linked task that failed, in which case this operation has been tested.
+    pub(super) fn original_was_faulted(&self, unfaulted_task: usize, rule: LinkRule) -> bool {
+        self.fingerprint(unfaulted_task, rule).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
     }
 }

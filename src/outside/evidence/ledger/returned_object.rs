@@ -61,17 +61,25 @@ impl Ledger {
         };
         let first_response = &self.deliveries[first].response;
 
-        // After "Created order 1", "Created order 2" is distinct, but "Already done 5 s ago" is not.
-        if self.is_new_to_task(task, &response) && response.is_distinct_from(first_response) {
-            return ReturnedObject::DiffersFromEarlier;
-        }
-
         match response.id_change(first_response) {
-            // The id is the first response's, or another that the task has received, as in the orders 1, 2 and 2.
-            IdChange::Unchanged | IdChange::Primary => ReturnedObject::SameAsEarlier,
-            // Equal text, even "Created order 1" twice, has no id field that could prove the same object. Nor does an
-            // equal `authorId` prove it if a `commentId` or a `reqId` has changed, because any of them may matter.
-            IdChange::NotComparable | IdChange::Secondary | IdChange::Tracing => ReturnedObject::NothingToCompare,
+            IdChange::Unchanged => ReturnedObject::SameAsEarlier,
+            // The object's own `id` has changed. Of the orders 1, 2 and 2, only the first 2 is new to the task.
+            IdChange::Primary => {
+                if self.is_new_to_task(task, &response) {
+                    ReturnedObject::DiffersFromEarlier
+                } else {
+                    ReturnedObject::SameAsEarlier
+                }
+            }
+            // The lab took `authorId` for the object's id, and that is equal. But a `commentId` (secondary) or a
+            // `reqId` (tracing) has changed, and may be the real id.
+            IdChange::Secondary | IdChange::Tracing => ReturnedObject::NothingToCompare,
+            // Without ids, a text is distinct if it has the same words with other numbers. After "Created order 1",
+            // that is true of "Created order 2", but not of "Already done 5 s ago". Equal text proves nothing.
+            IdChange::NotComparable => {
+                let is_new_object = self.is_new_to_task(task, &response) && response.is_distinct_from(first_response);
+                if is_new_object { ReturnedObject::DiffersFromEarlier } else { ReturnedObject::NothingToCompare }
+            }
         }
     }
 

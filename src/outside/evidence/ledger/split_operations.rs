@@ -36,8 +36,9 @@ impl Judge<'_> {
 
     /// Whether an earlier or a later task may be an attempt at the same operation as this failed task.
     fn may_have_other_attempt(&self, task: usize) -> bool {
-        // If the lab only misread a success as a failure, the client had no reason to retry.
-        if self.is_misread_success(task) {
+        // The lab can misread a success as a failure, as when a 201 returns a support ticket that mentions a timeout.
+        // The client then probably had no reason to retry, so only a close match counts.
+        if self.is_probably_misread_success(task) {
             return self.has_closely_matching_retry(task);
         }
 

@@ -22,7 +22,8 @@ impl Judge<'_> {
         match self.absence_reason(task) {
             // The task that took effect represents this operation.
             AbsenceReason::SameOperationAsTaskWithEffect => false,
-            // A request like `POST /login` needs no test, unless it may be a write whose effect went to another task.
+            // An endpoint that never raised the count, like `POST /login`, needs no test. But an order looks the same
+            // if it ran beside a faulted login, and the lab credited its effect to that login.
             AbsenceReason::UncountedEndpoint => self.unfaulted_possible_writers.contains(&task),
             AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => {
                 !self.counts_as_tested(task)
@@ -35,10 +36,17 @@ impl Judge<'_> {
             return true;
         }
 
-        // A task without an effect may be a failed attempt, and a changed request may be a reworded retry. Either may
-        // also be a second order. So the lab trusts these signs only if it can check the total of effects against the
-        // intended number.
-        self.knows_intended_effect_count() && (!self.ledger.has_effect(task) || self.rewords_faulted_request(task))
+        // The rest is guesswork, which the lab allows only if it can check the total against the intended number.
+        if !self.knows_intended_effect_count() {
+            return false;
+        }
+        if self.ledger.has_effect(task) {
+            self.rewords_faulted_request(task)
+        } else {
+            // The task is taken for a spare attempt at another task's operation. If it is really a lost order, the
+            // check of the total is responsible for reporting it.
+            true
+        }
     }
 
     /// Whether this task resends the request of a task that was hit by a fault, and failed. The two requests must be

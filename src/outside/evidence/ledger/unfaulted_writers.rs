@@ -41,13 +41,16 @@ impl Ledger {
 
     /// The endpoints, such as `PUT /orders/ID`, that no fault touched, and that may have written after they responded.
     fn unfaulted_late_endpoints(&self) -> HashSet<Fingerprint> {
-        // A response such as 202 shows which request writes late, so no other is suspected.
-        let is_late_writer_known =
-            self.deliveries.iter().any(|delivery| delivery.response.outcome == Outcome::Accepted);
-        if !self.attribution.service_writes_late || is_late_writer_known {
+        if !self.attribution.service_writes_late {
+            return HashSet::new();
+        }
+        // A response such as 202 shows which request writes late, so no other is suspected. Nor is that request itself:
+        // while its task has no effect, it is among the first to be credited when the count rises.
+        if self.deliveries.iter().any(|delivery| delivery.response.outcome == Outcome::Accepted) {
             return HashSet::new();
         }
 
+        // One faulted task clears its whole endpoint. If that endpoint is the one that writes, a fault did hit a write.
         let mut endpoints: HashSet<_> = self.task_indices().map(|task| self.endpoint(task)).collect();
         for task in self.task_indices().filter(|task| self.tasks.all[*task].was_faulted) {
             endpoints.remove(&self.endpoint(task));

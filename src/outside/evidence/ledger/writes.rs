@@ -11,8 +11,8 @@
 //! | `POST /login` | 0 | Skips every request of this kind |
 //! | `POST /orders` | 1 | Hits this request |
 //!
-//! When the count rises, the lab credits the new effect to one task. That credit is *certain* if no other task could
-//! have caused the rise. Otherwise it is a guess.
+//! When the count rises, the lab credits the new effect to one task. That credit is a *guess* unless the task has just
+//! run alone, and the service has never been seen to write after responding.
 
 use std::collections::{HashMap, HashSet};
 
@@ -61,8 +61,7 @@ impl Ledger {
         let Some(first_write) = self.deliveries.iter().find(|delivery| delivery.effects > 0) else {
             return KnownNonWrites::default();
         };
-        let is_certain_write = self.has_certain_credit(first_write.task) || announces_write(first_write);
-        if !is_certain_write {
+        if self.task_results[first_write.task].was_credited_by_guess && !announces_write(first_write) {
             return KnownNonWrites::default();
         }
 
@@ -85,12 +84,7 @@ impl Ledger {
         non_writes
     }
 
-    /// Whether the effects that were credited to a task are certainly its own.
-    fn has_certain_credit(&self, task: usize) -> bool {
-        !self.task_results[task].was_credited_by_guess
-    }
-
-    /// Whether `task` may be the real cause of the effect that was credited to `write`.
+    /// Whether `task` may be the real cause of the effect that was credited to `write`, even if `write` ran alone.
     ///
     /// For example, one request starts a job, and the next waits for it. The count rises during the second request, so
     /// the first looks like a read. The signs are that only the first got a 201, or that both name the same object.
@@ -100,20 +94,20 @@ impl Ledger {
         }
         self.deliveries_of(task).any(|delivery| {
             let is_only_creator = delivery.response.status == Some(201) && write.response.status != Some(201);
-            is_only_creator || delivery.response.names_same_object(&write.response)
+            is_only_creator || delivery.response.has_same_primary_id_or_location(&write.response)
         })
     }
 
-    /// The kinds of request that certainly had an effect. The lab expects later runs to send them too.
+    /// The kinds of request that are known to write. The lab expects later runs to send them too.
     pub(crate) fn write_kinds(&self) -> HashSet<Fingerprint> {
         let has_one_kind =
             self.tasks.all.iter().all(|task| task.identity.request_kind() == self.task_identity(0).request_kind());
 
         let mut kinds = HashSet::new();
         for task in self.task_indices().filter(|task| self.has_effect(*task)) {
-            let is_certain_write = self.has_certain_credit(task) || self.deliveries_of(task).any(announces_write);
-            // If all tasks are of one kind, it does not matter which task caused the effect.
-            if has_one_kind || is_certain_write {
+            let is_guess = self.task_results[task].was_credited_by_guess;
+            // A guess is good enough if all tasks are of one kind, or if a response backs it up.
+            if !is_guess || has_one_kind || self.deliveries_of(task).any(announces_write) {
                 kinds.insert(self.task_identity(task).request_kind());
             }
         }
@@ -125,8 +119,8 @@ impl Ledger {
         self.task_identity(self.task_of(call)).request_kind()
     }
 
-    /// Whether any endpoint, such as `POST /orders`, has certainly raised the count. Until one has, the lab cannot tell
-    /// whether its fault hit a write or a read.
+    /// Whether any effect was credited without a guess. Until then, the lab cannot tell whether its fault hit a write
+    /// or a read. This is stricter than [`Self::write_kinds`], which accepts some guesses.
     pub(crate) fn has_proven_write(&self) -> bool {
         !self.attribution.endpoints_with_certain_effect.is_empty()
     }

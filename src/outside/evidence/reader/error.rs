@@ -1,13 +1,18 @@
-//! A text is known to report an error. What does it say about the call?
+//! A text is known to report an error. What does it say about the call? An error is *ambiguous* if the call may have
+//! succeeded unseen, and *ordinary* if the call ran and did not finish. The first step that fits gives the [`Reason`]:
 //!
-//! | The call | For example | [`Reason`] |
+//! | Step | Example | The error is |
 //! |---|---|---|
-//! | Never ran | "Invalid arguments for tool pay: …" in a log | `InvalidRequest` |
-//! | May have succeeded unseen: the error is *ambiguous* | "Request timed out" | `Timeout` |
-//! | Ran, and did not finish: the error is *ordinary* | "Rate limit exceeded" | `RateLimit` |
+//! | 1. A server's error page | `<title>502 Bad Gateway</title>` | Ambiguous |
+//! | 2. A hidden cause | "Error executing tool pay" | Ambiguous |
+//! | 3. Refused arguments, in a log | "Invalid arguments for tool pay: …" | A rejection: the call never ran |
+//! | 4. A refused result | "Invalid tools/call result" | Ambiguous |
+//! | 5. An explicit timeout or the like | "Request timed out" | Ambiguous |
+//! | 6. The harness's refusal, in a log | `<tool_use_error>…` | A rejection |
+//! | 7. A hint, or an unread part | "The bank is not responding" | Ambiguous |
+//! | 8. Anything else | "Rate limit exceeded" | Ordinary |
 //!
-//! A text often fits several reasons, and the first that fits decides. Words that merely quote `context.arguments`,
-//! such as a ticket's title "Login timed out", are ignored.
+//! Words that merely quote `context.arguments`, such as a ticket's title "Login timed out", are ignored.
 
 mod earlier_steps;
 mod hidden_cause;
@@ -26,13 +31,12 @@ use super::{Reason, ResponseKind, explicit_failure, http, page, rpc};
 pub(super) const LINE_BYTES_MAX: usize = 32 << 10;
 
 pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
-    // The error quotes an HTML page such as `<title>502 Bad Gateway</title>`.
+    // 1. The error quotes an HTML page.
     if let Some(reason) = page::server_error(text, context.arguments) {
         return reason;
     }
 
-    // An SDK has replaced the real error with "Error executing tool NAME". The real error may be a timeout, so
-    // `ErrorWithoutCause` counts as ambiguous.
+    // 2. An SDK has replaced the real error with "Error executing tool NAME". The real error may be a timeout.
     if let Some(before) = hidden_cause::text_before_generic_error(text) {
         // Look for a cause only before those words, because the tool's name may be `set_timeout`.
         let reason = classify_cause(before, context);
@@ -40,24 +44,25 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
     }
 
     let reason = classify_cause(text, context);
-    let has_4xx_status = matches!(reason, Reason::ToolReports4xx(_));
-    // "Error POSTing to endpoint: try again" looks ordinary, but a proxy has dropped the status, which may be a 5xx.
-    if reason.kind() == ResponseKind::OrdinaryError && !has_4xx_status && hidden_cause::omits_http_status(text) {
-        return Reason::ErrorWithoutCause;
-    }
-    reason
+    if may_hide_server_error(reason, text) { Reason::ErrorWithoutCause } else { reason }
+}
+
+/// The exception to step 8. `Error POSTing to endpoint: try again` looks ordinary, but a proxy has dropped the status,
+/// which may be a 5xx. That suspicion ends if the body that the proxy passes on names a 4xx itself.
+fn may_hide_server_error(reason: Reason, text: &str) -> bool {
+    let names_4xx = matches!(reason, Reason::ToolReports4xx(_));
+    reason.kind() == ResponseKind::OrdinaryError && !names_4xx && hidden_cause::omits_http_status(text)
 }
 
 fn classify_cause(text: &str, context: Context<'_>) -> Reason {
-    // An SDK has refused the arguments before the tool ran: "Invalid arguments for tool pay". This is believed only
-    // in an imported log, which holds the SDK's own messages. If the text comes straight from a tool, that tool did
-    // run, and may be passing on the error of another tool.
+    // 3. An SDK has refused the arguments before the tool ran. This is believed only in an imported log, which holds
+    // the SDK's own messages. A text that comes straight from a tool may be passing on the error of another tool.
     let is_from_log = context.origin == TextOrigin::Log;
     if is_from_log && rpc::is_input_error(text.strip_prefix("Error: ").unwrap_or(text), context.tool) {
         return Reason::InvalidRequest;
     }
 
-    // An SDK has refused the result after the tool ran: "Invalid tools/call result". That is ambiguous.
+    // 4. An SDK has refused the result after the tool ran.
     let first_line = lines::truncate_middle(text.lines().next().unwrap_or_default());
     let first_line_phrases = PhraseMatches::new(&first_line);
     if first_line_phrases.has(PhraseList::InvalidOutput) || rpc::is_output_error(&first_line) {
@@ -69,32 +74,32 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
     let lines = FirstAndLastLine::new(text, context.arguments, bytes_at_each_end_of_line);
     let message = ErrorMessage::new(&lines, context.arguments);
 
-    // A failure is *explicit* if the text names it, as in "Request timed out", "HTTP 404", or just "404". An ambiguous
-    // one, such as the timeout, is returned at once. The 404 waits until the steps below have found nothing ambiguous.
+    // 5. A failure is *explicit* if the text names it, as in "Request timed out", "HTTP 404", or just "404".
     let explicit = explicit_failure::find(message.phrases())
         .or_else(|| phrases::error_status(text).map(http::classify_relayed_status));
-    if let Some(reason) = explicit
-        && reason.is_ambiguous()
-    {
-        return reason;
+    let explicit_ordinary_failure = match explicit {
+        Some(reason) if reason.is_ambiguous() => return reason,
+        // A failure such as the 404 waits until step 8, in case step 7 finds something ambiguous.
+        ordinary => ordinary,
+    };
+
+    // 6. The log says that the harness did not run the call, as Claude Code does with the tag `<tool_use_error>`.
+    if is_from_log && first_line_phrases.has(PhraseList::NotRun) {
+        // That tag also surrounds the exception of a tool that did run.
+        let tool_did_run = first_line.contains("Error calling tool") || explicit_ordinary_failure.is_some();
+        if !tool_did_run {
+            return Reason::NotRunByHarness;
+        }
     }
 
-    // The log says that the harness did not run the call, as Claude Code does with the tag `<tool_use_error>`.
-    let log_says_not_run = is_from_log && first_line_phrases.has(PhraseList::NotRun);
-    // That tag also surrounds the exception of a tool that did run. "Error calling tool" or a 404 reveals that case.
-    if log_says_not_run && !first_line.contains("Error calling tool") && explicit.is_none() {
-        return Reason::NotRunByHarness;
-    }
-
-    // Weaker signs of an ambiguous error, such as "not responding".
-    if let Some(reason) = hints::ambiguous_failure(&message, explicit) {
+    // 7. The text hints at an ambiguous error, or the unread middle of a long line may mention one.
+    if let Some(reason) = hints::ambiguous_failure(&message, explicit_ordinary_failure) {
         return reason;
     }
-    // The unread middle of a long line may mention a timeout.
     if lines.is_truncated {
         return Reason::TooLargeToRead;
     }
 
-    // An error is ordinary only if every search for an ambiguous one has failed.
-    ordinary::classify(&message, explicit, context.tool)
+    // 8. Every search for an ambiguous error has failed.
+    ordinary::classify(&message, explicit_ordinary_failure, context.tool)
 }

@@ -1,18 +1,26 @@
 //! Does a JSON response say that its call has failed?
 //!
-//! `{"error": "timed out"}` clearly does. But `{"job": {"error": "timed out"}}` may be stored data that a successful
-//! call has returned, so that timeout is marked as a *guess*. The guard then normally warns about a retry instead of
-//! blocking it. Only *ambiguous* errors, after which the call may have succeeded unseen, need this mark.
+//! Each part of the JSON gets a [`Classification`], and `max` keeps the worst. These rows go from best to worst:
 //!
-//! Each part of the JSON gets a [`Classification`], and `max` keeps the last in this order:
+//! | JSON | Result |
+//! |---|---|
+//! | `{"count": 3}` | `NoSignOfError` |
+//! | `{"data": {"id": 7}}`, `{"id": 7, "message": "timed out"}` | `Confirmed` |
+//! | `{"status": "queued"}` | `StillRunning` |
+//! | `{"error": "invalid amount"}` | `LooksLikeRefusal` |
+//! | `{"id": 7, "error": "invalid amount"}` | `PartialFailure` |
+//! | `{"job": {"error": "timed out"}}`, `{"message": "timed out"}` | `Timeout`, as a guess |
+//! | `{"error": "timed out"}` | `Timeout` |
 //!
-//! `NoSignOfError` < `Confirmed` < still running < a plain error < a guessed timeout < a stated timeout
+//! A timeout is an *ambiguous* error: the call may have succeeded unseen, so the guard blocks a retry. Such an error is
+//! marked as a *guess* if it may be stored data that a successful call has returned. The guard then normally warns.
 
 mod ids;
 mod member;
 
 use serde_json::{Map, Value};
 
+use self::ids::{has_id_as_direct_member, has_id_at_any_depth, looks_like_existing_record};
 use self::member::{Member, StatedOutcome, classify_error_value};
 use super::context::Context;
 use super::phrases::PhraseList;
@@ -25,7 +33,13 @@ const OBJECT_DEPTH_MAX: usize = 3;
 pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
     // Under a flag such as `"isError": true`, even an empty value is an error.
     let classification = classify_at_depth(value, 0, context).max(context.classify_by_error_flag());
-    ids::confirm_success_by_id(classification, value)
+    match classification.reason {
+        // In `{"id": 7, "status": "pending"}`, the call has succeeded: it made an object that is pending.
+        Reason::StillRunning if has_id_at_any_depth(value) => Reason::CreatedPendingObject.into(),
+        // If nothing reports an error, even an id in a list confirms the call: `[{"id": 7}]`.
+        Reason::NoSignOfError if has_id_at_any_depth(value) => Reason::Confirmed.into(),
+        _ => classification,
+    }
 }
 
 /// `object_depth` counts the objects around `value`.
@@ -37,7 +51,9 @@ fn classify_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -
         Value::Object(object) => {
             // `descend` has its own limit on nesting, which also counts lists. A part beyond that is `TooLargeToRead`.
             let classification = context.descend(|inner| classify_object(object, object_depth, inner));
-            ids::doubt_refusal_with_id(classification, value)
+            // A refusal suggests that nothing was written. But with `"id": 7`, the call may have created object 7.
+            let is_refusal = classification.reason == Reason::LooksLikeRefusal;
+            if is_refusal && has_id_at_any_depth(value) { Reason::PartialFailure.into() } else { classification }
         }
         Value::Array(items) => context.descend(|inner| classify_items(items, object_depth, inner)),
         // A client that cannot parse a gateway's HTML page passes it on, in a member of any name.
@@ -54,7 +70,7 @@ fn classify_items(items: &[Value], object_depth: usize, context: Context<'_>) ->
     for item in items {
         // In `{"jobs": [{"id": 1, "status": "failed"}]}`, an old job has failed, and not this call.
         // The items of a top-level list are never skipped, because they may be the results of a batch.
-        if object_depth > 0 && ids::looks_like_existing_record(item) {
+        if object_depth > 0 && looks_like_existing_record(item) {
             continue;
         }
         let classification = classify_at_depth(item, object_depth, context);
@@ -81,7 +97,7 @@ fn classify_object(object: &Map<String, Value>, object_depth: usize, context: Co
         return guess_if_possibly_stored(failure, &stated, object_depth);
     }
     // An id or `"ok": true` confirms the call. In `{"id": 7, "message": "timed out"}`, the message is object 7's.
-    if ids::has_own_id(object) || members.iter().any(Member::is_true_success_flag) {
+    if has_id_as_direct_member(object) || members.iter().any(Member::is_true_success_flag) {
         return stated.worst.max(Reason::Confirmed.into());
     }
 

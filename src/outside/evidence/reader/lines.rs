@@ -51,6 +51,11 @@ pub(super) fn only_closes_brackets(line: &str) -> bool {
     line.trim_matches([')', ']', '}', '>']).is_empty()
 }
 
+/// Returns the first sentence, and the rest of the line.
+pub(super) fn split_first_sentence(line: &str) -> (&str, &str) {
+    line.split_once(". ").unwrap_or((line, ""))
+}
+
 /// Keeps at most about [`BYTES_KEPT_PER_END`] at each end of a text.
 pub(super) fn truncate_middle(text: &str) -> Cow<'_, str> {
     keep_ends(text, BYTES_KEPT_PER_END)

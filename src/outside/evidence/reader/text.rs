@@ -6,11 +6,12 @@
 //! | The text | For example | Result |
 //! |---|---|---|
 //! | Opens with a word such as "error", "failed" or "declined" | "Card declined" | That error |
-//! | Names a technical failure of the call | "Payment API timed out" | That error, but a timeout is a *guess* |
+//! | Names an error status, a timeout, a failed connection or the like | "Payment API timed out" | That error |
 //! | Says that the work goes on | "Still processing" | `StillRunning` |
 //! | Opens with a word such as "created", "sent" or "placed" | "Order placed" | `Confirmed` |
 //!
-//! After an ambiguous error, the guard blocks a retry. If the error is only a guess, the guard normally just warns.
+//! After an ambiguous error, the guard blocks a retry. Such an error is marked as a *guess* if its words may be mere
+//! data, as they always may in the second row. The guard then normally just warns.
 
 mod data;
 mod mentioned_failure;
@@ -42,6 +43,7 @@ fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
         return if is_data_row(&lines.first) { classification.into_guess_if_ambiguous() } else { classification };
     }
 
+    // "Message saved. Delivery timed out." counts. "Created ticket: Login timed out" only describes the ticket.
     if let Some(failure) = mentioned_failure::find(text, &lines) {
         // A plain failure, such as "Connection refused", shows that the text is an error. Classify it again as one,
         // because a vague phrase such as "the bank is not responding" can make an error ambiguous.
@@ -83,8 +85,4 @@ pub(super) fn reports_error(text: &str, context: Context<'_>) -> bool {
 /// quotations of the call's own arguments.
 fn cleaned_lines(text: &str, context: Context<'_>) -> FirstAndLastLine {
     FirstAndLastLine::new(text, context.arguments, BYTES_KEPT_PER_END)
-}
-
-fn split_first_sentence(line: &str) -> (&str, &str) {
-    line.split_once(". ").unwrap_or((line, ""))
 }

@@ -1,8 +1,15 @@
 //! Do two responses describe the same object, as after a replay, or two objects, as after a duplicate?
 //!
-//! A body may have several ids, as `{"authorId": 7, "commentId": 1, "reqId": 5}` does. The outermost id whose name
-//! sorts first, here `authorId`, is taken for the object's id, unless a plain `id` is beside it. That is the *primary
-//! id*. The choice may be wrong, so a change in one of the other, *secondary* ids also raises a doubt.
+//! A body may have several ids, as `{"authorId": 7, "commentId": 1, "reqId": 5, "traceId": 9}` does:
+//!
+//! | Field | Role | Why |
+//! |---|---|---|
+//! | `authorId` | *Primary*: taken for the object's id | Of the outermost ids, it sorts first. A plain `id` would win. |
+//! | `commentId` | *Secondary* | It may be the object's real id. |
+//! | `reqId` | *Tracing* | It probably identifies only the request, as does `"request": {"id": 5}`. |
+//! | `traceId` | Ignored | Its name starts with another subject, such as `trace`, `request` or `customer`. |
+//!
+//! So this body's `candidate_ids` are 7, 1 and 5, and its `non_tracing_ids` are 7 and 1.
 
 use super::Response;
 
@@ -57,12 +64,22 @@ impl Response {
         }
     }
 
-    /// Whether the primary id or the `Location` is the same, whatever the secondary ids are.
-    pub(in crate::evidence) fn names_same_object(&self, other: &Self) -> bool {
+    /// Whether this provably describes another object than `other`. False if the responses leave that open.
+    pub fn is_distinct_from(&self, other: &Self) -> bool {
+        if let Some(is_same) = self.same_object(other) {
+            return !is_same;
+        }
+        // There are no ids to compare. After "Created order 1", "Created order 2" shows a second order. Other wording,
+        // such as "Already done 5 s ago", proves nothing, because its number may mean something else.
+        let (Some(own), Some(other)) = (self.body, other.body) else { return false };
+        own.wording == other.wording && own.numbers != other.numbers
+    }
+
+    pub(in crate::evidence) fn has_same_primary_id_or_location(&self, other: &Self) -> bool {
         self.same_object(other) == Some(true)
     }
 
-    pub(in crate::evidence) fn names_other_object(&self, other: &Self) -> bool {
+    pub(in crate::evidence) fn has_other_primary_id_or_location(&self, other: &Self) -> bool {
         self.id_change(other) == IdChange::Primary
     }
 
@@ -78,21 +95,10 @@ impl Response {
         self.id_change(other) == IdChange::Secondary
     }
 
-    /// Whether this provably describes another object than `other`. False if the responses leave that open.
-    pub fn is_distinct_from(&self, other: &Self) -> bool {
-        if let Some(is_same) = self.same_object(other) {
-            return !is_same;
-        }
-        // There are no ids to compare. After "Created order 1", "Created order 2" shows a second order. Other wording,
-        // such as "Already done 5 s ago", proves nothing, because its number may mean something else.
-        let (Some(own), Some(other)) = (self.body, other.body) else { return false };
-        own.wording == other.wording && own.numbers != other.numbers
-    }
-
     /// Whether `later` changes only ids that were null, as when an order's `paymentId` has been set since.
     pub(crate) fn has_only_null_ids_changed_by(&self, later: &Self) -> bool {
         let ids = |response: &Self| response.body?.non_tracing_ids;
-        ids(self).zip(ids(later)).is_some_and(|(ids, later_ids)| ids.is_completed_by(&later_ids))
+        ids(self).zip(ids(later)).is_some_and(|(ids, later_ids)| ids.has_only_nulls_changed_by(&later_ids))
     }
 }
 
@@ -124,6 +130,7 @@ mod tests {
             (r#"{"id":7,"workerId":1}"#, r#"{"id":7,"workerId":2}"#, true),
         ] {
             let responses = [first, second].map(|body| Response::http(201, [], Some(body.as_bytes())));
+            // Even the same object may have had two effects, as when a book is added to cart 7 twice.
             assert_eq!(estimate(&responses), EffectRange { min: 1, max: 2 }, "{first}");
             assert_eq!(responses[0].is_surely_same_object(&responses[1]), is_surely_same, "{first}");
         }

@@ -9,14 +9,18 @@
 //!
 //! Throughout, `before` and `after` are the whole text on each side of the current word.
 
+mod logins;
+mod paths;
 mod values;
 
+use self::logins::{login_in_url, login_without_scheme, may_be_user_name};
+use self::paths::{is_path_token, is_telegram_bot, opens_access_path};
 use self::values::{leading_quotation, leading_value, leading_word, take_until, value_after_name};
 use super::names::{self, Secrecy};
 use super::options::{CommandOptions, takes_login};
 use super::shapes;
 use super::{MASK_START, is_redacted};
-use crate::evidence::{fields, words};
+use crate::evidence::words;
 
 const QUOTES: [char; 3] = ['"', '\'', '`'];
 /// The words before the credential in an `Authorization` header.
@@ -25,9 +29,6 @@ const SCHEMES: &str = "bearer basic token digest negotiate apikey bot key oauth"
 const TOKEN_PREFIXES: &str = "sk- sk_ rk_ whsec_ ghp_ gho_ ghs_ ghu_ ghr_ github_pat_ glpat- xox xapp- AKIA ASIA AIza ya29. \
     eyJ npm_ pypi- hf_ SG. shpat_ ntn_ secret_ sbp_";
 const TOKEN_BYTES_MIN: usize = 16;
-/// The words of a path after which a token lets anyone in, as in `/reset-password/TOKEN`.
-const ACCESS_WORDS: &str = "reset password invite invites invitation invitations magic verify confirm activate \
-    unsubscribe token tokens key secret upload uploads resumable";
 
 /// The secrets, as slices of `text` in order.
 pub(super) fn find_secrets(text: &str) -> Vec<&str> {
@@ -40,7 +41,8 @@ pub(super) fn find_secrets(text: &str) -> Vec<&str> {
     let mut scanner = Scanner { text, options: CommandOptions::default(), is_in_access_path: false, pipes_password };
     let mut secrets = Vec::new();
     let mut end = 0;
-    while let Some(word) = scanner.next_word(end) {
+    while let Some(word) = first_word(&text[end..]) {
+        scanner.advance_to(word, end);
         let secret = scanner.secret_at(word).and_then(credential);
         let consumed = secret.unwrap_or(word);
         end = offset(text, consumed) + consumed.len();
@@ -69,9 +71,23 @@ pub(super) fn credential(value: &str) -> Option<&str> {
     if is_variable || is_placeholder { None } else { Some(secret) }
 }
 
+fn is_scheme(word: &str) -> bool {
+    words::list_contains(SCHEMES, &word.to_ascii_lowercase())
+}
+
 /// Where `part`, which is a slice of `text`, starts.
 pub(super) fn offset(text: &str, part: &str) -> usize {
     part.as_ptr().addr() - text.as_ptr().addr()
+}
+
+fn first_word(text: &str) -> Option<&str> {
+    let (gap, from_word) = text.split_at(text.find(is_word_char)?);
+    let letters = take_until(from_word, |letter| !is_word_char(letter));
+    // In `\npassword`, the `n` belongs to an escaped line break.
+    match letters.strip_prefix('n') {
+        Some(word) if gap.ends_with('\\') && !word.is_empty() => Some(word),
+        _ => Some(letters),
+    }
 }
 
 const fn is_word_char(letter: char) -> bool {
@@ -90,21 +106,13 @@ struct Scanner<'a> {
 }
 
 impl<'a> Scanner<'a> {
-    fn next_word(&mut self, from: usize) -> Option<&'a str> {
-        let unread = &self.text[from..];
-        let (gap, from_word) = unread.split_at(unread.find(is_word_char)?);
-        let letters = take_until(from_word, |letter| !is_word_char(letter));
-        // In `\npassword`, the `n` belongs to an escaped line break.
-        let word = match letters.strip_prefix('n') {
-            Some(word) if gap.ends_with('\\') && !word.is_empty() => word,
-            _ => letters,
-        };
-
+    /// Updates the state for a new word. The previous word or secret ended at `previous_end`.
+    fn advance_to(&mut self, word: &str, previous_end: usize) {
+        let (before, from_word) = self.text.split_at(offset(self.text, word));
+        let (before_gap, gap) = before.split_at(previous_end);
         let continues_path = gap == "/";
-        self.is_in_access_path =
-            continues_path && (self.is_in_access_path || opens_access_path(&self.text[..from], from_word));
+        self.is_in_access_path = continues_path && (self.is_in_access_path || opens_access_path(before_gap, from_word));
         self.options.note_program(word);
-        Some(word)
     }
 
     /// The secret that a word is, or that it introduces. The first form that the word fits decides.
@@ -117,7 +125,7 @@ impl<'a> Scanner<'a> {
         } else if word == "-----BEGIN" {
             private_key(after)
         } else if let Some(address) = after.strip_prefix("://") {
-            // `https://ann:PASSWORD@host`.
+            // `https://USER:PASSWORD@host`.
             login_in_url(address)
         } else if word.starts_with('-') {
             // `--token TOKEN`.
@@ -135,10 +143,10 @@ impl<'a> Scanner<'a> {
             // `echo -n PASSWORD | docker login --password-stdin`.
             leading_value(after.trim_start_matches(" -n").trim_start())
         } else if may_be_user_name(before, after) {
-            // `ann:PASSWORD@host`.
+            // `USER:PASSWORD@host`.
             login_without_scheme(word, from_word)
         } else if word.eq_ignore_ascii_case("identified") {
-            // MySQL's `IDENTIFIED BY 'password'`.
+            // MySQL's `IDENTIFIED BY 'PASSWORD'`.
             leading_quotation(after.get(" BY ".len()..)?)
         } else {
             None
@@ -164,31 +172,25 @@ impl<'a> Scanner<'a> {
     }
 }
 
+/// Whether a word has a well-known prefix and a generated remainder. `secret_manager_name` has only the prefix.
+fn is_well_known_token(word: &str) -> bool {
+    let has_digit_or_capital =
+        |rest: &str| rest.contains(|letter: char| letter.is_ascii_digit() || letter.is_ascii_uppercase());
+    let is_random = |rest: &str| has_digit_or_capital(rest) && !shapes::is_made_of_words(rest);
+    word.len() >= TOKEN_BYTES_MIN
+        && TOKEN_PREFIXES.split(' ').any(|prefix| word.strip_prefix(prefix).is_some_and(is_random))
+}
+
+/// The body of a PEM block, given the text after `-----BEGIN`.
+fn private_key(text: &str) -> Option<&str> {
+    let body = text.trim_start_matches(|letter: char| letter == ' ' || letter.is_ascii_uppercase());
+    let is_private = text[..text.len() - body.len()].contains("PRIVATE");
+    if is_private { body.trim_start_matches('-').split("-----END").next() } else { None }
+}
+
 /// The value after an option, beyond any spaces, `=` or line continuation.
 fn next_argument(after_option: &str) -> Option<&str> {
     leading_value(after_option.trim_start_matches([' ', '=']).trim_start_matches("\\\n").trim_start())
-}
-
-/// Whether the path segment before a slash announces a credential, as `invite` does in `/invite/TOKEN`.
-fn opens_access_path(before_slash: &str, after_slash: &str) -> bool {
-    let word = before_slash.rsplit(|letter| !is_word_char(letter)).next().unwrap_or_default();
-    is_slack_webhook(word, after_slash)
-        || words::split(word).iter().any(|word| word.contains("hook") || words::list_contains(ACCESS_WORDS, word))
-}
-
-/// Without its host, Slack's webhook is known only by the ids of its team and its bot: `/services/T01/B02/TOKEN`.
-fn is_slack_webhook(segment: &str, after_slash: &str) -> bool {
-    // The ids have no lower-case letters, so `/B` must come before the first such letter.
-    segment == "services" && after_slash.starts_with('T') && take_until(after_slash, char::is_lowercase).contains("/B")
-}
-
-/// Whether a part of a path looks like a token, and not like a route, a file or an object id.
-fn is_path_token(word: &str) -> bool {
-    let word = word.trim_end_matches('.');
-    word.len() >= TOKEN_BYTES_MIN
-        && !shapes::is_made_of_words(word)
-        && !shapes::is_object_id(word)
-        && !shapes::is_file_name(word)
 }
 
 /// The secret after a word, if that word is its name.
@@ -209,89 +211,15 @@ fn named_secret<'a>(before: &str, word: &str, after: &'a str) -> Option<&'a str>
     }
 }
 
+/// Some names mean a secret only in a query, as in `?code=abc`, and `key` also does after the word `API`.
+fn is_secret_in_context(before: &str, word: &str) -> bool {
+    (before.ends_with(['?', '&']) && names::is_secret_parameter(word)) || (before.ends_with("API ") && word == "key")
+}
+
 /// Cuts a text to the length of the longest token. A value that turns out to be no secret is scanned again word by
 /// word, so reading all of it each time could take quadratic time.
 fn until_token_limit(text: &str) -> &str {
     const TOKEN_BYTES_MAX: usize = 512;
     let end = (0..=TOKEN_BYTES_MAX.min(text.len())).rev().find(|at| text.is_char_boundary(*at));
     &text[..end.unwrap_or_default()]
-}
-
-/// Whether the current word may begin `user:password@host`. In `Idempotency-Key: refund:ann@shop.test` it does not.
-fn may_be_user_name(before: &str, after: &str) -> bool {
-    after.starts_with(':') && !before.ends_with([':', '/']) && !ends_with_idempotency_key_name(before)
-}
-
-/// As in `Idempotency-Key: ` and `"clientToken":"`.
-fn ends_with_idempotency_key_name(before: &str) -> bool {
-    before.rsplit(|letter| !is_word_char(letter)).find(|word| !word.is_empty()).is_some_and(fields::is_key)
-}
-
-/// Some names mean a secret only in a query, as in `?code=abc`, and `key` also does after the word `API`.
-fn is_secret_in_context(before: &str, word: &str) -> bool {
-    (before.ends_with(['?', '&']) && names::is_secret_parameter(word)) || (before.ends_with("API ") && word == "key")
-}
-
-/// The `user:password` of a text that starts with `user:password@host`. `None` for `mailto:ann@shop.test`.
-fn login_without_scheme<'a>(user: &str, text: &'a str) -> Option<&'a str> {
-    let login = take_until(text, |letter| letter.is_whitespace() || QUOTES.contains(&letter) || "@/,".contains(letter));
-    (text[login.len()..].starts_with('@') && !words::list_contains("mailto to from cc bcc email", user))
-        .then_some(login)
-}
-
-fn is_scheme(word: &str) -> bool {
-    words::list_contains(SCHEMES, &word.to_ascii_lowercase())
-}
-
-/// Whether a word has a well-known prefix and a generated remainder. `secret_manager_name` has only the prefix.
-fn is_well_known_token(word: &str) -> bool {
-    let has_digit_or_capital =
-        |rest: &str| rest.contains(|letter: char| letter.is_ascii_digit() || letter.is_ascii_uppercase());
-    let is_random = |rest: &str| has_digit_or_capital(rest) && !shapes::is_made_of_words(rest);
-    word.len() >= TOKEN_BYTES_MIN
-        && TOKEN_PREFIXES.split(' ').any(|prefix| word.strip_prefix(prefix).is_some_and(is_random))
-}
-
-/// Telegram's URLs have the token in their path: `/bot123:TOKEN/sendMessage`.
-fn is_telegram_bot(word: &str) -> bool {
-    word.strip_prefix("bot").is_some_and(|id| id.parse::<u64>().is_ok())
-}
-
-/// The body of a PEM block, given the text after `-----BEGIN`.
-fn private_key(text: &str) -> Option<&str> {
-    let body = text.trim_start_matches(|letter: char| letter == ' ' || letter.is_ascii_uppercase());
-    let is_private = text[..text.len() - body.len()].contains("PRIVATE");
-    if is_private { body.trim_start_matches('-').split("-----END").next() } else { None }
-}
-
-/// The `user:password` of a URL, given the text after `://`. A user alone may be a token.
-///
-/// | `address` | Login |
-/// |---|---|
-/// | `ann:abc@host/orders` | `ann:abc` |
-/// | `abc@host` | `abc` |
-/// | `host/users/@ann`, `host:8080/users/@ann` | `None` |
-/// | `ann:pass/word@host` | `ann:pass/word` |
-/// | `ann:passw...` | `ann:passw` |
-fn login_in_url(address: &str) -> Option<&str> {
-    const ADDRESS_BYTES_MAX: usize = 1_000;
-    let length =
-        address.bytes().take(ADDRESS_BYTES_MAX).position(|byte| byte.is_ascii_whitespace() || b"\"'".contains(&byte));
-    let address = address.get(..length.unwrap_or(address.len().min(ADDRESS_BYTES_MAX)))?;
-    let authority = take_until(address, |letter| "/?#".contains(letter));
-    if let Some((login, _host)) = authority.rsplit_once('@') {
-        return Some(login);
-    }
-
-    // Without an `@`, the text after a colon should be a port. If it is not, it is the start of a password.
-    let (_, after_colon) = authority.split_once(':')?;
-    if after_colon.parse::<u16>().is_ok() {
-        return None;
-    }
-    match address.rsplit_once('@') {
-        // The password has an unescaped `/`, `?` or `#`, as in `ann:pass/word@host`.
-        Some((login, _host)) => Some(login),
-        // The text may have been cut off before the `@`, as in `ann:passw...`.
-        None => address.strip_suffix("..."),
-    }
 }

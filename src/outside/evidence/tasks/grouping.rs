@@ -5,7 +5,7 @@
 //!
 //! A call's *route* is its method and path, such as `PUT /orders/7`. Its *endpoint* leaves out ids: `PUT /orders/ID`.
 
-use super::Tasks;
+use super::{Task, Tasks};
 use crate::evidence::identity::OperationId;
 use crate::evidence::{Fingerprint, Identity};
 
@@ -81,5 +81,24 @@ impl Tasks {
             self.task_by_hash.insert(hash, task);
         }
         task
+    }
+
+    /// Returns the index of the new task.
+    fn start_task(&mut self, identity: &Identity) -> usize {
+        let previous_call_with_key_failed =
+            identity.key_or_operation_id().is_some_and(|key| self.last_call_with_key_failed(key));
+        self.all.push(Task {
+            identity: *identity,
+            first_call: self.calls.len(),
+            last_call: self.calls.len(),
+            successes: 0,
+            latest_failure: None,
+            first_call_after_failure: None,
+            was_faulted: false,
+            has_unmarked_repeat_after_success: false,
+            began_while_other_task_awaited_retry: self.awaiting_retry_count > 0,
+            previous_call_with_key_failed,
+        });
+        self.all.len() - 1
     }
 }

@@ -1,10 +1,12 @@
-//! A client orders a book and a lamp under `retryscope lab --expect 2`, and the service counts two orders. A further
-//! task has no effect, but the lab has so far *excused* it, perhaps only because it came right after a failure. Before
-//! the run passes, this file asks whether such a task may be a lost order after all.
+//! A run of `retryscope lab --expect 2` has two effects, and is about to pass. So each write without an effect has been
+//! *excused*: the lab has not reported it as lost. Could one of them be a lost order after all?
 //!
-//! For example, "a book" takes effect but times out. The client then sends "one book" and "a lamp", and only one of
-//! them takes effect. If that is the lamp, all is well. Otherwise, there are two books and no lamp. The lab does not
-//! understand words, so it cannot tell which happened.
+//! 1. "A book" takes effect, but times out.
+//! 2. Its retry, "one book", also takes effect and times out.
+//! 3. "A lamp" is rejected, and the client stops.
+//!
+//! The lab does not understand words. It has excused "a lamp" as a further retry, only because that task came right
+//! after a failure. Nothing confirms that guess, so the verdict becomes unknown.
 
 use std::collections::{HashMap, HashSet};
 
@@ -13,25 +15,29 @@ use crate::evidence::ledger::judge::Judge;
 use crate::evidence::ledger::{CallId, Delivery, TaskId};
 
 impl Judge<'_> {
-    /// `may_have_duplicate` says whether two credited effects may be one operation, as in the example.
-    pub(super) fn excused_task_may_be_lost(&self, may_have_duplicate: bool) -> bool {
-        // The run has a sign of a wrong credit, such as a keyless repeat that succeeded beside another task. The lab is
-        // then unsure which calls took effect, so only a clear retry stays excused.
+    /// `credits_suggest_duplicate` says whether two credited effects may be one operation, like the two books above.
+    pub(super) fn excused_task_may_be_lost(&self, credits_suggest_duplicate: bool) -> bool {
+        // The credits themselves may be wrong:
+        //
+        // 1. "A book" takes effect, but times out.
+        // 2. It is resent without a key while "a pen" is running, and both succeed.
+        // 3. The count rises by one. The lab credits the pen, but the effect may be a second book.
+        //
+        // The lab is then unsure which calls took effect, so every unconfirmed excuse is in doubt.
         if self.may_have_credited_repeat_to_other_task() {
-            return self.excused_without_clear_sign_of_retry().next().is_some();
+            return self.tasks_with_unconfirmed_excuse().next().is_some();
         }
 
-        // Otherwise, the lab trusts its credits. They must show both a possible second book and a task that no retry
-        // has made up for.
-        if !may_have_duplicate {
+        // Otherwise, the credits must show both a possible duplicate and a task that stayed undone.
+        if !credits_suggest_duplicate {
             return false;
         }
         let Some(&last_call_with_effect) = self.ledger.calls_with_effect.iter().max() else { return false };
-        self.excused_without_clear_sign_of_retry().any(|task| self.stayed_undone(task, last_call_with_effect))
+        self.tasks_with_unconfirmed_excuse().any(|task| self.stayed_undone(task, last_call_with_effect))
     }
 
-    /// A task is clearly a retry if it got a replay, or if its key or operation ID took effect in another task.
-    fn excused_without_clear_sign_of_retry(&self) -> impl Iterator<Item = TaskId> {
+    /// An excuse is confirmed if the task got a replay, or if its key or operation ID took effect in another task.
+    fn tasks_with_unconfirmed_excuse(&self) -> impl Iterator<Item = TaskId> {
         let tasks = &self.ledger.tasks.all;
         // Collect the idempotency keys and the operation IDs under which tasks took effect.
         let mut tasks_with_effect_per_key: HashMap<_, usize> = HashMap::new();
@@ -46,16 +52,16 @@ impl Judge<'_> {
             }
         }
 
-        // Start from the tasks that have no effect and may have needed one, unlike a login.
-        self.possibly_lost_writes().filter(move |&task| {
+        let excused_tasks = self.possibly_lost_writes();
+        excused_tasks.filter(move |&task| {
             let identity = &tasks[task].identity;
             // A key shows a retry only if exactly one task took effect under it. If several did, the client may be
             // using that key for everything.
             let key_took_effect_once = identity.key.is_some_and(|key| tasks_with_effect_per_key.get(&key) == Some(&1));
             let id_took_effect = ids_with_effect.contains(&identity.operation_id);
             let is_replayed = self.has_outcome(task, Outcome::Replay) || self.got_response_of_other_task(task);
-            let is_clearly_retry = key_took_effect_once || id_took_effect || is_replayed;
-            !is_clearly_retry
+            let is_confirmed = key_took_effect_once || id_took_effect || is_replayed;
+            !is_confirmed
         })
     }
 
@@ -66,9 +72,10 @@ impl Judge<'_> {
             return true;
         }
 
-        // Otherwise, the client must have seen the task fail. Any call that it sent afterwards may be a reworded retry,
-        // so none of those may have taken effect.
+        // After a failure, any later call with an effect may be the task's reworded retry. This can miss a loss: if
+        // steps 2 and 3 in the header are swapped, "one book" is taken for the lamp's retry, and the run passes.
         let task = &self.ledger.tasks.all[task];
-        task.awaits_retry() && !task.latest_failure_precedes(last_call_with_effect)
+        let retry_may_have_taken_effect = task.latest_failure_precedes(last_call_with_effect);
+        task.awaits_retry() && !retry_may_have_taken_effect
     }
 }

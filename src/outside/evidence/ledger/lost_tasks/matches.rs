@@ -34,12 +34,13 @@ impl Judge<'_> {
             // The count does not show who raised it if two tasks ran at once, or if the work was done later.
             let was_queued = delivery.response.outcome == Outcome::Accepted;
             let is_writer_unclear = delivery.overlaps_other_task || was_queued;
+            // Only a response such as a rejection or a replay then rules out that this delivery wrote.
             is_writer_unclear && delivery.may_have_uncredited_effect()
         })
     }
 
     /// Whether this task failed, and its request took effect when it was resent, perhaps with a new token or to a
-    /// backup URL. A later task that shares only the operation ID is left to the rules for rewordings.
+    /// backup URL. A later task that shares only the operation ID is left to the module `rewordings`.
     fn its_retry_took_effect(&self, task: usize) -> bool {
         let rules = [LinkRule::SimilarRequest, LinkRule::SameKeyAndPayloadOnAnyRoute];
         self.ledger.failed_for_client(task)
@@ -63,8 +64,9 @@ impl Judge<'_> {
             && self.retry_links.has_possible_original_with_effect(task, LinkRule::SimilarRequestFromSameCaller)
     }
 
-    /// This checks the whole run, because the ledger marks only the later of two equal responses as `OfOtherTask`, and
-    /// that may be the original's.
+    /// The ledger marks only the second task that receives `{"id": 1}`. If a retry overtakes its slow original, the
+    /// original gets that mark, and the retry seems to have an id of its own. So, as a cautious approximation, a single
+    /// mark anywhere in the run means that no task's id counts as its own.
     fn is_each_id_returned_to_one_task(&self) -> bool {
         self.ledger.deliveries.iter().all(|delivery| delivery.returned_object != ReturnedObject::OfOtherTask)
     }

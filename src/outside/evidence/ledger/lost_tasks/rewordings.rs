@@ -31,9 +31,16 @@ impl Judge<'_> {
             if must_reuse_key && !self.ledger.tasks.earlier_task_has_same_key(task) {
                 return false;
             }
-            self.may_be_first_wording(task)
-                || self.key_points_to_failed_original(task, uses_one_key_for_everything)
-                || self.behaves_like_reworded_retry(task)
+            if self.may_be_first_wording(task) || self.has_key_of_failed_original(task, uses_one_key_for_everything) {
+                return true;
+            }
+
+            // The remaining signs are only for a task without an operation ID, such as an order number. Requests with
+            // an ID are grouped by it whatever their words, so a rewording would not have become a separate task.
+            self.ledger.task_identity(task).operation_id.is_none()
+                && (self.directly_follows_failed_task(task)
+                    || self.got_response_of_other_task(task)
+                    || self.succeeded_under_used_key(task))
         };
         tasks.retain(|task| !is_excused(*task));
         tasks
@@ -45,8 +52,9 @@ impl Judge<'_> {
         self.ledger.failed_for_client(task) && self.retry_links.any_possible_retry_took_effect(task)
     }
 
-    /// "One book" has the access token and the key of the failed "a book", which took effect.
-    fn key_points_to_failed_original(&self, task: usize, uses_one_key_for_everything: bool) -> bool {
+    /// "One book" has the caller and the key of the failed "a book", which took effect. This is the only sign that
+    /// remains if "a lamp" succeeds between the two, and "one book" is then rejected for its changed payload.
+    fn has_key_of_failed_original(&self, task: usize, uses_one_key_for_everything: bool) -> bool {
         let has_key_of_original = self.retry_links.has_possible_original_with_effect(task, LinkRule::SameCallerAndKey);
         if uses_one_key_for_everything {
             // A key that every task has proves little. So also require that the previous call with that key failed.
@@ -57,25 +65,16 @@ impl Judge<'_> {
         }
     }
 
-    fn behaves_like_reworded_retry(&self, task: usize) -> bool {
-        let ledger = self.ledger;
-        // Requests with an operation ID, such as an order number, are grouped by that ID whatever their words. So a
-        // rewording would not have become a separate task.
-        if ledger.task_identity(task).operation_id.is_some() {
-            return false;
-        }
+    /// "One book" comes right after the failed "a book". Tasks are numbered in order of arrival.
+    fn directly_follows_failed_task(&self, task: usize) -> bool {
+        task > 0 && self.ledger.failed_for_client(task - 1)
+    }
 
-        // "One book" comes right after the failed "a book". Tasks are numbered in order of arrival.
-        if task > 0 && ledger.failed_for_client(task - 1) {
-            return true;
-        }
-        // "One book" receives the order that "a book" created.
-        if self.got_response_of_other_task(task) {
-            return true;
-        }
-        // "One book" succeeds with a key that any earlier task used, as a deduplicated retry does. A known limit is
-        // that this also excuses a new order that the service mistook for a repeat.
-        ledger.tasks.all[task].client_saw_success() && ledger.tasks.earlier_task_has_same_key(task)
+    /// "One book" succeeds with a key that any earlier task used, as a deduplicated retry does. A known limit is that
+    /// this also excuses a new order that the service mistook for a repeat.
+    fn succeeded_under_used_key(&self, task: usize) -> bool {
+        let tasks = &self.ledger.tasks;
+        tasks.all[task].client_saw_success() && tasks.earlier_task_has_same_key(task)
     }
 
     /// Whether a client seems to use one key for everything: several of its tasks took effect under the same key.

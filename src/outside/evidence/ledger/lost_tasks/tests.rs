@@ -1,9 +1,11 @@
-//! Runs that have the intended total of two effects, and also a rejected task that may be lost.
+//! Runs that have the intended total of two effects, and also a rejected task. The lab cannot tell whether that task is
+//! a lost order or a harmless retry, so it gives no verdict, and asks the user for operation IDs.
 
 use retryscope_core::trace::Verdict;
 use serde_json::json;
 
-use crate::evidence::{Assessment, Counting, Doubt, Expectation, Identity, Ledger, Outcome, Response};
+use super::NEEDS_OPERATION_IDS;
+use crate::evidence::{Assessment, Counting, Expectation, Identity, Ledger, Outcome, Response};
 
 const SUCCEEDED: bool = true;
 const FAILED: bool = false;
@@ -23,14 +25,21 @@ fn order(item: &str) -> Identity {
     Identity::new("POST /orders", &json!({ "item": item })).with_key(Some("k"))
 }
 
-/// The lamp is at first excused as an earlier wording of "one book". `excused_task_may_be_lost` raises the doubt.
+/// If a task fails and a later one takes effect, the lab normally assumes a reworded retry. It must not rely on that if
+/// the later task's effect is only a guess. Here, there are really two books and no lamp:
+///
+/// ```text
+/// "book"      |-- writes -- 500
+/// its copy    |-- writes ---------------------- success
+/// "lamp"      |------------ rejected
+/// "one book"                          |-------- success
+/// ```
 #[test]
 fn a_rejected_order_is_in_doubt_if_effects_were_guessed() {
     let [book, lamp, reworded_book] = [0, 1, 2];
     let mut ledger = ledger_expecting_two_orders();
 
-    // The book's request arrives twice, and both copies take effect. The lamp is rejected. `book_copy` is still
-    // running at the end of this step, so the ledger has counted two effects, but has not yet credited them.
+    // Both effects are counted in this step. They are not credited yet, because `book_copy` is still running.
     ledger.add_call(&order("book"));
     ledger.add_call(&order("lamp"));
     let [book_delivery, book_copy, lamp_delivery] = [book, book, lamp].map(|call| ledger.start_delivery(call));
@@ -49,7 +58,7 @@ fn a_rejected_order_is_in_doubt_if_effects_were_guessed() {
     ledger.end_call(reworded_book, SUCCEEDED);
 
     let assessment = ledger.assess();
-    assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
+    assert_eq!((assessment.verdict, assessment.doubts), (None, [NEEDS_OPERATION_IDS].into()));
 }
 
 /// The book and the lamp run side by side, and each takes effect once. The book gets a 500, and the lamp succeeds.
@@ -79,7 +88,7 @@ fn assess_rejected_retry([book_id, lamp_id]: [Option<&str>; 2]) -> Assessment {
 #[test]
 fn the_retry_of_a_concurrent_task_is_in_doubt_without_operation_ids() {
     let assessment = assess_rejected_retry([None, None]);
-    assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
+    assert_eq!((assessment.verdict, assessment.doubts), (None, [NEEDS_OPERATION_IDS].into()));
 
     // Giving each task an operation ID removes the doubt.
     assert_eq!(assess_rejected_retry([Some("1"), Some("2")]).verdict, Some(Verdict::ExactlyOnce));
@@ -101,5 +110,5 @@ fn a_rejected_retry_is_in_doubt_if_all_orders_share_a_key() {
         }
     }
     let assessment = ledger.assess();
-    assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
+    assert_eq!((assessment.verdict, assessment.doubts), (None, [NEEDS_OPERATION_IDS].into()));
 }

@@ -1,19 +1,14 @@
-//! The lab is about to report a task as lost, because it has no effect. Could the task be a harmless retry instead?
+//! The lab is about to report a task as lost, because it has no effect. Could the task be a harmless retry instead? A
+//! weak sign of that is enough to make the verdict unknown.
 //!
-//! 1. A client orders "book". The order takes effect, but the client never sees a success for it. Such a task is an
-//!    *original*.
-//! 2. The client orders "lamp", which takes effect.
-//! 3. The client retries its first order in other words, as "one book". The retry has no effect.
+//! For example, a client uses one key for everything, and the service stores a key only with a success:
 //!
-//! The lab lists the three wordings as three tasks. It would take "one book" for a retry if that task came right after
-//! the failure, but "lamp" is in between. This file looks for weaker signs of a retry, which make the verdict unknown:
+//! 1. "Book" takes effect, but gets a 500. A task that takes effect without a success for its client is an *original*.
+//! 2. "Lamp" succeeds, so the service stores the key with the lamp's payload.
+//! 3. The client retries its first order as "one book". The service rejects it, because the payload is not the lamp's.
 //!
-//! | Sign | It counts only if | It counts in a run with operation IDs |
-//! |---|---|---|
-//! | The task has the key of a failed request | Each task with an effect has its own key | Yes |
-//! | An original ran beside another task | The task comes after that original | No |
-//! | The task was rejected under a used key | The task comes after an original | No |
-//! | The task got a replay | No other task has its key | No |
+//! The lab lists three tasks, and "one book" seems lost. But it was rejected under a used key, and it follows an
+//! original. That is one of the four signs, so the verdict is unknown.
 
 use crate::evidence::Outcome;
 use crate::evidence::ledger::judge::Judge;
@@ -31,7 +26,7 @@ impl Judge<'_> {
             .find(|task| self.deliveries(*task).any(|delivery| delivery.overlaps_other_task));
 
         seemingly_lost.iter().all(|&task| {
-            // An equal key would prove nothing if the client used one key for everything.
+            // Sign 1: the key points to a failure. That means something only if each order has its own key.
             if each_effect_has_own_key && self.has_key_of_failed_request(task) {
                 return true;
             }
@@ -42,30 +37,33 @@ impl Judge<'_> {
                 return false;
             }
 
-            // A sequential client normally retries before it moves on. But if an original ran beside another task, the
-            // client is concurrent, and any later task may be the retry.
-            if first_concurrent_original.is_some_and(|original| original < task) {
+            // Sign 2: the client is concurrent. It need not retry before it moves on, so any later task may be a retry.
+            let follows_concurrent_original = first_concurrent_original.is_some_and(|original| original < task);
+            if follows_concurrent_original {
                 return true;
             }
 
+            // Sign 3: the service may have rejected a retry for its new words, as in the header.
             let follows_original = first_original.is_some_and(|original| original < task);
             if follows_original && self.was_rejected_under_used_key(task) {
                 return true;
             }
+
+            // Sign 4: the service itself took the task for a retry.
             self.got_replay_without_shared_key(task)
         })
     }
 
+    /// In both examples, all three requests have the same key, and `task` is "one book".
     fn has_key_of_failed_request(&self, task: usize) -> bool {
-        // This finds "book" however many calls have used its key since, but only if "book" never succeeds.
+        // "Book" takes effect but fails, "a book" gets a replay, and then comes "one book".
         let has_key_of_original = self.retry_links.has_possible_original_with_effect(task, LinkRule::SameCallerAndKey);
-        // This finds "book" even if it is later resent and succeeds, but looks only at the latest call with the key.
+        // "Book" fails, with or without an effect, and "one book" is next. "Book" is then resent and succeeds, so it
+        // does not count as an original.
         let follows_failure_with_key = self.ledger.tasks.all[task].previous_call_with_key_failed;
         has_key_of_original || follows_failure_with_key
     }
 
-    /// A harmless retry can be rejected if the client uses one key for everything, and the service stores a key only
-    /// with a success. In the example, the key then belongs to "lamp", so "one book" is rejected for its other payload.
     fn was_rejected_under_used_key(&self, task: usize) -> bool {
         let tasks = &self.ledger.tasks;
         tasks.all[task].client_saw_rejection() && tasks.earlier_task_has_same_key(task)

@@ -7,10 +7,9 @@
 //! | 1 | `POST /backup/orders`, key k1 | B | Takes effect |
 //! | 2 | `POST /orders`, key k1 | A | Succeeds, so A ends like any healthy task |
 //!
-//! This file looks for a task like B, which follows a failure and has an earlier task's payload. Another route is the
-//! usual reason why those became two tasks, but the rules do not require one.
-//!
-//! Payloads are compared by `payload.stable`, a hash that ignores fields such as `timestamp`.
+//! Every rule here looks for two tasks with an effect, A and a later B, where B began while some task awaited a retry.
+//! They must have the same `payload.stable`, which ignores fields such as `timestamp`. The rules keep the earlier tasks
+//! in a hash table, so that tasks need not be compared in pairs.
 
 use std::collections::{HashMap, HashSet};
 
@@ -21,7 +20,7 @@ use crate::evidence::{Fingerprint, Identity};
 impl Judge<'_> {
     pub(in crate::evidence::ledger) fn may_have_retried_on_backup_route(&self) -> bool {
         self.has_repeat_with_same_operation_id()
-            || self.has_repeat_between_attempts()
+            || self.has_repeat_by_key_or_route_prefix()
             || self.has_repeat_on_route_variant()
     }
 
@@ -38,30 +37,34 @@ impl Judge<'_> {
         false
     }
 
-    /// Whether B began after a failure and before A's last call, as in the table, and fits a [`RetryPattern`] of A.
-    fn has_repeat_between_attempts(&self) -> bool {
+    /// Whether the same caller began B before A's last call, and B's key or route fits a retry of A.
+    /// [`TaskFact::of_possible_originals`] lists the four ways to fit.
+    fn has_repeat_by_key_or_route_prefix(&self) -> bool {
         let tasks = &self.ledger.tasks;
-        // The earlier tasks are kept in a map, so that tasks need not be compared in pairs.
-        let mut last_call_by_pattern: HashMap<RetryPattern, usize> = HashMap::new();
+        let mut last_call_by_fact: HashMap<_, usize> = HashMap::new();
         for task in self.tasks_with_effect().map(|task| &tasks.all[task]) {
+            let caller_and_payload = (task.identity.caller, task.identity.payload.stable);
+
+            // Try this task as B.
             let is_possible_retry = task.began_while_other_task_awaited_retry
-                && RetryPattern::met_by(&task.identity)
-                    .filter_map(|pattern| last_call_by_pattern.get(&pattern))
+                && TaskFact::of_possible_originals(&task.identity)
+                    .filter_map(|fact| last_call_by_fact.get(&(caller_and_payload, fact)))
                     .any(|last_call_of_original| task.first_call < *last_call_of_original);
             if is_possible_retry {
                 return true;
             }
 
-            // This task may still be the original of a later task.
-            for pattern in RetryPattern::set_by(&task.identity, &tasks.calls[task.last_call]) {
-                let last_call = last_call_by_pattern.entry(pattern).or_default();
+            // Remember it as a possible A.
+            for fact in TaskFact::of(&task.identity, &tasks.calls[task.last_call]) {
+                let last_call = last_call_by_fact.entry((caller_and_payload, fact)).or_default();
                 *last_call = task.last_call.max(*last_call);
             }
         }
         false
     }
 
-    /// Whether B went to `/v2/orders` or `/backup/orders`, with any key, between two of A's calls to `/v1/orders`.
+    /// Whether the same caller began B before A's last call, with any key, on a *variant* of A's route. Variants differ
+    /// in their version (`/v1/orders` and `/v2/orders`) or failover role (`/primary/orders` and `/standby/orders`).
     fn has_repeat_on_route_variant(&self) -> bool {
         let mut last_to_end = HashMap::new();
         for task in self.tasks_with_effect().map(|task| &self.ledger.tasks.all[task]) {
@@ -82,49 +85,40 @@ impl Judge<'_> {
     }
 }
 
-/// What a request must have to be suspected of retrying a task.
+/// A fact by which an earlier task can be looked up.
 #[derive(PartialEq, Eq, Hash)]
-struct RetryPattern {
-    caller: Option<Fingerprint>,
-    payload: Fingerprint,
-    requirement: Requirement,
+enum TaskFact {
+    /// Its first and its last call both had this key.
+    KeptKey(Fingerprint),
+    KeptNoKey,
+    Route(Fingerprint),
+    /// The *prefix* is the first segment of the path, whatever its name: `/eu` in `/eu/orders`.
+    RouteWithoutPrefix(Fingerprint),
 }
 
-/// What a request must have besides the task's caller and payload.
-#[derive(PartialEq, Eq, Hash)]
-enum Requirement {
-    Nothing,
-    KeyIs(Fingerprint),
-    RouteIs(Fingerprint),
-    RouteWithoutPrefixIs(Fingerprint),
-}
+impl TaskFact {
+    /// B, the `retry`, fits an A of which any one of these facts is true.
+    fn of_possible_originals(retry: &Identity) -> impl Iterator<Item = Self> {
+        let facts = [
+            // A kept its key, and B has that key too. The routes do not matter.
+            retry.key.map(Self::KeptKey),
+            // A had no key or changed it, so its retry may have any key. Again, the routes do not matter.
+            Some(Self::KeptNoKey),
+            // A went to `/orders`, and B goes to `/eu/orders` with any key.
+            retry.route_without_prefix.map(Self::Route),
+            // A went to `/eu/orders`, and B goes to `/orders` with any key.
+            Some(Self::RouteWithoutPrefix(retry.route)),
+        ];
+        facts.into_iter().flatten()
+    }
 
-impl RetryPattern {
-    /// The patterns that A sets for B. Meeting any one of them is enough.
-    fn set_by(original: &Identity, last_call: &GroupedCall) -> impl Iterator<Item = Self> {
-        // A client that kept its key for A's last call would keep it on a backup route too.
-        let by_key = match original.key {
-            Some(key) if last_call.reuses_first_calls_key => Requirement::KeyIs(key),
-            _ => Requirement::Nothing,
+    /// Every fact that is true of a task.
+    fn of(first_call: &Identity, last_call: &GroupedCall) -> impl Iterator<Item = Self> {
+        let key = match first_call.key {
+            Some(key) if last_call.reuses_first_calls_key => Self::KeptKey(key),
+            _ => Self::KeptNoKey,
         };
-        // A went to `/orders`, and B goes to `/backup/orders` with any key.
-        let prefix_added = Requirement::RouteWithoutPrefixIs(original.route);
-        // A went to `/backup/orders`, and B goes to `/orders` with any key.
-        let prefix_removed = original.route_without_prefix.map(Requirement::RouteIs);
-
-        [by_key, prefix_added].into_iter().chain(prefix_removed).map(|requirement| Self::new(original, requirement))
-    }
-
-    /// Every pattern that is true of a request.
-    fn met_by(request: &Identity) -> impl Iterator<Item = Self> {
-        [Requirement::Nothing, Requirement::RouteIs(request.route)]
-            .into_iter()
-            .chain(request.key.map(Requirement::KeyIs))
-            .chain(request.route_without_prefix.map(Requirement::RouteWithoutPrefixIs))
-            .map(|requirement| Self::new(request, requirement))
-    }
-
-    const fn new(request: &Identity, requirement: Requirement) -> Self {
-        Self { caller: request.caller, payload: request.payload.stable, requirement }
+        let without_prefix = first_call.route_without_prefix.map(Self::RouteWithoutPrefix);
+        [key, Self::Route(first_call.route)].into_iter().chain(without_prefix)
     }
 }

@@ -6,7 +6,7 @@ use crate::evidence::ledger::judge::Judge;
 
 impl Judge<'_> {
     /// Whether a task's only response was probably a success, although the lab read its body as an error.
-    pub(super) fn is_misread_success(&self, task: usize) -> bool {
+    pub(super) fn is_probably_misread_success(&self, task: usize) -> bool {
         let ledger = self.ledger;
         let [only_delivery] = ledger.task_results[task].deliveries[..] else { return false };
         let delivery = &ledger.deliveries[only_delivery];

@@ -5,8 +5,7 @@
 //! process, or an outcome that is said to be unknown.
 
 use super::data::{MARKUP, ends_with_data, is_short_enough_for_status};
-use super::split_first_sentence;
-use crate::evidence::reader::lines::{FirstAndLastLine, QuotesToRemove, mask_quotations};
+use crate::evidence::reader::lines::{FirstAndLastLine, QuotesToRemove, mask_quotations, split_first_sentence};
 use crate::evidence::reader::opening::{Opening, before_colon, opening};
 use crate::evidence::reader::phrases::{PhraseList, PhraseMatches};
 use crate::evidence::reader::{Reason, explicit_failure};

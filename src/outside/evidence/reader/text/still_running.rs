@@ -2,10 +2,10 @@
 //!
 //! "Status: pending" does. "#1 [pending] Paint the fence" does not, because that is the state of a listed item.
 
+use super::cleaned_lines;
 use super::data::{MARKUP, is_indented_or_timestamped, is_short_enough_for_status};
-use super::{cleaned_lines, split_first_sentence};
 use crate::evidence::reader::context::Context;
-use crate::evidence::reader::lines::{FirstAndLastLine, QuotesToRemove, mask_quotations};
+use crate::evidence::reader::lines::{FirstAndLastLine, QuotesToRemove, mask_quotations, split_first_sentence};
 use crate::evidence::reader::opening::{Opening, before_colon, opening};
 use crate::evidence::reader::phrases::{PhraseList, PhraseMatches};
 
