@@ -132,3 +132,19 @@ fn no_variable_reaches_the_journal_or_a_message() {
     }
     assert!(texts.iter().all(|text| !text.contains("s3cret") && !text.contains("DATABASE")));
 }
+
+#[test]
+fn a_rewording_is_not_sent_during_the_repeat_of_a_call_that_was_not_applied() {
+    for database in ["staging", "production"] {
+        let setup = Setup::new();
+        let payment = json!({ "amount": 5 });
+        let mut before = setup.start_for("staging", &[]);
+        before.times_out("pay", &payment);
+        setup.resolve("--not-applied");
+
+        let mut after = setup.start_for(database, &[]);
+        after.forwarded("pay", &payment);
+        let mut impatient = setup.start_for(database, &["--client-timeout", "100ms"]);
+        assert_error(&impatient.intercepted("pay", &json!({ "amount": 5, "note": "again" })), &["not sent"]);
+    }
+}

@@ -83,6 +83,13 @@ impl<Message> Admission<'_, Message> {
     /// continues it by repeating the request with the answer.
     fn continue_call(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
         choose_key(record, continued, &self.request.incoming);
+
+        // If a person had to check the call, its client may have timed out, so the model may reword its retry. Until
+        // the client has seen the result, this flag makes even other arguments count as a possible retry.
+        if continued.state == State::NotApplied {
+            record.client_may_have_given_up = true;
+        }
+
         if continued.has_environment(&self.settings.client.environment) {
             self.replace_record(continued, record)
         } else {
@@ -96,12 +103,6 @@ impl<Message> Admission<'_, Message> {
         // the original send 1 would be taken for the response to this request.
         record.latest_send_number = continued.latest_send_number;
         record.latest_request_number = continued.latest_request_number;
-
-        // If a person had to check the call, its client may have timed out, so the model may reword its retry. Until
-        // the client has seen the result, this flag makes even other arguments count as a possible retry.
-        if continued.state == State::NotApplied {
-            record.client_may_have_given_up = true;
-        }
 
         self.begin_write(record)?;
         self.journal.save(record)?;
