@@ -163,3 +163,14 @@ fn the_size_of_a_search_includes_the_pauses_of_a_run_without_faults() {
     assert!(slow_service("90s").is_affordable(&bounds(1, 4)));
     assert!(slow_service("90s").is_affordable(&bounds(0, 16)));
 }
+
+#[test]
+fn the_title_of_markdown_advice_agrees_with_its_verdict() {
+    let keyless = json!({"strategy": {"key": "none"}, "fault": "none"});
+    for (file, verdict) in [(two_workers(3), "safe"), (two_workers(1000), "unknown"), (keyless, "not safe")] {
+        let advice = SpecAdvice::judge(&spec(&file), &NEVER);
+        let markdown = retryscope::report::advise::markdown(advice.results(), "retries.json");
+        let title = markdown.lines().next().unwrap();
+        assert!(title.ends_with(&format!(": {verdict}")), "{title}");
+    }
+}

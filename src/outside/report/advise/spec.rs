@@ -113,8 +113,7 @@ fn details(advice: &SpecAdvice) -> Vec<String> {
 /// The full advice as Markdown, plus the counterexample and the recommended contents of the scenario `file`.
 pub fn markdown(advice: &SpecAdvice, file: &str) -> String {
     build_string(|out| {
-        let verdict = if advice.results().is_safe() { "safe" } else { "not safe" };
-        writeln!(out, "# Retries of {}: {verdict}\n", tool_and_contract(advice))?;
+        writeln!(out, "# Retries of {}: {}\n", tool_and_contract(advice), verdict_in_title(advice))?;
         writeln!(out, "{}\n", advice.verdict_lines().join("\n"))?;
         writeln!(out, "Setup: {}.\n", advice.spec().describe_setup())?;
 
@@ -139,6 +138,15 @@ pub fn markdown(advice: &SpecAdvice, file: &str) -> String {
         write_counterexample(out, advice)?;
         write_scenario_and_ci(out, advice, file)
     })
+}
+
+fn verdict_in_title(advice: &SpecAdvice) -> &'static str {
+    if advice.results().is_safe() {
+        return "safe";
+    }
+    let current_policy = &advice.results().now;
+    let has_failed_run = current_policy.baseline_problem().is_some() || current_policy.wrong.is_some();
+    if has_failed_run { "not safe" } else { "unknown" }
 }
 
 fn write_recipe(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Result {
