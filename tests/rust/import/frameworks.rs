@@ -163,3 +163,23 @@ fn an_unrelated_request_during_one_run_does_not_hide_the_tool() {
     let runs = [tool("a1", "ship", &order, 0..1_000).failed("timed out"), tool("a2", "ship", &order, 2_000..2_500)];
     assert_eq!(verdicts(&log(&[success("b1", 2_100).path("/notes")], &runs)), "1 possible, 1 once");
 }
+
+#[test]
+fn a_serialised_langchain_result_is_unwrapped() {
+    let mut messages = Vec::new();
+    for (id, content, status) in [("a", "Request timed out", "error"), ("b", "sent", "success")] {
+        let call = json!({"id": id, "type": "function", "function": {"name": "send_email", "arguments": "{}"}});
+        let result = json!({
+            "lc": 1,
+            "type": "constructor",
+            "id": ["langchain", "schema", "messages", "ToolMessage"],
+            "kwargs": {"content": content, "status": status, "tool_call_id": id},
+        });
+        messages.push(json!({"role": "assistant", "tool_calls": [call]}));
+        messages.push(json!({"role": "tool", "tool_call_id": id, "content": result.to_string()}));
+    }
+
+    let finding = only_finding(&json!(messages).to_string());
+    assert_eq!(finding.kind, FindingKind::PossibleDuplicate);
+    assert_eq!(outcomes(&finding), ["timed out", "succeeded"]);
+}

@@ -191,14 +191,18 @@ fn envelope_content(output: &Value) -> Option<&Value> {
         }
     }
 
+    // LangChain serialises a message as a constructor call, with the message's fields in `kwargs`.
+    let is_langchain_object = members.contains_key("lc") && output["type"] == "constructor";
+    if is_langchain_object && output["kwargs"].get("content").is_some() {
+        return members.get("kwargs");
+    }
+
     // A tool's own data may have a `content` too, as in `{"id": 7, "content": "Hi"}`, so that field is not enough.
     let has_no_other_data = members.len() == 1 || (members.len() == 2 && members.contains_key("success"));
     let is_codex_command = output["metadata"].get("exit_code").is_some();
     let is_mcp_result = output["content"].is_array() || members.contains_key("isError");
     let is_tool_message = members.contains_key("tool_call_id");
     let is_envelope = has_no_other_data || is_codex_command || is_mcp_result || is_tool_message;
-    // LangChain puts a message's fields in `kwargs`. Known limit: its full form, which also has `lc` and `type`,
-    // passes none of the tests above.
     if is_envelope { ["output", "content", "kwargs"].iter().find_map(|name| members.get(*name)) } else { None }
 }
 
