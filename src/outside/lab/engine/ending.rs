@@ -104,12 +104,12 @@ impl Engine {
 
         self.update_if_current_run(run_number, |state| {
             state.record_connection_and_count_errors();
+            // With a mock, as in a simulated run, the verdict covers only the time up to the horizon.
+            if state.upstream.is_some() {
+                state.mark_unknown_if_undelivered(deadline);
+            }
             match delay_handling {
-                DelayHandling::WaitInRealTime => {
-                    state.mark_unknown_if_undelivered(deadline);
-                    state.simulator.now()
-                }
-                // As in a simulated run, the verdict covers only the time up to the horizon.
+                DelayHandling::WaitInRealTime => state.simulator.now(),
                 DelayHandling::SkipAhead => deadline.max(state.simulator.now()),
             }
         })

@@ -181,3 +181,16 @@ fn oversized_requests_and_an_unreachable_service_are_reported() {
     lab.engine.finish(lab.engine.run());
     assert_eq!(charges(&lab), 0);
 }
+
+#[test]
+fn a_copy_that_is_due_after_the_horizon_makes_the_verdict_unknown() {
+    for (fault, verdict) in [("none", Some(Verdict::ExactlyOnce)), ("redelivery", None)] {
+        let shop = Shop::open();
+        let mut setup = setup(fault);
+        setup.scenario.horizon = retryscope::model::SimDuration::secs(1);
+        let lab = in_front_of(shop.address, "POST /orders", None, setup);
+        order(&lab, None).expect("a response");
+
+        assert_eq!((finish(&lab).result.verdict, shop.orders()), (verdict, 1), "{fault}");
+    }
+}
