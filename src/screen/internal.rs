@@ -71,7 +71,7 @@ pub fn enable_animation(app: &mut App) {
     app.enable_animation();
 }
 
-/// Like [`App::key`]. `repeated_after` is the time since the previous key, if that was the same one.
+/// Like [`App::key`]. `repeated_after` is the time since the last press, if this press repeats it.
 pub fn timed_key(app: &mut App, key: KeyEvent, repeated_after: Option<Duration>) -> ControlFlow {
     app.timed_key(key, repeated_after)
 }

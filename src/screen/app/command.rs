@@ -23,9 +23,9 @@ use crate::screens::{audience_questions as prepared_answers, details, menu};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Command {
-    /// The key has no binding, or its binding does not apply right now. It still closes the blank screen or the join
-    /// screen. It also stops *autoplay*, in which the pages turn by themselves.
-    UnboundKey,
+    /// The key has no meaning of its own right now, as in "press any key". It only closes the blank screen or the join
+    /// screen, and stops *autoplay*, in which the pages turn by themselves.
+    AnyKey,
     /// Removes a prompt, a message or the presenter's notes.
     DismissNotice,
     /// An action that stays within a popup, such as moving down the menu.
@@ -36,7 +36,7 @@ pub(super) enum Command {
     OpenTarget(NavigationTarget),
     /// Closes the screens that were opened over a lesson page.
     ReturnToLesson,
-    /// Clears the answers of the open lesson or quiz, and goes to its first page.
+    /// Clears the answers of the open lesson or quiz, and goes to its first page. The user must confirm this.
     RestartLesson,
     /// Starts a workshop afresh, instead of continuing the saved session that it has just resumed.
     DiscardWorkshop,
@@ -47,8 +47,8 @@ pub(super) enum Command {
 }
 
 impl Command {
-    /// The action that this command counts as, if any. For example, opening a chapter counts as `Action::Lesson`, so
-    /// the app refuses it whenever it would refuse to open the lesson.
+    /// The equivalent action, if there is one. For example, opening a chapter gives `Action::Lesson`, which opens the
+    /// lesson. If the app would refuse that action, it also refuses the command.
     pub(super) const fn action(self) -> Option<Action> {
         match self {
             Self::Perform(action) | Self::OpenTarget(NavigationTarget::Screen(action)) => Some(action),
@@ -63,7 +63,7 @@ impl App {
     ///
     /// The only side effect is that a popup may close, to make way for the action.
     pub(super) fn resolve_command(&mut self, action: Option<Action>) -> Command {
-        let Some(action) = action else { return Command::UnboundKey };
+        let Some(action) = action else { return Command::AnyKey };
         // Quitting, interrupting and suspending work under any popup, and during autoplay.
         let leaves_app = action.control_flow() != ControlFlow::Continue;
         if leaves_app {
@@ -74,11 +74,11 @@ impl App {
             return Command::DismissNotice;
         }
         if self.is_autoplaying() {
-            return Command::UnboundKey;
+            return Command::AnyKey;
         }
 
         match self.top_layer() {
-            Layer::Blank => Command::UnboundKey,
+            Layer::Blank => Command::AnyKey,
             Layer::Join => self.resolve_on_join_screen(action),
             Layer::Screen(PlaceView::LessonPage) => match self.meaning_on_lesson_page(action) {
                 Action::FirstPage => self.resolve_home_key(),
@@ -98,26 +98,21 @@ impl App {
             }
             // If this computer has several addresses, the key that opened this screen switches between them.
             Action::ShowJoinAddress if self.has_address_choice() => Command::Perform(action),
-            // `r` usually replays a run. On the join screen of a resumed workshop, it means "start afresh".
+            // If a saved workshop has just been resumed, the replay key, `r`, means "start afresh".
             Action::Replay if self.has_workshop_just_resumed() => Command::DiscardWorkshop,
-            _ => Command::UnboundKey,
+            _ => Command::AnyKey,
         }
     }
 
-    /// Pressing Home twice restarts the lesson. The first press leaves `RestartLesson` awaiting confirmation.
+    /// The first press of Home normally goes to the first page, and a second press restarts the lesson.
     fn resolve_home_key(&self) -> Command {
-        let is_second_press = self.is_awaiting_confirmation_of(Command::RestartLesson);
-        if is_second_press {
-            return Command::RestartLesson;
+        let is_first_press = !self.is_awaiting_confirmation_of(Command::RestartLesson);
+        if is_first_press && !self.jump_to_first_page_disturbs_vote() {
+            // This goes to the first page, and offers a restart.
+            return Command::Perform(Action::FirstPage);
         }
-
-        if self.jump_to_first_page_disturbs_vote() {
-            // Stay on the page. Because this command is not yet confirmed, it only asks for the second press.
-            Command::RestartLesson
-        } else {
-            // This action runs `go_to_first_page_and_offer_restart`, which waits for the second press.
-            Command::Perform(Action::FirstPage)
-        }
+        // A restart always needs confirmation, so a first press that gets here only asks the user to press again.
+        Command::RestartLesson
     }
 
     fn jump_to_first_page_disturbs_vote(&self) -> bool {
@@ -126,7 +121,7 @@ impl App {
         }
         let is_quiz = self.lesson_or_quiz.is_quiz_hiding_answers();
         match self.lesson_or_quiz.page().kind {
-            // Leaving a lesson's question closes its vote. In a quiz, the host may move freely among the questions.
+            // In a lesson, leaving a question closes its vote. In a quiz, the host may move between questions.
             PageKind::Question => !is_quiz,
             // Going from a quiz's results to its first question reopens the vote.
             PageKind::Results => is_quiz,
@@ -148,7 +143,8 @@ impl App {
         }
     }
 
-    /// Applies the action to a copy of the popup's state. The real selection moves later, when the command runs.
+    /// Finds out what the popup would do with the action, by trying it on a copy of the popup's state. The real popup
+    /// changes later, when the command runs.
     fn predict_reply(&self, popup: Layer, action: Action) -> ScreenReply {
         match popup {
             Layer::Details { mut first_paragraph } => {

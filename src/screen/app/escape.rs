@@ -20,20 +20,23 @@ use crate::keys::Action;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EscapeEffect {
+    /// A `Modal` is a list to pick from, such as the menu.
     CloseList(Modal),
     UndoJump,
     StopSearch,
     StopGrading,
+    /// Goes back one page from the result of the advice questionnaire.
     PreviousAdvicePage,
     /// Returns to the place below, which has this view.
     Back(PlaceView),
     ExplorePage,
-    /// The list of findings owns this app, and closes it.
+    /// Returns to the list of findings of `retryscope import`.
     BackToFindings,
 }
 
 impl App {
-    /// The order matters: prompts are checked before popups, because a prompt can appear while the menu is open.
+    /// A *popup* is anything that covers the screen, such as the help or the menu. Prompts are checked before popups,
+    /// because a prompt can appear while the menu is open.
     pub(super) fn escape_only_dismisses_notice(&self) -> bool {
         // In a seat, Esc is a button whose label names a destination. The button must go there at the first tap.
         if self.is_seat() {
@@ -80,13 +83,17 @@ impl App {
 
             (_, Some(below)) => Some(EscapeEffect::Back(below.view())),
 
-            // In the remaining arms, no screen is below this one.
             (PlaceView::LessonPage, None) => Some(EscapeEffect::ExplorePage),
-            // Rule 4 again. A caller of the library can open a screen by assigning to `App::screen`. The new screen is
-            // not on the stack yet, so Esc returns to the top of the stack.
-            (_, None) if self.active_view() != self.place.view() => Some(EscapeEffect::Back(self.place.view())),
-            (_, None) => (self.opener == Opener::Findings).then_some(EscapeEffect::BackToFindings),
+            // Rule 4 again: return to the screen that is on the stack.
+            (_, None) if self.is_screen_outside_stack() => Some(EscapeEffect::Back(self.place.view())),
+            (_, None) if self.opener == Opener::Findings => Some(EscapeEffect::BackToFindings),
+            (_, None) => None,
         }
+    }
+
+    /// Whether a caller of the library has just opened a screen by assigning to `App::screen`, which adds no place.
+    fn is_screen_outside_stack(&self) -> bool {
+        self.active_view() != self.place.view()
     }
 
     pub(super) fn handle_escape(&mut self) {

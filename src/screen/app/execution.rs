@@ -29,7 +29,7 @@ impl App {
 
     fn apply_command(&mut self, command: Command) {
         match command {
-            Command::UnboundKey => {
+            Command::AnyKey => {
                 // Any key closes the blank screen and the address for phones, even a key without a binding.
                 self.overlay.take_if(|overlay| matches!(overlay, Overlay::Blank | Overlay::Join));
             }

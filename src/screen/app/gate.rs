@@ -27,7 +27,7 @@ pub(super) enum GateDecision {
     Ignore,
     /// The prompt stays, and says that this press came too soon to confirm it.
     SayTooSoon,
-    TreatAsUnboundKey,
+    TreatAsAnyKey,
     /// The command is unavailable, and the message says why.
     Refuse(StatusMessage),
     /// The command has a risk, and the message asks for a second press.
@@ -47,7 +47,7 @@ impl App {
 
         // A speaker can lock the lesson, so that only the keys for presenting work.
         if self.is_locked() && !self.works_while_locked(command) {
-            return GateDecision::TreatAsUnboundKey;
+            return GateDecision::TreatAsAnyKey;
         }
         if let Some(reason) = self.refusal_of_command(command) {
             return GateDecision::Refuse(reason);

@@ -1,10 +1,9 @@
 //! The actions on an observed run, and following a live one.
 //!
-//! An *observed* run was recorded from a real client, and not simulated. It is *live* while the lab still adds events.
+//! An *observed* run comes from a real client, and is not simulated. It is *live* while the lab still adds events.
 //! To *arm* a fault is to have the lab inject it into the next call.
 //!
-//! The grid says "seen" or "recorded" for observed. It keeps that run in `seen`, beside its simulated runs, and
-//! `shows_seen` says which kind is open.
+//! The grid keeps the observed run in `seen`, beside the simulated runs. `shows_seen` says whether it is open.
 //!
 //! A live run has two times: the lab's present, `live.now`, and the time on the screen's clock. `live.follows_traffic`
 //! decides whether the clock keeps up with the present:
@@ -66,6 +65,7 @@ impl App {
         self.live.as_ref()?.waiting_caption(self.trace())
     }
 
+    /// The time at which the open run ends. A live run lasts until the lab's present.
     pub fn end_of_run(&self) -> Time {
         self.trace().end().max(self.live.as_ref().map_or(Time::ZERO, |live| live.now))
     }
@@ -102,7 +102,7 @@ impl App {
 
         if is_new_run {
             // Close any screen that the user has opened, such as "Why", because it is about the previous run.
-            self.close_screens_above(0);
+            self.close_screens_above_root();
         }
         if moves_clock {
             self.place.clock_time = present;

@@ -57,7 +57,7 @@ impl App {
     /// Makes this screen the only open one, with the current runs.
     pub(super) fn reset_stack_to(&mut self, view: PlaceView) {
         let root = Place::new(view, self.grid().clone(), self.clock_time());
-        self.close_screens_above(0);
+        self.close_screens_above_root();
         self.replace_top(root);
     }
 }

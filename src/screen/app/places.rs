@@ -10,8 +10,8 @@
 //! | opens the "Why" screen | `push_place` | `LessonPage, Run` | `Why` |
 //! | presses Esc | `close_screen` | `LessonPage` | `Run` |
 //!
-//! Most of a screen's state is in its [`Place`]. The rest is in public fields of [`App`], which are saved while the
-//! place is covered.
+//! Most of a screen's state is in its [`Place`]. Some, such as that of the "Why" screen, must stay in public fields
+//! of [`App`], because those are released. All places share those fields, so they are saved while a place is covered.
 
 mod public_fields;
 mod released;
@@ -209,6 +209,7 @@ impl App {
                 PlaceView::LessonPage | PlaceView::Levels | PlaceView::Game | PlaceView::Fix
             )
         };
+        // Only a few places of a full stack are kept, so the search ends before it reaches the top place.
         if let Some(depth) = (1..=self.top_depth()).find(|depth| !is_kept(*depth)) {
             self.stack.0.remove(depth);
         }
@@ -249,6 +250,10 @@ impl App {
         while self.top_depth() > depth {
             self.close_screen();
         }
+    }
+
+    pub(super) fn close_screens_above_root(&mut self) {
+        self.close_screens_above(0);
     }
 
     fn on_top_place_changed(&mut self) {

@@ -52,8 +52,16 @@ impl App {
     pub(super) fn reply_of_view(&mut self, view: PlaceView, action: Action) -> Option<ScreenReply> {
         let terminal_size = self.terminal_size_if_known();
         let clock_of_previous_screen = self.place_below().unwrap_or(&self.place).clock_time;
-        let Analysis { cases: incidents, why, what_if: message_faults, compare, edit, challenges, advising, .. } =
-            &mut self.analysis;
+        let Analysis {
+            cases: incidents_state,
+            why: why_state,
+            what_if: message_faults,
+            compare: compare_state,
+            edit,
+            challenges,
+            advising,
+            ..
+        } = &mut self.analysis;
 
         let reply = match view {
             // The lesson controls the other screens, so the app handles its actions.
@@ -63,8 +71,8 @@ impl App {
                 run::actions::act(action, &self.place.grid, is_at_simulated_end)
             }
             PlaceView::Summary => self.act_on_summary_table(action),
-            PlaceView::Incidents => incidents::actions::act(incidents, action),
-            PlaceView::Why => why::actions::act(why.as_mut()?, action, self.place.grid.current_run()),
+            PlaceView::Incidents => incidents::actions::act(incidents_state, action),
+            PlaceView::Why => why::actions::act(why_state.as_mut()?, action, self.place.grid.current_run()),
             // This screen normally lists questions, such as "What if the agent restarts?" While `message_faults` is
             // set, it lists the faults that one message could have instead.
             PlaceView::WhatIf => what_if::actions::act(
@@ -74,7 +82,7 @@ impl App {
                 &self.place.grid,
                 clock_of_previous_screen,
             ),
-            PlaceView::Compare => compare::actions::act(compare.as_mut()?, action, &self.place.grid),
+            PlaceView::Compare => compare::actions::act(compare_state.as_mut()?, action, &self.place.grid),
             PlaceView::Search => {
                 let search_screen = &mut self.evidence;
                 search_map::actions::act(search_screen, action, self.place.grid.current_spec())
@@ -92,23 +100,31 @@ impl App {
 
     /// Draws a screen, or nothing if its state is missing.
     pub(super) fn draw_view(&self, frame: &mut Frame<'_>, area: Rect, view: PlaceView, input: &ViewInput<'_>) {
-        let Analysis { cases: incidents, why, what_if: message_faults, compare, edit, challenges, advising, .. } =
-            &self.analysis;
+        let Analysis {
+            cases: incidents_state,
+            why: why_state,
+            what_if: message_faults,
+            compare: compare_state,
+            edit,
+            challenges,
+            advising,
+            ..
+        } = &self.analysis;
         match view {
-            // A lesson page is drawn as a run, a summary or a comparison.
+            // A lesson page is drawn as a run, a summary or a comparison. `drawn_view()` says which.
             PlaceView::LessonPage => self.draw_view(frame, area, self.drawn_view(), input),
             PlaceView::Run => run::view::draw(frame, area, &self.run_input(&self.page_input(input))),
             PlaceView::Summary => summary::view::draw(frame, area, &self.page_input(input)),
-            PlaceView::Incidents => incidents::view::draw(frame, area, incidents, input),
+            PlaceView::Incidents => incidents::view::draw(frame, area, incidents_state, input),
             PlaceView::Why => {
-                let Some(state) = why else { return };
+                let Some(state) = why_state else { return };
                 why::view::draw(frame, area, state, input);
             }
             PlaceView::WhatIf => {
                 what_if::view::draw(frame, area, self.place.what_if_questions.as_ref(), message_faults.as_ref(), input);
             }
             PlaceView::Compare => {
-                let Some(state) = compare else { return };
+                let Some(state) = compare_state else { return };
                 compare::view::draw(frame, area, state, &self.page_input(input));
             }
             PlaceView::Search => search_map::view::draw(frame, area, self.search_screen(), input),
@@ -134,7 +150,7 @@ impl App {
 
     /// The number of items that the digit keys select from.
     pub fn selectable_count(&self) -> usize {
-        let Analysis { cases: incidents, why, compare, .. } = &self.analysis;
+        let Analysis { cases: incidents_state, why: why_state, compare: compare_state, .. } = &self.analysis;
         // Use the same key bindings as the hints in the footer. They belong to the open popup, or else to the screen.
         let listed = match self.context_of_listed_keys() {
             Context::Question => Some(self.lesson_or_quiz.poll().option_count()),
@@ -145,13 +161,13 @@ impl App {
             Context::PreparedAnswers => Some(self.lesson_or_quiz.advanced_chapters().len()),
             Context::Search | Context::Map => Some(Tab::SHOWN.len()),
             // The digits pick a link in the chain of causes.
-            Context::Why => why.as_ref().map(|why| why.links.len()),
+            Context::Why => why_state.as_ref().map(|state| state.links.len()),
             Context::WhatIf => match self.message_faults() {
                 Some(message_faults) => Some(message_faults.alternative_count()),
                 None => self.place.what_if_questions.as_ref().map(|questions| questions.variations.len()),
             },
-            Context::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
-            Context::Incidents => Some(incidents.listed().count()),
+            Context::Compare => compare_state.as_ref().map(|state| state.runs.rows.len()),
+            Context::Incidents => Some(incidents_state.listed().count()),
             Context::Challenges => Some(self.challenges().iter_with_status().len()),
             // Each kind of move has a fixed digit, and only some moves are possible at a time. The number of possible
             // moves therefore does not limit the digit.

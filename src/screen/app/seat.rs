@@ -1,6 +1,6 @@
 //! A seat: one browser's own [`App`], which runs on the host's computer.
 //!
-//! Its input is untrusted, so a seat gets only the challenges from the host. It has no `Runtime`, so
+//! Its input is untrusted, so the host shares only its challenges. A seat has no `Runtime`, so
 //! nothing carries out a request to save, quit or suspend. It has no presenter, watched file or phones, and its lesson
 //! is one blank page. The app also refuses every action that [`Action::works_in_seat`] does not list.
 
@@ -31,7 +31,7 @@ use crate::widgets::picture::Picture;
 
 /// The most edits that a seat keeps.
 const UNDO_STEPS_MAX: usize = 30;
-/// The most moves of a game that it keeps. No built-in level has that many.
+/// The most moves of a game that a seat keeps. No built-in level has that many.
 const MOVES_MAX: usize = 100;
 
 /// The height in which a list and its explanation fit.
@@ -101,7 +101,7 @@ impl Seat {
         Self::resumed(template, &Standing::default(), theme, spawner)
     }
 
-    /// A seat with the solved challenges of an earlier one. It reopens the challenge that was open there. If that
+    /// Restores a player's progress, `standing`, in a new seat. It reopens the challenge that was open. If that
     /// challenge is solved, it opens the next unsolved challenge instead.
     pub fn resumed(template: &SeatTemplate, standing: &Standing, theme: Theme, spawner: Spawner) -> Self {
         let SeatTemplate { catalogue, lesson, first_run } = template.clone();
@@ -180,7 +180,7 @@ impl Seat {
     pub fn stop_searches(&mut self) {
         let grading = &mut self.app.analysis.challenges.grading;
         // The search for a level's par is never stopped: it depends only on the host's file, and all seats share its
-        // result. The user's searches wait behind it, so they are not stopped either.
+        // result. While it runs, the user's searches have not started.
         if grading.is_searching_for_par() {
             return;
         }

@@ -24,7 +24,8 @@ impl App {
         if cell.strategy != self.place.grid.chosen.strategy {
             self.place.run.code_subject = CodeSubject::Harness;
         }
-        self.place.clock_time = self.place.grid.select_cell(cell, self.clock_time());
+        let clamped_time = self.place.grid.select_cell(cell, self.clock_time());
+        self.place.clock_time = clamped_time;
     }
 
     /// The new run plays if the previous run was playing.
@@ -61,7 +62,7 @@ impl App {
 
     /// Replaces the grid, keeping the clock and any run that was recorded from a real client.
     pub(super) fn replace_grid(&mut self, mut grid: Grid) -> Result<(), TooManyEvents> {
-        // A rebuilt grid remembers that the recorded run was selected, but gets the run itself only below.
+        // The new grid knows whether the recorded run is selected, but gets that run only from `inherit_recorded_run`.
         let selects_recorded_run = grid.shows_seen;
         // A cell has no run if its simulation exceeds the event limit. A recorded run needs no simulation.
         if !selects_recorded_run && grid.run(grid.chosen).is_none() {

@@ -1,4 +1,4 @@
-//! The input of every view, apart from the state of its own screen.
+//! The data that every view draws from, apart from the state of its own screen.
 //!
 //! A *target* is an area that can be clicked or tapped.
 

@@ -29,12 +29,12 @@ fn allowed_actions(key: &str) -> Vec<Action> {
         "r" => vec![Action::Replay, Action::ResetLedger],
         "Enter" => vec![Action::Open, Action::PageForward],
         "Backspace" => vec![Action::Remove, Action::PageBack],
-        _ => panic!("{key} has no convention"),
+        _ => panic!("{key} is in SCREEN_DEPENDENT_KEYS, but has no allowed actions"),
     }
 }
 
 #[test]
-fn a_key_has_one_action_unless_a_convention_lists_it() {
+fn a_key_has_one_action_unless_it_is_listed_as_screen_dependent() {
     let depends_on_screen =
         |key| SCREEN_DEPENDENT_KEYS.iter().any(|(keys, _)| keys.split(' ').any(|other| other == key));
     for binding in BINDINGS {
@@ -110,6 +110,7 @@ fn event_named(name: &str) -> KeyEvent {
     let codes = named.into_iter().chain([Delete, Backspace]).chain((1..=12).map(F)).chain((' '..='~').map(Char));
     let modifiers = [KeyModifiers::NONE, KeyModifiers::SHIFT, KeyModifiers::CONTROL];
     let mut events = codes.flat_map(|code| modifiers.map(|modifiers| KeyEvent::new(code, modifiers)));
+    // `DIGITS` is the key table's name for all the digit keys.
     let name = if name == DIGITS { "1" } else { name };
     events
         .find(|event| super::pressed_name(event).as_deref() == Some(name))

@@ -3,7 +3,7 @@
 //! The server implements [`Ballot`]. [`Phones::sync`] sends it the current page, and copies its votes into the lesson.
 //!
 //! A question has two *rounds* of voting, before and after a discussion. The server knows nothing of pages, and keeps
-//! the votes of each round under a unique *round number*.
+//! the votes of each round under a *round number*, which identifies both the question and the round.
 
 mod round_numbers;
 
@@ -13,7 +13,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use retryscope_core::internal::lesson::{bars, code_steps};
-use retryscope_core::lesson::{self, Choice, Code};
+use retryscope_core::lesson::{Choice, Code, Slide as SlideKind};
 use round_numbers::both_round_numbers;
 pub(crate) use round_numbers::correct_answers;
 pub use round_numbers::quiz_rounds;
@@ -96,7 +96,7 @@ impl Slide {
         let staging = lesson.staging();
         let sentences = lesson.narration().iter().map(ToString::to_string);
         match (staging.slide.as_ref()?, &staging.code) {
-            (lesson::Slide::Text { title, link }, _) => {
+            (SlideKind::Text { title, link }, _) => {
                 let chart_rows = bars(staging).iter().map(|bar| format!("{}: {}", bar.label, bar.value_text()));
                 Some(Self {
                     title: title.as_ref().map(ToString::to_string),
@@ -105,7 +105,7 @@ impl Slide {
                     ..Self::default()
                 })
             }
-            (lesson::Slide::Code, Some(code @ Code::Own(listing))) => {
+            (SlideKind::Code, Some(code @ Code::Own(listing))) => {
                 let numbered_steps =
                     code_steps(code).iter().zip(1..).map(|(step, n)| format!("{n}. {}", step.sentence()));
                 Some(Self {
@@ -175,8 +175,8 @@ impl Phones {
     pub fn sync(&mut self, lesson: &mut LessonState, is_shown: bool) {
         let page = lesson.page();
         let workshop_quiz = lesson.workshop_quiz;
-        let current_round = lesson.poll().round();
-        let current_round_number = round_number(workshop_quiz, page.beat, current_round);
+        let first_or_second = lesson.poll().round();
+        let current_round_number = round_number(workshop_quiz, page.beat, first_or_second);
 
         // A question is open whenever its page is shown. A speaker who advanced too early can thus turn back to reopen
         // it.
@@ -185,7 +185,7 @@ impl Phones {
             number: current_round_number,
             ask: question.ask.to_string(),
             options: question.options.iter().map(|option| option.text.to_string()).collect(),
-            is_second: current_round == SECOND_ROUND,
+            is_second: first_or_second == SECOND_ROUND,
         });
         // Open or close the question before reading the votes, so that every accepted vote is counted.
         if self.open_question != asked {
@@ -216,6 +216,7 @@ impl Phones {
         lesson.handout = self.handout_export.as_ref().and_then(|export| match export.get() {
             None => Some(HandoutStatus::Preparing),
             Some(true) => Some(HandoutStatus::Ready),
+            // The export has failed.
             Some(false) => None,
         });
     }

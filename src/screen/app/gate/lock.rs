@@ -25,7 +25,7 @@ impl App {
             Command::Perform(action) | Command::InPopup(action) => action.works_while_locked(),
             Command::RestartLesson | Command::OpenRun(_) => false,
             // These are either part of presenting, or too deliberate for a stray press, such as picking from a list.
-            Command::UnboundKey
+            Command::AnyKey
             | Command::DismissNotice
             | Command::ReturnToLesson
             | Command::Seek(_)

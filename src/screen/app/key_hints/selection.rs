@@ -18,29 +18,40 @@ const KEYS_ON_RUN_MAX: usize = 9;
 /// The key table lists all the digits under this one action.
 const ANY_DIGIT: Action = Action::Nth(0);
 
-/// A key is useful if it works, and is worth its space. The rules for the latter are design choices.
+/// A key is useful if it works, and is worth its space.
 pub(super) fn is_useful_now(app: &App, context: Context, action: Action) -> bool {
     // While the user types, letters are text. That leaves Enter and Esc.
     if context == Context::Typing {
         return matches!(action, Action::Open | Action::Close);
     }
-    let is_page = matches!(context, Context::Lesson | Context::Question);
+
+    // In a lesson, the key that shows the code is offered only with the recipe, and only if the keyboard is unlocked.
+    if action == Action::Code && is_page(context) {
+        return app.is_on_recipe() && !app.is_locked();
+    }
+    // On the run screen, the key that opens the lesson is offered only as a way back.
+    if action == Action::Lesson && context == Context::Run {
+        return has_lesson_page_to_return_to(app);
+    }
+
+    is_worth_showing(app, context, action) && works_now(app, action)
+}
+
+fn is_worth_showing(app: &App, context: Context, action: Action) -> bool {
+    let is_page = is_page(context);
     let is_summary = context == Context::Summary;
     // The speaker's prepared answers to the audience's questions are a list to pick from, like the menu.
     let is_choosing_destination = matches!(context, Context::Menu | Context::PreparedAnswers);
 
-    let is_worth_showing = match action {
-        // A lesson offers its code only on the page that teaches the recipe.
-        Action::Code if is_page => return app.is_on_recipe() && !app.is_locked(),
-
-        Action::Lesson if context == Context::Run => return has_lesson_page_to_return_to(app),
+    match action {
+        // These three actions open the screen of the same name.
         Action::Lesson | Action::Summary => !is_choosing_destination && !app.is_on_screen_of(action),
         Action::Menu => !is_choosing_destination,
         // The Why screen would give away the answer to a question.
         Action::Why => context != Context::Question,
 
         // A question page may play a run before it shows its question. Until then, hide the keys for answering. Hide
-        // `q` too, so that it does not briefly appear in the free space.
+        // `q quit` too, or it would fill their space in the bar, and vanish when they appear.
         Action::Nth(_) | Action::HandsOrVotes | Action::Quit if context == Context::Question => {
             !app.is_page_text_withheld()
         }
@@ -57,8 +68,11 @@ pub(super) fn is_useful_now(app: &App, context: Context, action: Action) -> bool
         Action::Play if is_page || is_summary => offers_play(app),
         Action::Replay => !offers_play(app),
         _ => true,
-    };
-    is_worth_showing && works_now(app, action)
+    }
+}
+
+const fn is_page(context: Context) -> bool {
+    matches!(context, Context::Lesson | Context::Question)
 }
 
 fn has_lesson_page_to_return_to(app: &App) -> bool {
@@ -99,11 +113,11 @@ fn shortlist(app: &App) -> Option<&'static [Action]> {
 
     // `LockKeyboard` comes first, but has a hint only while the keyboard is locked.
     let wanted: &[Action] = match app.context_of_listed_keys() {
-        // `context_of_listed_keys` gives an unlocked title page with a run this context, because it has extra keys.
-        // For `is_useful_now`, that page is an ordinary `Context::Lesson`.
+        // The title page, if it has a run and the keyboard is unlocked.
         Context::FirstPage => &[PageForward, ANY_DIGIT, Summary, Menu, Help, Quit],
-        // These two arms are for a lesson page that shows the summary: while its runs play, and afterwards.
+        // A lesson page with the summary, until its runs have played to the end.
         Context::Summary if app.is_page_unfinished() => &[LockKeyboard, PageForward, Play, Help],
+        // The same page afterwards.
         Context::Summary if app.is_on_lesson_page() => {
             &[LockKeyboard, Move(Direction::Right), Open, Chapter(Forward), WhatIf, Help, Close, PageBack, Replay]
         }

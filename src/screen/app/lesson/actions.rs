@@ -1,7 +1,8 @@
 //! Applies an action to a page of the lesson or of a quiz, such as answering its question, or jumping to another page.
 //!
-//! The talk goes through the lesson's main chapters, and ends on the *summary*, the table of all runs. The *advanced*
-//! chapters follow, each of which answers a likely question from the audience.
+//! The talk goes through the lesson's main chapters. Its *closing page* is normally the summary, the table of all runs.
+//! The *advanced* chapters follow, each of which answers a likely question from the audience. If the speaker picks one
+//! from a list, it opens as a screen of its own, a *prepared answer*.
 
 use std::time::Duration;
 
@@ -52,7 +53,7 @@ impl App {
                 return true;
             }
             Action::End => self.jump_with(LessonState::go_to_closing_page),
-            // From an advanced chapter, `s` returns to the end of the talk. A main chapter leaves `s` to the app, which
+            // From an advanced chapter, `s` returns to the closing page. A main chapter leaves `s` to the app, which
             // opens the summary over the page.
             Action::Summary if lesson.is_advanced() => self.jump_with(LessonState::go_to_closing_page),
             Action::Chapter(StepDirection::Forward) => self.jump_with(LessonState::chapter_forward),
@@ -69,8 +70,7 @@ impl App {
             _ => return false,
         }
 
-        // The speaker may have opened an advanced chapter as a screen of its own, a *prepared answer*. If the action
-        // has led back to the main chapters, close that screen.
+        // If the action has led from a prepared answer back to the main chapters, close the answer's screen.
         self.close_prepared_answer_if_exited(action);
         true
     }
@@ -81,8 +81,8 @@ impl App {
         self.load_page_at_end();
     }
 
-    /// Handles a first press of Home. The `Prompt` is invisible, and only makes a second press restart the lesson. A
-    /// hint says so if there are votes to clear.
+    /// Handles a first press of Home. Setting `self.prompt` shows nothing, but makes a second press restart the lesson.
+    /// If that would clear any votes, a hint warns the user.
     fn go_to_first_page_and_offer_restart(&mut self) {
         self.lesson_or_quiz.go_to_first_page();
         let risk = Risk::ClearsVotes;

@@ -3,12 +3,21 @@
 //! Two screens show the table with a cursor:
 //!
 //! - The *summary screen*, which `s` opens.
-//! - A *selectable page* of the lesson. A talk may show the table on several pages, but only the last of those is
-//!   selectable. The optional chapters after the talk can have a selectable page of their own.
+//! - A *selectable page*, which is the last page of the talk that has the table. The optional chapters after the talk
+//!   can have such a page too.
 //!
-//! On the summary screen, an action goes straight to the table. A selectable page sees each action first, because some
-//! speakers have a remote control that sends only arrows. For example, `↓` moves the cursor down to the last row, and
-//! one more `↓` turns the page.
+//! On a selectable page, the arrows must both move the cursor and turn the page, because some speakers have a remote
+//! control that sends only arrows. An arrow moves the cursor, except in these cases:
+//!
+//! | Arrow | Turns the page | If the cursor is |
+//! |---|---|---|
+//! | `→` | forward | not yet moved, or in the last column |
+//! | `←` | back | not yet moved, or in the first column |
+//! | `↓` | forward | in the last row |
+//! | `↑` | back | in a top corner |
+//!
+//! So a speaker who only presses `→` or `←` passes this page like any other. Once another key, such as a digit, has
+//! moved the cursor, `→` and `←` move it too.
 
 use super::Progress;
 use crate::app::{App, Layer, Place, PlaceOrigin, PlaceView};
@@ -26,7 +35,7 @@ impl App {
             // Any other arrow, or a digit, moves the cursor.
             Action::Move(_) | Action::Nth(_) => return self.offer_to_summary_table(action),
             Action::Open => self.open_run_under_cursor(),
-            // `s` leads to this page, so there is nowhere to go.
+            // `s` opens the talk's summary, but the user is there already.
             Action::Summary if self.lesson_or_quiz.is_on_last_summary_of_main_lesson() => {
                 self.show_hint("This is the summary. Enter opens the selected run.");
             }
@@ -43,37 +52,39 @@ impl App {
         true
     }
 
+    /// Applies the rules for arrows at the top of this file.
     fn arrow_turns_summary_page(&self, arrow: Direction) -> bool {
         let Cell { strategy: column, fault: row } = self.place.grid.cursor();
         let is_unmoved = !self.place.has_moved_summary_cursor;
-        let is_rightmost = column + 1 == self.place.grid.strategies.len();
-        let is_lowest = row + 1 == self.place.grid.faults.len();
-        let is_in_top_corner = row == 0 && (column == 0 || is_rightmost);
+        let is_in_last_column = column + 1 == self.place.grid.strategies.len();
+        let is_in_last_row = row + 1 == self.place.grid.faults.len();
+        let is_in_top_corner = row == 0 && (column == 0 || is_in_last_column);
         let has_next_page = self.lesson_or_quiz.next_index().is_some();
 
         match arrow {
             Direction::Left => self.left_arrow_leaves_summary(),
             Direction::Up => is_in_top_corner,
-            Direction::Right => has_next_page && (is_unmoved || is_rightmost),
-            Direction::Down => has_next_page && is_lowest,
+            Direction::Right => has_next_page && (is_unmoved || is_in_last_column),
+            Direction::Down => has_next_page && is_in_last_row,
         }
     }
 
     fn turn_summary_page(&mut self, arrow: Direction) {
         match arrow {
-            Direction::Left => {
-                // If a page has played, and has a planned pause for the speaker, `PageBack` only rewinds to that pause.
-                // A page that was opened at its end turns at once, so treat this page as one.
-                self.place.page_progress = Progress::OpenedAtEnd;
-                self.act(Action::PageBack);
-            }
+            Direction::Left => self.turn_back_without_rewinding(),
+            // This is the ordinary back key. If the page has played past a planned pause, it first rewinds to there.
             Direction::Up => self.act(Action::PageBack),
             Direction::Right | Direction::Down => self.act(Action::PageForward),
         }
     }
 
-    /// Handles an action as the summary screen would: `offer_to_layer` routes it to [`Self::act_on_summary_table`], and
-    /// carries out the reply. Returns `false` if the table ignores the action.
+    fn turn_back_without_rewinding(&mut self) {
+        // `PageBack` rewinds only a page that has played, so forget that this page has played.
+        self.place.page_progress = Progress::OpenedAtEnd;
+        self.act(Action::PageBack);
+    }
+
+    /// Handles an action as the summary screen would. Returns `false` if the table ignores the action.
     fn offer_to_summary_table(&mut self, action: Action) -> bool {
         self.offer_to_layer(Layer::Screen(PlaceView::Summary), action)
     }
@@ -94,9 +105,9 @@ impl App {
     pub(in crate::app) fn left_arrow_leaves_summary(&self) -> bool {
         let is_unmoved = !self.place.has_moved_summary_cursor;
         let column = self.grid().cursor().strategy;
-        let is_leftmost = column == 0;
+        let is_in_first_column = column == 0;
         let can_go_back = self.is_on_lesson_page() || self.can_left_arrow_close_summary_screen();
-        can_go_back && (is_unmoved || is_leftmost)
+        can_go_back && (is_unmoved || is_in_first_column)
     }
 
     /// `←` can lead from the summary screen back to a finished run, or back to a lesson page.
@@ -106,13 +117,12 @@ impl App {
             return true;
         }
 
-        let covers_page = self.place_below().map(Place::view) == Some(PlaceView::LessonPage);
-        if !covers_page {
+        let was_opened_from_page = self.place_below().map(Place::view) == Some(PlaceView::LessonPage);
+        if !was_opened_from_page {
             return false;
         }
         // Returning to a selectable page would show the table again, so the key would seem to do nothing.
-        let is_page_selectable = self.lesson_or_quiz.is_on_selectable_summary();
-        !is_page_selectable
+        !self.lesson_or_quiz.is_on_selectable_summary()
     }
 
     pub(crate) fn is_on_selectable_summary(&self) -> bool {

@@ -1,7 +1,11 @@
 //! Finds the *focused* run, the one that the user is looking at. Screens such as "Why" open on that run.
 //!
-//! Usually the grid's current run, `trace()`, is focused. On a screen with a cursor, such as the summary, the run under
-//! the cursor is focused instead. The game and the list of incidents have runs of their own.
+//! | Screen | The focused run |
+//! |---|---|
+//! | The game | The run that the player is playing |
+//! | The list of incidents | The run of the selected incident |
+//! | The summary, or "Compare" | The run under the cursor |
+//! | Any other | The *current* run, `trace()`, which is the run of the grid that was opened last |
 
 use retryscope_core::internal::challenge::Game;
 use retryscope_core::internal::spec::HasSpec as _;
@@ -13,8 +17,6 @@ use crate::runs::grid::{Cell, Grid};
 
 impl App {
     pub(in crate::app) fn focused_run(&self) -> &Trace {
-        // `drawn_view()` equals `active_view()`, except on a lesson page, where it names the page's picture. That
-        // picture is a run, a summary or a comparison, so a page takes the last arm, even if it tells of an incident.
         let selected = match self.drawn_view() {
             PlaceView::Game => self.current_game().map(Game::trace),
             PlaceView::Incidents => self.incidents_screen().selected_run(),
@@ -27,7 +29,7 @@ impl App {
     pub(super) fn cell_under_cursor(&self) -> Option<Cell> {
         match self.active_view() {
             PlaceView::Summary => Some(self.grid().cursor()),
-            // A lesson page can show the summary too, with or without a cursor.
+            // This lesson page shows the summary with a cursor.
             PlaceView::LessonPage if self.is_on_selectable_summary() => Some(self.grid().cursor()),
             PlaceView::Compare => {
                 let comparison = self.compared_runs()?;
@@ -38,10 +40,10 @@ impl App {
         }
     }
 
-    /// A new place whose current run is the focused run, except during an unfinished game.
+    /// Builds the place for a screen that is about to open. The focused run becomes that place's current run.
     pub(super) fn new_place_for_focused_run(&self, view: PlaceView) -> Place {
         if self.current_game().is_some_and(|game| !game.is_over()) {
-            // A game in progress has no finished run, so use the runs of the screen from which it was opened.
+            // The exception is a game in progress, whose run is unfinished. Use the runs of the previous screen.
             let previous_place = self.place_below().unwrap_or(&self.place);
             return Place::new(view, previous_place.grid.clone(), Time::ZERO);
         }
@@ -55,9 +57,9 @@ impl App {
         // A cell has no run if its simulation has exceeded the event limit.
         let cell_with_run = self.cell_under_cursor().filter(|cell| self.grid().run(*cell).is_some());
         let mut grid = self.grid().clone();
-        // Either way, the clock must fit the run. If it reads 90 s, and the run ends at 34 s, it moves to 34 s.
+        // Limit the clock to the end of the run. If it reads 90 s, and the run ends at 34 s, it moves to 34 s.
         let clock_time = match cell_with_run {
-            // This makes the cell's run the current run, and returns the fitted time.
+            // This makes the cell's run the current run, and returns the limited time.
             Some(cell) => grid.select_cell(cell, self.clock_time()),
             None => self.clock_time().min(self.end_of_run()),
         };

@@ -2,6 +2,8 @@
 //!
 //! The run comes from a list, from under a cursor, or from a lesson page. For example, Enter on "Compare" at 30 s
 //! opens the selected run at 30 s, but a run from a list always opens at 0 s.
+//!
+//! The *focused* run is the run under the cursor, or the run on screen if there is no cursor.
 
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Time;
@@ -12,11 +14,8 @@ use crate::runs::grid::Grid;
 impl App {
     /// Opens a run from a list, paused at its start.
     pub(in crate::app) fn open_run(&mut self, view: PlaceView, run: &RunSpec) {
-        // Reuse the current grid if it has the run, unless the user has switched its service contract. Without that
-        // exception, this could happen:
-        // 1. The grid starts with a service that honours keys, and `p` switches it to one that ignores them.
-        // 2. The user opens a listed run whose service also ignores keys, so the grid is reused.
-        // 3. `0` resets the grid's contract. The service now honours keys, which it never did in the listed run.
+        // Reuse the current grid if it has the run. But do not reuse a grid that the user has switched to another
+        // service contract: the key that resets the contract would restore the grid's original one, not the run's.
         let grid = self.grid();
         let reusable_cell = if grid.is_contract_switched() { None } else { grid.cell_of(run) };
 
@@ -36,19 +35,15 @@ impl App {
             return self.report_too_many_events();
         }
 
-        let restarts = self.shows_summary() && !self.is_cursor_on_current_run_before_its_end();
-        // The *focused* run is the one that the user is looking at. Its new place keeps the time on the clock.
+        // "Compare" always keeps the time on the clock. The summary does so only to resume a run. For example, outside
+        // a talk, the user leaves a run at 30 s for the summary, and opens the same run again. It continues at 30 s.
+        let is_same_run_again = self.grid().cursor() == self.grid().chosen;
+        let keeps_time = !self.shows_summary() || (is_same_run_again && self.clock_time() < self.end_of_run());
+
         self.push_place(self.new_place_for_focused_run(PlaceView::Run));
-        if restarts {
+        if !keeps_time {
             self.pause_at(Time::ZERO);
         }
-    }
-
-    /// Such a run continues instead of restarting. For example, if the summary took over a run's grid and clock at
-    /// 30 s, reopening that run continues at 30 s.
-    fn is_cursor_on_current_run_before_its_end(&self) -> bool {
-        let current_run = self.grid().chosen;
-        self.grid().cursor() == current_run && self.clock_time() < self.end_of_run()
     }
 
     /// Opens a screen on which the user can explore what the lesson page shows. Esc on a page does this.

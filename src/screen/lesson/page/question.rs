@@ -10,7 +10,7 @@
 //! A single user picks an option. An audience votes instead, by phone or by raising hands. The two bars are its
 //! *rounds* of voting, before and after a discussion.
 //!
-//! A short screen drops text of low priority first.
+//! A question's *premise* is the text that sets it up. A short screen drops text of low priority first.
 
 use ratatui::text::Line;
 use retryscope_core::lesson::{Choice, ResolvedQuestion};
@@ -20,29 +20,29 @@ use super::instructions::instructions_line;
 use super::{add_narration, add_sentences};
 use crate::keys::Action;
 use crate::lesson::input::PageInput;
-use crate::lesson::state::{LessonState, PageKind, Poll, SECOND_ROUND};
+use crate::lesson::state::{LessonState, PageKind, SECOND_ROUND};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
 use crate::widgets::lines::{self, LineBuilder, best_fit};
 use crate::widgets::text_block::{SectionPriority, TextBlock, wrap_prose};
 
-/// Marks the option that the user picked, if nothing longer fits.
-const SHORTEST_OWN_MARK: &str = "you";
+/// The shortest form of "(your answer)", for a narrow screen.
+const SHORTEST_YOUR_ANSWER: &str = "you";
 
 const BAR_COLUMNS_MAX: usize = 16;
 /// The columns of an option's marker and number, with their spaces.
 const OPTION_PREFIX_COLUMNS: usize = 5;
 
-/// Adds the question, its options and its *premise*, the text that sets it up, above a run. The answer page uses this
-/// too, while its run is still playing.
+/// Adds the premise, the question and its options above the stage. The answer page uses this too, while its run is
+/// still playing.
 pub(super) fn add_above_stage(
     text: &mut TextBlock,
     input: &PageInput<'_>,
     question: &ResolvedQuestion,
     columns: usize,
 ) {
-    // If the question page had no picture, this is the answer page. The premise was written for a whole page of text,
-    // and is too long to stay above the stage.
+    // A question without a picture has a whole page for its premise. Its answer page adds a stage, so keep only the
+    // last sentence there.
     let is_premise_too_long = input.lesson.is_asked_without_picture();
     let sentences = match &input.lesson.beat().say[..] {
         [.., last_sentence] if is_premise_too_long => std::slice::from_ref(last_sentence),
@@ -70,14 +70,15 @@ pub(super) fn add_without_picture(
 fn add_question_and_options(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
-    let Poll { choice: highlighted, picked, .. } = *lesson.poll();
-    let selected = if lesson.has_voting_audience() { highlighted } else { picked };
+    // The marker `▸` shows the speaker's cursor if an audience votes, and otherwise the single user's answer.
+    let poll = lesson.poll();
+    let marked_option = if lesson.has_voting_audience() { poll.cursor() } else { poll.picked };
 
     headline::add(text, appearance, &question.ask, columns);
     text.add_optional_space();
     for (index, option) in question.options.iter().enumerate() {
-        let is_selected = selected == Some(index);
-        let row = LineBuilder::list_row(appearance, is_selected);
+        let is_marked = marked_option == Some(index);
+        let row = LineBuilder::list_row(appearance, is_marked);
         let row = if is_picked_by_user(lesson, index) {
             row.styled_text(format!(" {} {} ", index + 1, option.text), appearance.filled(StyleRole::HIGHLIGHT))
         } else {
@@ -87,10 +88,10 @@ fn add_question_and_options(text: &mut TextBlock, input: &PageInput<'_>, questio
     }
 }
 
-/// Adds the text of an answer page: the right option, and the chosen option with its feedback. If votes are shown, all
-/// options are listed.
+/// Adds the text of an answer page. It lists the right option and the user's pick, or all options if votes are shown.
 ///
-/// The narration comes first if it has a headline. Otherwise the question is repeated, and the narration comes last.
+/// The page's own sentences are its *narration*. If the page has a headline, the order is narration, then options.
+/// Otherwise it is question, options, narration.
 pub(super) fn add_answer(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
@@ -101,7 +102,8 @@ pub(super) fn add_answer(text: &mut TextBlock, input: &PageInput<'_>, question: 
         text.add(SectionPriority::High, wrap_prose(appearance, StyleRole::Text, &question.ask, columns));
     }
 
-    // The user's pick or the room's favourite gets feedback, unless it is right and the headline already says why.
+    // One option gets feedback: the user's pick, or the option with the most votes. If that option is right, and the
+    // page has a headline, the feedback is left out, because the headline already explains the answer.
     let option_with_feedback = match lesson.option_to_explain(question) {
         Some(chosen) if chosen.right && has_headline => None,
         chosen => chosen,
@@ -153,7 +155,8 @@ fn revealed_option(input: &PageInput<'_>, index: usize, option: &Choice, columns
     let mut row = LineBuilder::new(appearance).text(role, label);
     if is_picked {
         let spare = columns.saturating_sub(row.width());
-        row = row.text(StyleRole::Text, best_fit(appearance, &[" (your answer)", "(yours)", SHORTEST_OWN_MARK], spare));
+        row = row
+            .text(StyleRole::Text, best_fit(appearance, &[" (your answer)", "(yours)", SHORTEST_YOUR_ANSWER], spare));
     }
     with_votes(row, lesson, index, columns)
 }
@@ -167,9 +170,9 @@ fn option_label(appearance: Appearance, glyph: Glyph, index: usize, option: &Cho
     format!("{} {} {} ", appearance.glyph(glyph), index + 1, option.text)
 }
 
-/// `The answer is 3: Two`, or a shorter form. It leaves room to mark the user's own answer.
+/// `The answer is 3: Two`, or a shorter form. If the user picked this option, it leaves space to say so.
 fn answer_label(input: &PageInput<'_>, index: usize, option: &Choice, columns: usize) -> String {
-    let mark_columns = if is_picked_by_user(input.lesson, index) { SHORTEST_OWN_MARK.len() } else { 0 };
+    let mark_columns = if is_picked_by_user(input.lesson, index) { SHORTEST_YOUR_ANSWER.len() } else { 0 };
     let forms = ["The answer is", "Answer"].map(|start| format!("{start} {}: {} ", index + 1, option.text));
     let fitting = lines::first_fitting(forms, columns.saturating_sub(mark_columns));
     fitting.unwrap_or_else(|| option_label(input.view.appearance, Glyph::Chosen, index, option))

@@ -106,11 +106,12 @@ impl LessonState {
     /// The answers to each question that a quiz counts. In a room, those are the votes of the first round.
     pub(crate) fn answer_counts(&self) -> Vec<QuestionScore> {
         let scores = self.questions_with_polls().map(|(_, question, poll)| {
+            let right_option = question.right;
             if self.has_voting_audience() {
                 let first_round: Vec<u32> = poll.totals_by_option().map(|votes| votes[FIRST_ROUND].into()).collect();
-                QuestionScore { right: first_round[question.right], of: first_round.iter().sum() }
+                QuestionScore { right: first_round[right_option], of: first_round.iter().sum() }
             } else {
-                QuestionScore { right: (poll.picked == Some(question.right)).into(), of: poll.picked.is_some().into() }
+                QuestionScore { right: (poll.picked == Some(right_option)).into(), of: poll.picked.is_some().into() }
             }
         });
         scores.collect()
@@ -153,7 +154,7 @@ impl LessonState {
         let has_audience = self.has_voting_audience();
         let votes_by_phone = self.votes_by_phone();
         let Some(poll) = self.asked_poll_mut() else { return };
-        poll.choice = Some(option);
+        poll.set_cursor(option);
         match (has_audience, votes_by_phone) {
             (false, _) => poll.pick_unless_closed(option),
             (true, false) => self.count_hand(StepDirection::Forward),
@@ -171,24 +172,25 @@ impl LessonState {
         self.page().kind == PageKind::Question && !self.is_answer_final()
     }
 
-    /// Moves the selection. For a single user this also picks the option.
+    /// Moves the cursor. For a single user this also picks the option.
     pub(crate) fn move_selection(&mut self, way: StepDirection) {
         let has_audience = self.has_voting_audience();
         let Some(poll) = self.asked_poll_mut() else { return };
-        let choice = poll.choice.map_or(0, |choice| clamped_step(choice, poll.option_count(), way));
-        poll.choice = Some(choice);
+        let option = poll.cursor().map_or(0, |cursor| clamped_step(cursor, poll.option_count(), way));
+        poll.set_cursor(option);
         if !has_audience {
-            poll.pick_unless_closed(choice);
+            poll.pick_unless_closed(option);
         }
     }
 
-    /// Adds (`Forward`) or removes (`Back`) one raised hand for the selected option.
+    /// Adds (`Forward`) or removes (`Back`) one raised hand for the option under the cursor.
     pub fn count_hand(&mut self, way: StepDirection) {
         if !self.has_voting_audience() {
             return;
         }
         let Some(poll) = self.asked_poll_mut() else { return };
-        let option = *poll.choice.get_or_insert(0);
+        let option = poll.cursor().unwrap_or(0);
+        poll.set_cursor(option);
         let hands = poll.hands_mut(option);
         *hands = match way {
             StepDirection::Forward => HANDS_MAX.min(*hands + 1),
@@ -280,6 +282,15 @@ impl Poll {
         self.totals_by_option().map(|votes| u32::from(votes[round])).sum()
     }
 
+    /// The index of the option under the cursor.
+    pub(crate) const fn cursor(&self) -> Option<usize> {
+        self.choice
+    }
+
+    const fn set_cursor(&mut self, option: usize) {
+        self.choice = Some(option);
+    }
+
     pub(crate) const fn round(&self) -> usize {
         self.count
     }
@@ -300,7 +311,7 @@ impl Poll {
 
     /// Whether there is no pick, hand or vote.
     pub fn is_unanswered(&self) -> bool {
-        self.picked.is_none() && self.totals_by_option().flatten().all(|hands| hands == 0)
+        self.picked.is_none() && self.totals_by_option().flatten().all(|total| total == 0)
     }
 
     /// The option with the most votes in the latest round that has any. In a tie, the first option wins.

@@ -1,4 +1,4 @@
-//! At which beats were the questions, if a workshop's save file is too old to say?
+//! Infers the beats of a lesson's questions, for a workshop's save file that is too old to list them.
 //!
 //! If a lesson was edited after the save, its questions are matched by their order. Given the old beats `[2, 5]`, the
 //! votes for beat 2 go to the first question of the edited lesson, and those for beat 5 go to the second.
@@ -22,25 +22,30 @@ impl QuestionBeats {
     }
 
     /// Whether a list from [`Self::of_rounds`] has every question that was asked before the checkpoint was saved.
+    ///
+    /// The asked questions are those with a revealed answer, plus the one that was being voted on, if any. For example,
+    /// in a lesson with questions at beats 2, 5 and 9:
+    ///
+    /// | Listed beats | Revealed answers | Saved page | Questions asked | Result |
+    /// |---|---|---|---|---|
+    /// | `[2]` | 1 | Text after the first answer | 1 | `true` |
+    /// | `[2, 5]` | 1 | The question of beat 5 | 2 | `true` |
+    /// | `[5]` | 1 | The question of beat 5 | 2 | `false` |
     pub(crate) fn has_every_asked_question(&self, checkpoint: &LessonCheckpoint) -> bool {
         let Self(listed_beats) = self;
-        if listed_beats.len() == checkpoint.question_count() {
+        let lists_every_question_of_lesson = listed_beats.len() == checkpoint.question_count();
+        if lists_every_question_of_lesson {
             return true;
         }
 
         // Each beat has one page, and each answer adds a page. After one answer, a vote on beat 5 is on page 6.
         let revealed_count = checkpoint.revealed_question_count();
-        let page_if_still_voting = listed_beats.last().map(|last_beat| last_beat + revealed_count);
-        if page_if_still_voting == Some(checkpoint.page) {
-            // Expect the open question as well as the revealed ones, so `[2, 5]` passes, and `[5]` fails.
-            //
-            // `[5]` could be complete: if beat 5 is the first question, page 6 is its answer. But rejecting the list is
-            // safer than giving votes to the wrong question.
-            listed_beats.len() == revealed_count + 1
-        } else {
-            // No listed question is being voted on, so expect only the revealed ones.
-            listed_beats.len() == revealed_count
-        }
+        let may_be_voting_on_last_listed =
+            listed_beats.last().is_some_and(|last_beat| last_beat + revealed_count == checkpoint.page);
+
+        // If in doubt, count that vote. Rejecting a good list is safer than giving votes to the wrong question.
+        let asked_count = if may_be_voting_on_last_listed { revealed_count + 1 } else { revealed_count };
+        listed_beats.len() == asked_count
     }
 }
 
@@ -50,9 +55,9 @@ mod tests {
 
     use super::*;
 
-    fn checkpoint(page: usize, closed: [bool; 2]) -> LessonCheckpoint {
-        let polls =
-            closed.map(|closed| json!({ "isClosed": closed, "isSecondRound": false, "isShown": false, "hands": [] }));
+    fn checkpoint(page: usize, revealed: [bool; 2]) -> LessonCheckpoint {
+        let polls = revealed
+            .map(|revealed| json!({ "isClosed": revealed, "isSecondRound": false, "isShown": false, "hands": [] }));
         let saved = json!({
             "page": page, "showsAnswers": false, "hasReachedEnding": false, "isLocked": false, "polls": polls,
         });
@@ -62,9 +67,9 @@ mod tests {
     #[test]
     fn votes_on_every_question_match_on_every_page() {
         let voted = QuestionBeats(vec![2, 5]);
-        for closed in [[true, true], [true, false]] {
+        for revealed in [[true, true], [true, false]] {
             for page in 0..9 {
-                assert!(voted.has_every_asked_question(&checkpoint(page, closed)), "{page} {closed:?}");
+                assert!(voted.has_every_asked_question(&checkpoint(page, revealed)), "{page} {revealed:?}");
             }
         }
     }

@@ -158,6 +158,7 @@ impl Cell {
         if has_strong_line && !line.is_strong() {
             return;
         }
+        // A weak line gets here only if all the dots are weak.
         let dots_of_same_strength = if line.is_strong() { self.strong } else { self.dots };
 
         // The point replaces whatever was drawn on its own dot, so only the other dots compete with it.

@@ -30,6 +30,8 @@ const HEAVY_LINE: Glyph = Glyph::Holding;
 const SDK_RETRY_GLYPH: Glyph = Glyph::More;
 const SAVED_SUCCESS_GLYPH: Glyph = Glyph::Fresh;
 const SINGLE_EFFECT_COLOUR: StyleRole = StyleRole::Response;
+const SDK_RETRY_COLOUR: StyleRole = StyleRole::Late;
+const FAILURE_COLOUR: StyleRole = StyleRole::Lost;
 const DUPLICATE_COLOUR: StyleRole = StyleRole::Lost;
 
 /// A period that is filled with one glyph, such as an attempt or an outage.
@@ -84,7 +86,7 @@ pub struct Lane {
 /// A long run has more items than fit, so this keeps a few for each column. `count_until` must return the number of
 /// items up to a given time.
 fn indices_to_draw(axis: &Axis, item_count: usize, count_until: impl Fn(Time) -> usize) -> Vec<usize> {
-    // `thinned` measures in Braille dots, which are half a column wide.
+    // Use one bucket per column. `thinned` counts in half columns.
     const BUCKET_WIDTH_IN_HALF_COLUMNS: usize = 2;
     axis.thinned(item_count, BUCKET_WIDTH_IN_HALF_COLUMNS, count_until)
 }
@@ -104,11 +106,11 @@ impl Lane {
             EventKind::Paused { until: pause_end } => self.add_stretch(event.at, pause_end, Glyph::Dot, StyleRole::Dim),
             EventKind::HarnessCrashed { until: resumes_at } => {
                 mark(Glyph::Crashed, StyleRole::Bad);
-                self.add_stretch(event.at, resumes_at, Glyph::Down, StyleRole::Lost);
+                self.add_stretch(event.at, resumes_at, Glyph::Down, FAILURE_COLOUR);
             }
             EventKind::HarnessResumed { .. } => mark(Glyph::Resumed, StyleRole::Title),
-            EventKind::Resending { .. } => mark(SDK_RETRY_GLYPH, StyleRole::Late),
-            EventKind::NothingToRead { .. } => mark(Glyph::Lookup, StyleRole::Lost),
+            EventKind::Resending { .. } => mark(SDK_RETRY_GLYPH, SDK_RETRY_COLOUR),
+            EventKind::NothingToRead { .. } => mark(Glyph::Lookup, FAILURE_COLOUR),
             // The agent finds a saved success, and sends nothing: `•`.
             EventKind::Remembered => mark(SAVED_SUCCESS_GLYPH, StyleRole::Good),
             // Each macro expands to a group of variants.
@@ -125,7 +127,7 @@ impl Lane {
             AttemptEnd::TimedOut => Some(Mark::symbol(at, Glyph::TimedOut, StyleRole::Unknown)),
             AttemptEnd::Answered(Response::Refused(_)) => Some(Mark::symbol(at, Glyph::Trouble, StyleRole::Bad)),
             AttemptEnd::Answered(Response::Error { .. } | Response::Broken { .. }) => {
-                Some(Mark::symbol(at, Glyph::Trouble, StyleRole::Lost))
+                Some(Mark::symbol(at, Glyph::Trouble, FAILURE_COLOUR))
             }
             AttemptEnd::Answered(_) | AttemptEnd::Abandoned => None,
         });
@@ -137,7 +139,7 @@ impl Lane {
         self.marks.push(Mark::symbol(lookup.asked_at, Glyph::Lookup, StyleRole::Lookup));
         self.marks.extend(match lookup.ended {
             Some((at, LookupEnd::TimedOut)) => Some(Mark::symbol(at, Glyph::TimedOut, StyleRole::Unknown)),
-            Some((at, LookupEnd::Failed)) => Some(Mark::symbol(at, Glyph::Trouble, StyleRole::Lost)),
+            Some((at, LookupEnd::Failed)) => Some(Mark::symbol(at, Glyph::Trouble, FAILURE_COLOUR)),
             _ => None,
         });
     }
@@ -216,17 +218,17 @@ pub fn ledger(trace: &Trace, axis: &Axis, visible_until: Time) -> Lane {
             // The service replays a success, although a crash left the key without an effect.
             EventKind::Replayed { charge: None, .. } => word("=0".to_owned(), StyleRole::Bad),
             EventKind::Refused { .. } => symbol(Glyph::Trouble, StyleRole::Bad),
-            EventKind::Failed { .. } | EventKind::ReadFailed { .. } => symbol(Glyph::Trouble, StyleRole::Lost),
+            EventKind::Failed { .. } | EventKind::ReadFailed { .. } => symbol(Glyph::Trouble, FAILURE_COLOUR),
             EventKind::ServiceCrashed { .. } => symbol(Glyph::Crashed, StyleRole::Bad),
             // The service is down, and drops a message.
-            EventKind::Unheard { .. } => symbol(Glyph::Lost, StyleRole::Lost),
+            EventKind::Unheard { .. } => symbol(Glyph::Lost, FAILURE_COLOUR),
             EventKind::Read { .. } => symbol(Glyph::Lookup, StyleRole::Lookup),
             attempt_event!() | agent_event!() | wire_event!() | EventKind::Ended { .. } => continue,
         });
     }
 
     for outage in &trace.scenario().fault.plan.outages {
-        lane.add_stretch(Time::ZERO + outage.from, Time::ZERO + outage.until, Glyph::Down, StyleRole::Lost);
+        lane.add_stretch(Time::ZERO + outage.from, Time::ZERO + outage.until, Glyph::Down, FAILURE_COLOUR);
     }
     let expiries = trace.expiries(visible_until);
     let indices = indices_to_draw(axis, expiries.len(), |at| trace.expiries(at).len()).into_iter();
