@@ -117,8 +117,8 @@ impl<Message: Clone> Coordinator<Message> {
         }
 
         let settings = self.settings;
-        let committed = self.transaction(store, Durability::SurvivesPowerLoss, |table| {
-            admission::next_step(table, &pending, settings, now)
+        let committed = self.transaction(store, Durability::SurvivesPowerLoss, |journal| {
+            admission::next_step(journal, &pending, settings, now)
         });
         let step = match committed {
             Ok(step) => step,
@@ -149,8 +149,9 @@ impl<Message: Clone> Coordinator<Message> {
         }
     }
 
-    /// A write to an idempotent tool is safe to repeat, so the proxy *relays* it straight to the server, and only calls
-    /// this before and after. The write may undo earlier calls, so their stored results become out of date.
+    /// Marks the stored results as outdated, because a *relayed* write may undo their calls. The proxy relays a write
+    /// to an idempotent tool straight to the server. It calls this method before sending that write, and after its
+    /// response.
     pub(super) fn note_relayed_write(&mut self, store: &mut impl JournalStore) {
         // This fact must not be lost. If the journal fails, the flag stays set until a transaction has recorded it.
         self.has_unrecorded_relayed_write = true;

@@ -51,8 +51,8 @@ impl DecisionInput<'_> {
             return decision;
         }
 
-        // 2. The request may still be a retry, mainly if an earlier call has left its client without an outcome, or if
-        //    it repeats a call that has just failed. Such a request is normally sent only after one warning.
+        // 2. Withhold any other request that may be a retry, such as "Hi" after a timeout, or "Hello" after "disk
+        //    full".
         if let Some(decision) = self.withhold_possible_retry(earlier_calls) {
             return decision;
         }
@@ -127,9 +127,11 @@ pub(super) struct NewRequest {
     /// A server can ask the user a question, such as "Confirm the payment?". The client then calls again with the
     /// answer. This field holds any such answers, as encoded [`AnswerDigests`].
     pub(super) answer_digests: Option<String>,
-    /// The idempotency key, as JSON. If the client gave none, this is `generated_key`. `None` if the tool takes no key.
+    /// The idempotency key to send, as JSON: the client's own, or else `generated_key`. `None` if the tool takes no
+    /// key.
     pub(super) key: Option<String>,
-    /// A fresh key, in case the client's key is missing or can no longer be used.
+    /// A fresh key that the guard has made. It also replaces a key under which a call has twice had no effect, because
+    /// the service may be replaying a stored error.
     pub(super) generated_key: Option<String>,
     /// When the request reached the guard. A result or a warning delivered after this time cannot have influenced it.
     pub(super) arrived_at: Timestamp,

@@ -159,6 +159,8 @@ impl Record {
         self.is_strict || self.identity_digest.is_some() || self.is_resent
     }
 
+    /// Keeps later requests from getting this call's result. The exceptions are a resend for a request that brings the
+    /// call's key, and an operation that `--identity` allows only once.
     pub(super) const fn mark_result_outdated(&mut self) {
         self.replay_limit = ReplayLimit::Outdated;
     }

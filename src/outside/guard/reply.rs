@@ -79,7 +79,7 @@ impl ReplyComposer<'_> {
         Reply::new(line)
     }
 
-    /// A tool error, which the model reads. A client that expects a task handle can only read a protocol error.
+    /// A tool error, which the model reads. A request that requires a task gets a protocol error instead.
     pub(super) fn error(&self, text: &str) -> String {
         let id = self.request.message.id();
         let text = format!("{PREFIX} {text}");

@@ -117,6 +117,7 @@ fn explore(world: &World, path: &mut Vec<Event>, visited: &mut HashSet<u64>) -> 
         path.push(event);
         let mut next = world.clone();
         next.apply(event).map_err(|problem| format!("{problem}: {path:?}"))?;
+        // Make equivalent states hash alike, so that only one of them is explored.
         next.normalise();
         if !next.possible_events().is_empty() && visited.insert(FixedState::default().hash_one(&next)) {
             explore(&next, path, visited)?;
@@ -132,6 +133,7 @@ fn explore_from_start(promised: Setup, actual: Setup) -> Result<usize, String> {
     explore(&World::new(promised, actual), &mut Vec::new(), &mut HashSet::new())
 }
 
+/// One guard without options. Only the tests in [`defects`] use this `requests_max`, and the others set their own.
 const DEFAULT: Setup = Setup {
     requests_max: 3,
     guard_count: 1,

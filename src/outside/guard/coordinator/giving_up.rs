@@ -1,10 +1,11 @@
 //! A client stops waiting before the guard has replied. What becomes of its request, and of the call at the server?
 //!
-//! For example, call 7 is still sending an email:
+//! A request's *deadline* is the time at which its client is presumed to time out. Its *binding* names the call that it
+//! waits for, if any. For example, a request is bound to call 7, which is still sending an email:
 //!
 //! | The client | Its request | Call 7 |
 //! |---|---|---|
-//! | reaches its presumed timeout, its *deadline*, in silence | still gets a reply | runs on |
+//! | says nothing at the deadline | still gets a reply | runs on |
 //! | disconnects | still gets a reply | runs on, and can become overdue |
 //! | cancels because of a timeout | is dropped | runs on, and can become overdue |
 //! | cancels because a person has pressed Stop | is dropped | is normally cancelled at the server |
@@ -85,7 +86,7 @@ impl<Message: Clone> Coordinator<Message> {
         }
 
         let gave_up = binding.gave_up_update_with_overdue_time(self.settings.response_overdue_at(now));
-        // After the deadline, any reason may mean a timeout, as some clients give the same one as for a Stop.
+        // Some clients give the same reason for a timeout as for a Stop. So after the deadline, assume a timeout.
         let may_be_timeout =
             reason == CancellationReason::TimeoutOrBrokenConnection || now >= cancelled.client_deadline;
         if may_be_timeout {
@@ -119,7 +120,7 @@ impl<Message: Clone> Coordinator<Message> {
         }
         let selector = RecordSelector::Call(call);
         // Every transaction first retries any updates that failed earlier. The durability is for those updates.
-        match self.transaction(store, Durability::SurvivesPowerLoss, |table| table.find(&selector)) {
+        match self.transaction(store, Durability::SurvivesPowerLoss, |journal| journal.find(&selector)) {
             Ok(record) => record.is_some_and(|record| record.state == State::Stopped),
             // A broken journal must not keep a person from stopping a call, so look among the uncommitted updates.
             Err(_) => self

@@ -39,7 +39,7 @@ impl ReplyReceipt {
         match self.client_learns {
             ClientLearns::NothingToRecord => Vec::new(),
             ClientLearns::CallResult { ref selector, request_number, state } => {
-                let change = RecordChange::ReplyDelivered { request_number, state, is_late, at };
+                let change = RecordChange::ReplyDelivered { request_number, reported_state: state, is_late, at };
                 vec![JournalUpdate::new(selector.clone(), change)]
             }
             // A recorded warning lets the client's next request through. A late warning is not recorded, because the

@@ -16,14 +16,19 @@
 //!
 //! `Join` and `Resend` also say whether the new request may receive call 7's success (`Allowed`), or gets a warning in
 //! its place (`Denied`).
+//!
+//! A result is *seen* once the client has read a reply that says clearly what happened. Until then, the result is
+//! *unseen*, or in other words, the client *lacks the outcome*. A reply that invites a retry, such as "disk full",
+//! starts a *warning period* of 10 minutes.
 
 mod fixtures;
 mod warnings;
 
 use self::fixtures::{
     NOW, OTHER_GUARD, call_whose_client_lacks_outcome, call_with_seen_result, client, client_of,
-    delivered_error_without_cause, running_and_awaited, seen_and_in_warning_period, seen_and_past_warning_period,
-    unseen_and_possibly_undone, unseen_and_too_old_to_replay, with_record_change,
+    error_without_cause_in_warning_period, error_without_cause_past_warning_period, running_and_awaited,
+    seen_and_in_warning_period, seen_and_past_warning_period, unseen_and_possibly_undone, unseen_and_too_old_to_replay,
+    with_record_change,
 };
 use super::Decision::{Join, RefuseUntilResolved, Replay, Resend, Wait};
 use super::ResultSharing::{Allowed, Denied};
@@ -107,7 +112,6 @@ fn a_seen_result_or_a_rejection_withholds_nothing() {
     expected.assert_after(&error_with_fixed_cause);
 }
 
-/// The *warning period* is the 10 minutes after a reply that invites a retry, such as "disk full".
 #[test]
 fn only_a_repeat_is_warned_in_the_warning_period() {
     let expected = Expected {
@@ -117,6 +121,7 @@ fn only_a_repeat_is_warned_in_the_warning_period() {
         repeat_elsewhere: SEND_AS_NEW_WRITE,
     };
     expected.assert_after(&seen_and_in_warning_period(State::Failed));
+    // This success came after the client's timeout, so the model may have seen only that timeout.
     let late_success = seen_and_in_warning_period(State::Succeeded);
     expected.assert_after(&late_success);
     // The tool's own reply was "Still running".
@@ -143,7 +148,7 @@ fn a_repeat_joins_or_resends_a_running_call_whose_client_gave_up() {
         repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&call_whose_client_lacks_outcome(State::Running));
-    // The age limit does not apply to a running call, whose result is still to come.
+    // A call is normally too old to share its result after 10 minutes, but not while it is still running.
     expected.assert_after(&unseen_and_too_old_to_replay(State::Running));
 }
 
@@ -173,8 +178,8 @@ fn an_unseen_result_is_replayed() {
     expected.assert_after(&call_whose_client_lacks_outcome(State::BackgroundTask));
 }
 
-/// The server has asked the user "Confirm?", and call 7 carried the answer "yes". SDKs send a retry without the answer.
-/// So the new request has no `answer_digests`.
+/// The server has asked the user "Confirm?", and call 7 carried the answer "yes". The new request carries no answer,
+/// because SDKs leave it out of a retry.
 #[test]
 fn a_retry_gets_a_replay_without_repeating_the_users_confirmation() {
     let expected = Expected {
@@ -202,8 +207,8 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
     let confirmed_by_person = State::Applied;
     expected.assert_after(&unseen_and_possibly_undone(confirmed_by_person));
 
-    // A result is not replayed once a warning has quoted it. This record does not say that the client has read that
-    // warning, so the client is warned again.
+    // A result is not replayed once a warning has quoted it. Here that warning never reached the client, which
+    // therefore gets another.
     let already_quoted = with_record_change(call_whose_client_lacks_outcome(State::Succeeded), |it| {
         it.was_result_quoted_in_warning = true;
     });
@@ -264,7 +269,7 @@ fn an_error_without_a_cause_leads_to_a_warning_whether_or_not_it_was_delivered()
         other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&delivered_error_without_cause(NOW + 1));
+    expected.assert_after(&error_without_cause_in_warning_period());
     expected.assert_after(&call_whose_client_lacks_outcome(State::ErrorWithoutCause));
 }
 
@@ -278,7 +283,7 @@ fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
         other_arguments: SEND_AS_NEW_WRITE,
         repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&delivered_error_without_cause(NOW));
+    expected.assert_after(&error_without_cause_past_warning_period());
 }
 
 /// The error "timed out" makes call 7 `Unknown`.

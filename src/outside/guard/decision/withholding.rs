@@ -10,6 +10,9 @@
 //! | 2. comes from a client in doubt, under `--strict` | a person has checked call 7 |
 //! | 3. repeats work that is still going on | call 7 ends |
 //! | 4. may be a retry for any other reason | the client has had one warning |
+//!
+//! A withheld request is answered, and never queued. The last column, [`WithheldUntil`], says when the client can get
+//! through by asking again.
 
 use super::RelationToEarlierCall::{self, RepeatInOtherDirectory, RepeatInSameDirectory};
 use super::{Decision, DecisionInput, EarlierCall};
@@ -28,8 +31,8 @@ pub(in crate::guard) struct WithholdReason {
 pub(in crate::guard) enum WithheldUntil {
     /// The client has had one warning.
     ClientWarnedOnce,
-    /// The client has had a second warning, because the first came after its timeout and may never have been read.
-    /// This file never returns this variant. It is chosen later, when the guard builds the warning.
+    /// The client has had two warnings. The guard announces this instead of `ClientWarnedOnce` if the client has
+    /// already timed out, and may never read the first warning.
     ClientWarnedTwice,
     /// The earlier call has ended.
     EarlierCallEnds,
@@ -48,8 +51,8 @@ impl DecisionInput<'_> {
             let Some(relation) = self.relation(earlier) else { continue };
             let Some(withheld_until) = self.withheld_until(earlier, relation) else { continue };
 
-            // A request may wait up to 4 s for a response that is still due. The result may make the warning needless,
-            // or the warning can quote it. But a result from another directory is never quoted.
+            // Put off the decision for up to 4 s if the earlier call is still running. Its result may make the warning
+            // needless, or the warning can quote it. But a result from another working directory is never quoted.
             let is_worth_waiting = earlier.current_state == State::Running && relation != RepeatInOtherDirectory;
             if self.has_time_to_wait && is_worth_waiting {
                 return Some(Decision::Wait);
@@ -64,7 +67,7 @@ impl DecisionInput<'_> {
         let record = &earlier.record;
         let has_person_confirmed_effect = earlier.current_state == State::Applied;
 
-        // 1. With `--identity`, a confirmed effect rules out a repeat for good.
+        // 1. With `--identity`, the user has said that the operation may run only once.
         if relation.is_repeat() && self.new_request.may_run_only_once() {
             return Some(if has_person_confirmed_effect {
                 WithheldUntil::Forever
@@ -79,21 +82,21 @@ impl DecisionInput<'_> {
             return Some(WithheldUntil::ResolvedByPerson);
         }
 
-        // 3. For example, the server has answered the first "Hello" with the ID of a background task, which is still
-        //    sending it. That call has its response, so the request gets a warning at once instead of waiting.
+        // 3. The work is still going on. For example, a background task on the server is still sending "Hello".
         if relation == RepeatInSameDirectory && earlier.is_running_or_has_active_task(self.new_request.arrived_at) {
             return Some(WithheldUntil::EarlierCallEnds);
         }
 
-        // 4. The warning must have come before this request. A repeat needs a warning that answered a repeat: a warning
-        //    in reply to "Hi" does not let a second "Hello" through.
+        // 4. One earlier warning lets the request through. For a second "Hello", that must be a warning in reply to
+        //    "Hello", and not to "Hi".
         let may_be_retry = is_client_in_doubt || self.is_early_or_invited_repeat(earlier, relation);
         let needs_warning =
             may_be_retry && !record.was_client_warned(self.client, relation.is_repeat(), self.new_request.arrived_at);
         if needs_warning { Some(WithheldUntil::ClientWarnedOnce) } else { None }
     }
 
-    /// Even a client that is not in doubt may retry: while it still waits, or after a reply that invites a retry.
+    /// Whether the request may be a retry although its client is not in doubt. A repeat is *early* if the client has no
+    /// result yet, and *invited* if it follows a reply such as "disk full".
     fn is_early_or_invited_repeat(&self, earlier: &EarlierCall, relation: RelationToEarlierCall) -> bool {
         // "Hi", or "Hello" from another working directory, is less likely to be a retry.
         if relation != RepeatInSameDirectory {

@@ -68,9 +68,8 @@ pub(super) fn rewrite(root: &Value, dialect: Dialect) -> Option<BoundedSchema> {
 struct Rewriter<'a> {
     root: &'a Value,
     dialect: Dialect,
-    /// Whether the schema has a keyword such as `not`, which turns a failed check into a pass.
-    /// The validator fails a check that it cannot decide, such as `multipleOf` on a huge number. With such a keyword,
-    /// that could cause a false pass, so the validator reports the whole result as undecidable instead.
+    /// Whether the schema has a keyword such as `not`, which turns a failed check into a pass. The validator needs to
+    /// know this if it meets a check that it cannot decide.
     has_negation: bool,
 
     /// The root and the children found so far. The copy of the schema at index 1 is `#/$defs/1`.
@@ -157,6 +156,7 @@ impl<'a> Rewriter<'a> {
     ) -> Result<(), UnusableSchema> {
         self.has_negation |= can_pass_because_part_fails(keyword);
 
+        // `translate_keyword` adds any special translation to `copy`, and returns the part that is left to copy.
         match self.translate_keyword(schema, keyword, value, copy)? {
             // The usual case, as for `minimum` or `properties`.
             LeftToCopy::Value { keyword, kind } => {

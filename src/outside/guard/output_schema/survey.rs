@@ -28,8 +28,9 @@ const UNSUPPORTED_KEYWORDS: [&str; 7] = [
 
 pub(super) fn is_supported(schema: &Value, draft: Draft) -> bool {
     let mut survey = Survey { draft, subschema_count: 0, has_reference: false, has_inner_id: false };
-    // `fits_metaschema` would reject a `pattern` with a lookahead, which the SDKs accept. So the survey checks each
-    // `pattern` keyword itself, and removes it.
+    // There are two checks. A `Survey` visits every subschema, and then the *metaschema*, the schema for schemas,
+    // validates the whole. The survey checks and removes each `pattern`, because the second check would reject a
+    // lookahead, which the SDKs accept.
     let mut without_patterns = schema.clone();
     if survey.check_and_strip_patterns(&mut without_patterns, 0).is_err() {
         return false;
@@ -57,6 +58,8 @@ impl Survey {
         if depth > DEPTH_MAX || self.subschema_count > SUBSCHEMAS_MAX {
             return Err(Unsupported);
         }
+
+        // A subschema must not select another version of JSON Schema than the root.
         let switches_draft = schema.get("$schema").is_some() && Draft::chosen_by_python(schema) != Some(self.draft);
         if switches_draft {
             return Err(Unsupported);
@@ -82,6 +85,7 @@ impl Survey {
         if let Some(pattern) = keywords.remove("pattern") {
             pattern.as_str().and_then(Pattern::parse).ok_or(Unsupported)?;
         }
+        // These patterns stay, because they are the keys of subschemas that must still be checked.
         if let Some(members) = keywords.get("patternProperties") {
             for pattern in members.as_object().ok_or(Unsupported)?.keys() {
                 Pattern::parse(pattern).ok_or(Unsupported)?;

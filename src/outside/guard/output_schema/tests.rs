@@ -66,15 +66,23 @@ fn a_missing_field_or_a_wrong_type_is_a_wrong_shape() {
     }
 }
 
-/// The shape check follows only references, `properties`, `additionalProperties`, `prefixItems`, `allOf`, `anyOf`,
-/// `oneOf`, and an `items` that is not a list.
+/// Each invalid value below has a wrong type or lacks a field. It is still only `SdkMayThrow`, because the shape check
+/// does not look inside keywords such as `if` and `not`.
 #[test]
 fn the_shape_check_ignores_types_and_required_fields_under_other_keywords() {
     // Each row has a schema, a valid value and an invalid one.
     let rows = json!([
-        [{ "patternProperties": { "^x": { "type": "string" } }, "additionalProperties": false }, { "x": "" }, { "x": 1 }],
+        [
+            { "patternProperties": { "^x": { "type": "string" } }, "additionalProperties": false },
+            { "x": "" },
+            { "x": 1 },
+        ],
         [{ "dependencies": { "a": ["b"] } }, { "b": 1 }, { "a": 1 }],
-        [{ "dependentSchemas": { "a": { "required": ["b"] } } }, { "b": 1 }, { "a": 1 }],
+        [
+            { "dependentSchemas": { "a": { "required": ["b"] } } },
+            { "b": 1 },
+            { "a": 1 },
+        ],
         [{ "if": { "required": ["a"] }, "then": { "required": ["b"] } }, {}, { "a": 1 }],
         [{ "not": { "type": "string" } }, 1, ""],
         [{ "contains": { "type": "string" } }, [1, ""], [1]],
@@ -89,8 +97,16 @@ fn an_sdk_may_throw_if_any_other_keyword_is_violated() {
     let rows = json!([
         [{ "properties": { "a": {} }, "additionalProperties": false }, { "a": 1 }, { "b": 1 }],
         [{ "properties": { "a": false } }, {}, { "a": 1 }],
-        [{ "allOf": [{ "properties": { "a": {} } }], "unevaluatedProperties": false }, { "a": 1 }, { "b": 1 }],
-        [{ "$ref": "#/$defs/a", "unevaluatedProperties": false, "$defs": { "a": { "properties": { "a": {} } } } }, { "a": 1 }, { "b": 1 }],
+        [
+            { "allOf": [{ "properties": { "a": {} } }], "unevaluatedProperties": false },
+            { "a": 1 },
+            { "b": 1 },
+        ],
+        [
+            { "$ref": "#/$defs/a", "unevaluatedProperties": false, "$defs": { "a": { "properties": { "a": {} } } } },
+            { "a": 1 },
+            { "b": 1 },
+        ],
         [{ "propertyNames": { "maxLength": 1 } }, { "a": 1 }, { "ab": 1 }],
         [{ "minProperties": 1 }, { "a": 1 }, {}],
         [{ "oneOf": [{ "type": "number" }, { "type": "integer" }] }, 1.5, 1],
@@ -127,9 +143,8 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
         // An unknown format is ignored, and the other keywords still apply.
         [{ "format": "currency", "maxLength": 3 }, "EUR", "EURO"],
         [{ "anyOf": [{ "format": "date" }, { "format": "time" }] }, "10:00:00Z", "noon"],
-        // `oneOf` needs exactly one branch to fit. The number 1 fails the first branch because of its type, and fits
-        // the second because formats do not apply to numbers. "10:00:00Z" fits both branches in Python, which ignores
-        // formats.
+        // `oneOf` needs exactly one branch to fit. The number 1 fits only the second, as formats do not apply to
+        // numbers. "10:00:00Z" fits both in Python, which ignores formats.
         [{ "oneOf": [{ "type": "string", "format": "date" }, { "format": "time" }] }, 1, "10:00:00Z"],
         [{ "$schema": DRAFT_7, "pattern": r"^(?!\.)(?=.*a)[a-z.]+$" }, "b.a", ".a"],
         // `\w` matches `é` only in Python.
@@ -146,8 +161,8 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
     assert_first_is_accepted_and_second_may_throw(&rows);
 }
 
-/// A flaw in a schema keeps all content from being accepted. Whether the shape check still runs depends on whether it
-/// reads the flawed part. It skips patterns, descriptions, unused definitions and references that it cannot resolve.
+/// With a flawed schema, the verdict is never `BothSdksAccept`. The shape check still runs if the flaw is in a part
+/// that it skips: a pattern, a description, an unused definition or a reference that it cannot resolve.
 #[test]
 fn a_flaw_that_the_shape_check_skips_still_lets_it_find_a_wrong_shape() {
     // The schemas refer to this listener's address, so that the test can prove that nothing is fetched.
@@ -169,19 +184,21 @@ fn a_flaw_that_the_shape_check_skips_still_lets_it_find_a_wrong_shape() {
         // `text` is not a type.
         json!({ "$defs": { "unused": { "type": "text" } } }),
     ] {
-        // An unknown `$schema` is no flaw, and just selects the default draft. It must not be fetched either.
+        // The address in `$schema` is not a flaw, but must not be fetched either.
         let schema = json!({
             "$schema": remote, "required": ["a"], "properties": { "a": part }, "additionalProperties": false,
         });
-        let verdicts = [json!({ "a": "a" }), json!({ "a": "a", "b": 1 }), json!({})].map(|it| check(&schema, &it));
-        assert_eq!(verdicts, [SdkMayThrow, SdkMayThrow, WrongShape], "{part}");
+        assert_eq!(check(&schema, &json!({ "a": "a" })), SdkMayThrow, "{part}");
+        // An extra field is not a wrong shape, but a missing field is.
+        assert_eq!(check(&schema, &json!({ "a": "a", "b": 1 })), SdkMayThrow, "{part}");
+        assert_eq!(check(&schema, &json!({})), WrongShape, "{part}");
     }
     assert!(listener.accept().is_err(), "the validator fetched a schema");
 }
 
 #[test]
 fn a_flaw_that_the_shape_check_reads_disables_it() {
-    // Each level refers to the next one 30 times, so the schema explodes when its references are replaced.
+    // Each level refers to the next one 30 times, so the schema explodes when the guard inlines its references.
     let next = |level: usize| json!({ "$ref": format!("#/levels/{}", level + 1) });
     let levels: Value = (0..8).map(|level| json!({ "allOf": vec![next(level); 30] })).collect();
     let too_many_members: Map<_, _> = (0..10_000).map(|number| (number.to_string(), json!({}))).collect();
@@ -205,6 +222,7 @@ fn nested_lists(depth: usize) -> Value {
 
 #[test]
 fn an_sdk_may_throw_on_a_validation_that_would_never_end() {
+    // Each level of the content is checked four times as often as the level above it.
     let list = json!({ "items": { "$ref": "#" } });
     assert_eq!(check(&json!({ "allOf": [list, list, list, list] }), &nested_lists(20)), SdkMayThrow);
 }

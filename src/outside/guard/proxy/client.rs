@@ -6,6 +6,8 @@
 //!
 //! The guard can also ask the user a *question* through the client: "Did the earlier email go out?". Depending on the
 //! client's MCP version, the answer arrives either as a JSON-RPC response, or attached to a repeat of the tool call.
+//!
+//! A call is *held back* while the guard waits for such an answer, or for the server's list of tools.
 
 use std::rc::Rc;
 
@@ -62,6 +64,7 @@ impl Proxy<'_> {
         if message.is_response() && self.is_guard_request_id(message.id()) {
             self.on_question_response(&message);
         } else if message.called_tool_name().is_some() {
+            // This leads to `on_tool_call`.
             self.handle_call_once_tools_are_listed(message, arrived_at);
         } else if self.may_hide_guarded_call(&message) {
             self.refuse_hidden_call(&message);
@@ -115,8 +118,8 @@ impl Proxy<'_> {
         // If the user's answer to a question is attached, record it first. If that fails, the client gets an error.
         let Some(request) = self.apply_attached_choice(request) else { return };
 
-        // Two things are limited: the messages that await the server's response, and the client's requests
-        // that await the guard's reply (`pending_count`).
+        // The limit applies both to `open_sends`, which await the server's response, and to the pending requests, which
+        // await the guard's reply.
         if self.open_sends.len() >= OPEN_CALLS_MAX {
             self.abandon_overdue_sends();
         }
@@ -134,7 +137,6 @@ impl Proxy<'_> {
         let id = &params["requestId"];
         self.relayed_requests.remove(id);
         self.cancel_task_request(id);
-        // A call may be held back for the list of tools, or for the user's answer to a question.
         if self.tool_discovery.drop_held_request(id) || self.questions.drop_held_request(id) {
             return CancelledId::UnknownToServer;
         }

@@ -112,11 +112,12 @@ impl Proxy<'_> {
     /// Holds the request until the user has decided about `send_in_doubt`.
     ///
     /// Parallel requests should cause only one question. So the request joins an open question if that question is
-    /// recent (4 s old at most) and another request still waits for it. Otherwise the guard asks
-    /// again, because the client may have dropped the old question without saying so.
+    /// recent and another request still waits for it. Otherwise the guard asks again, because the client may have
+    /// dropped the old question without saying so.
     fn hold_for_question(&mut self, send_in_doubt: SendId, params: &Value, held: HeldRequest) {
         let open_id = self.questions.open_question_id(send_in_doubt);
         if let Some(question) = open_id.as_ref().and_then(|id| self.questions.open.get_mut(id)) {
+            // The limit is 4 s, or half of the client's timeout if that is less.
             let is_recent = now() < question.asked_at + self.settings.wait_max_micros();
             if is_recent && !question.held_requests.is_empty() {
                 question.held_requests.push(held);
@@ -145,6 +146,7 @@ impl Proxy<'_> {
         let open: Vec<_> =
             self.questions.open.iter().map(|(id, question)| (id.clone(), question.send_in_doubt)).collect();
         for (id, send_in_doubt) in open {
+            // Even if the status goes unused, reading it retries any journal updates that have failed.
             let status = self.coordinator.question_status(&mut self.journal, send_in_doubt, now());
             if !self.is_client_open || !self.is_server_output_open {
                 continue;

@@ -18,8 +18,8 @@ use super::{Client, DirectoryId, GuardProcessId, Record, Resolution, SendOutcome
 pub(in crate::guard) enum RecordChange {
     /// The server has responded, or no response will come.
     SendEnded { send_number: MessageNumber, outcome: SendOutcome },
-    /// A reply that describes `state` reached the client. It is late if it came after the client's presumed timeout.
-    ReplyDelivered { request_number: MessageNumber, state: State, is_late: bool, at: Timestamp },
+    /// A reply reached the client. It is late if it came after the client's presumed timeout.
+    ReplyDelivered { request_number: MessageNumber, reported_state: State, is_late: bool, at: Timestamp },
 
     /// A request has reached the client's presumed timeout. Some clients give up without telling the guard.
     ClientDeadlinePassed,
@@ -58,7 +58,7 @@ pub(in crate::guard) enum RecordChange {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum MessageNumber {
     Exactly(u32),
-    /// For an event of a background job, of which the guard knows only the job's id.
+    /// Whichever is the latest. An event of a background task uses this, because it carries only the task's ID.
     Latest,
 }
 
@@ -82,12 +82,13 @@ impl Record {
                 }
                 self.record_outcome(outcome);
             }
-            RecordChange::ReplyDelivered { request_number, state, is_late, at } => {
-                // A reply that only says "task started" delivers no result.
-                if !self.is_latest_request(request_number) || self.state == State::BackgroundTask {
+            RecordChange::ReplyDelivered { request_number, reported_state, is_late, at } => {
+                // While the call runs as a background task, it has no result that a reply could deliver.
+                let is_result_still_due = self.state == State::BackgroundTask;
+                if !self.is_latest_request(request_number) || is_result_still_due {
                     return false;
                 }
-                self.note_reply_delivered(state, is_late, at);
+                self.note_reply_delivered(reported_state, is_late, at);
             }
 
             RecordChange::ClientDeadlinePassed => self.client_may_have_given_up = true,
@@ -107,7 +108,7 @@ impl Record {
                     return false;
                 }
                 self.state = State::Stopped;
-                // No warning so far has said that the call was stopped, so the next repeat needs a new one.
+                // Warn the next repeat again, because no warning so far has said that the call was stopped.
                 self.forget_repeat_warnings();
             }
             RecordChange::ResolvedByPerson(resolution) => self.resolve(resolution),
@@ -122,6 +123,7 @@ impl Record {
                 self.warning_period_ends_at = None;
             }
 
+            // News about a task is out of date once that task has ended.
             RecordChange::BackgroundTaskPolled { .. }
             | RecordChange::BackgroundTaskCancelled
             | RecordChange::ServerForgotTask
@@ -138,12 +140,11 @@ impl Record {
         true
     }
 
-    /// Each client has its own guard. Suppose that guard A has sent an email, and an identical request to guard B waits
-    /// for the same result.
+    /// Whether the client of another guard may still want the result. If so, Stop must not end the call.
     const fn may_other_client_be_waiting(&self, this_guard: GuardProcessId) -> bool {
-        // Seen from A: B's request is still open.
+        // Another guard has received an identical request, which is still waiting for this call.
         let other_requester_waits = self.latest_request_process != this_guard && self.has_open_request();
-        // Seen from B: no client has given up so far, so A's client is presumably still waiting.
+        // Another guard has sent this call, and nothing suggests that its client has given up.
         let other_sender_waits = self.sending_process != this_guard && !self.client_may_have_given_up;
         other_requester_waits || other_sender_waits
     }

@@ -30,7 +30,7 @@ impl Record {
         }
 
         match self.state {
-            // A result is still due. In `BackgroundTask`, the server has so far returned only the ID of a job.
+            // A result is still due. For a background task, the server has so far returned only the ID of that task.
             State::Running | State::BackgroundTask => true,
             // A background task can end in two steps. Its status says "failed", and then its result says "timed out".
             // The second step must still change the state from `Failed` to `Unknown`.
@@ -49,8 +49,8 @@ impl Record {
             self.set_task_lifetime(*lifetime_micros);
         }
 
-        // A repeat is normally sent once the record shows that its client was warned. After "Still running", the model
-        // polls by repeating its request, so the warnings are kept to let each poll through.
+        // The record lists the clients that were already warned, and whose repeats may therefore be sent. Keep that
+        // list after "Still running", because the model then polls by repeating its request.
         let is_polling = self.state == State::RepliedStillRunning;
         if !is_polling {
             // Earlier warnings did not describe this outcome, so the next repeat needs a new one.

@@ -63,8 +63,8 @@ impl Record {
             State::Failed | State::ErrorWithoutCause | State::ReadsLikeTimeout => false,
             // The user has pressed Stop. A warning is normally enough, but options such as `--strict` demand a person.
             State::Stopped => self.needs_person_instead_of_warning(),
-            // The server's final response is "sent", a malformed success, or "Still running". Only `--strict` then
-            // blocks other calls to the tool, until the client has seen that response.
+            // The server has responded, and will send nothing more. Only `--strict` then blocks other calls to the
+            // tool, until the client has seen that response.
             State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
                 self.is_strict && !self.has_client_seen_result()
             }

@@ -3,13 +3,15 @@
 //! Suppose that call 7 sends an email, and a person stops it. The next request may be a retry: either a *repeat*, with
 //! the same arguments, or a rewording. So the guard answers it with a warning: "Call 7 may have taken effect". Call 7's
 //! record keeps that [`Warning`], so that the client gets through if it tries again.
+//!
+//! A record can also *inherit* warnings from an identical earlier call, if the model is polling a slow tool.
 
 use serde::{Deserialize, Serialize};
 
 use super::{Client, DirectoryId, GuardProcessId, Record, Timestamp};
 
-/// A record keeps warnings per guard process, and some clients start a process for each call. Dropping the oldest
-/// warning at worst warns a client twice.
+/// The list needs a limit, because some clients start a new guard process for each request. Dropping the oldest warning
+/// at worst warns a client twice.
 const WARNINGS_MAX: usize = 16;
 
 /// Who was warned, and when. The journal stores this as JSON.
@@ -35,9 +37,9 @@ impl Record {
             // a warning. The model rightly dismisses that warning, but has not agreed to email Ada twice.
             warnings.any(|warning| warning.is_repeat)
         } else {
-            // For other arguments, any warning about this call counts. A warning that is older than the call comes from
-            // `inherit_repeat_warnings`, and has told the client only about an earlier call.
-            warnings.any(|warning| warning.at >= self.started_at)
+            // For a rewording, any warning counts, except an inherited one, which described a different call.
+            let is_inherited = |warning: Warning| warning.at < self.started_at;
+            warnings.any(|warning| !is_inherited(warning))
         }
     }
 
@@ -71,47 +73,37 @@ impl Record {
             repeat_warnings.map(|warning| Warning { has_other_environment: false, ..warning }).collect();
     }
 
-    /// Used when the call's state changes, as when a person stops it. No warning has told the client about that yet, so
-    /// its next repeat needs a new one.
+    /// Makes the next repeat need a new warning. This is for a change of state that no warning has described yet, as
+    /// when a person stops the call.
     pub(super) fn forget_repeat_warnings(&mut self) {
         self.warnings_given.retain(|warning| !warning.is_repeat);
     }
 
     fn warnings_to(&self, client: Client) -> impl Iterator<Item = Warning> {
-        self.warnings_given.iter().copied().filter(move |warning| warning.was_given_to(client, self))
+        self.warnings_given.iter().copied().filter(move |warning| self.was_warning_given_to(warning, client))
     }
-}
 
-impl Warning {
-    /// Whether the client that is now making a request is the one that got this warning.
-    ///
-    /// The guard must guess, because clients have no ID, and may restart their guard between two requests. For example,
-    /// guard process A has handled the call, with the environment variable `DB=staging`:
-    ///
-    /// | The client now uses | A warning was its own if it was given |
-    /// |---|---|
-    /// | Process A | By process A |
-    /// | Another process, with `DB=staging` | In the client's working directory, with `DB=staging` |
-    /// | Another process, with other variables | In the client's working directory |
-    fn was_given_to(&self, client: Client, call: &Record) -> bool {
-        // The call's latest request is the original one, or a later one that has asked for the same result. A client
-        // that still uses that request's guard has not restarted it, so only that guard can have warned the client.
-        if client.process == call.latest_request_process {
-            return self.process == client.process;
+    /// Guesses whether `client` is the one that got `warning`. Clients have no ID. Each runs its own guard process, but
+    /// may restart that guard between two requests.
+    fn was_warning_given_to(&self, warning: &Warning, client: Client) -> bool {
+        // A client that still uses the guard of this call's latest request was warned by that guard, or not at all.
+        let has_kept_its_guard = client.process == self.latest_request_process;
+        if has_kept_its_guard {
+            return warning.process == client.process;
         }
 
-        // If the client works in `/shop`, a warning in `/blog` was someone else's.
-        if self.directory.is_some_and(|directory| directory != client.directory) {
+        // The client may have restarted its guard. But if it works in `/shop`, a warning in `/blog` was someone else's.
+        if warning.directory.is_some_and(|directory| directory != client.directory) {
             return false;
         }
 
-        // Between two requests with `DB=staging`, a warning with `DB=production` was someone else's.
-        if call.has_environment(&client.environment) {
-            return !self.has_other_environment;
+        // If both the call and the client have `DB=staging`, a warning with `DB=production` was someone else's.
+        if self.has_environment(&client.environment) {
+            return !warning.has_other_environment;
         }
 
-        // Some clients change a variable at each start: they call with `SESSION=x`, are warned with `y`, and try again
-        // with `z`. They can get through only if a warning from any environment counts.
+        // The client's variables differ from the call's, so any warning in its directory counts. Otherwise a client
+        // that gets a new `SESSION` variable at each start would never get through.
         true
     }
 }

@@ -8,6 +8,9 @@
 //! 2. Call 7's record gets its new state, and its response is stored for a retry.
 //! 3. Call 7 may have fixed the cause of a failed "write file". A failure starts a *warning period*, in which a repeat
 //!    of the failed call gets a warning instead of being sent. That period now ends.
+//!
+//! A server can also run a call as a background *task*, whose result the client fetches later by the task's ID. Such a
+//! call also ends if the server forgets the task.
 
 use super::{JournalTable, JournalUpdate, RecordSelector, Result};
 use crate::guard::record::{Client, Record, RecordChange, Resolution};
@@ -15,8 +18,8 @@ use crate::guard::record::{Client, Record, RecordChange, Resolution};
 pub(super) fn apply(journal: &mut (impl JournalTable + ?Sized), update: &JournalUpdate) -> Result<()> {
     let records = records_to_update(journal, &update.selector)?;
 
-    // The end of any call outdates the other results, even if it is a rejection, or its own record has expired or
-    // ignores the update. That errs on the safe side: a wrong replay would silently lose a write.
+    // Whenever a call ends, mark the results of the other calls as outdated. To be safe, do so even if the call was
+    // rejected, or has no record to update. A wrong replay would silently lose a write.
     let ends_call = matches!(update.change, RecordChange::SendEnded { .. } | RecordChange::ServerForgotTask);
     if ends_call {
         // Such an update is about a single call, so there is at most one record.
@@ -33,7 +36,7 @@ fn apply_to_record(
     update: &JournalUpdate,
 ) -> Result<()> {
     let had_confirmed_effect = record.state.has_confirmed_effect();
-    // A record rejects a change that is out of date, such as an error after a success, or that does not concern it.
+    // A record ignores a change that no longer applies, such as an error after a success.
     let is_change_accepted = record.apply(&update.change);
     if !is_change_accepted {
         return Ok(());
@@ -59,14 +62,15 @@ fn apply_to_record(
     }
 }
 
-/// Normally these are all the selected records. The exception is a *background task*, an MCP job whose result the
-/// client fetches later. Its ID may match several calls, because each guard's server may number its tasks from 1.
+/// Returns all the selected records, but at most one for a task. A task's ID may match several calls, because guards
+/// share the journal, and each guard's server may number its tasks from 1.
 fn records_to_update(journal: &(impl JournalTable + ?Sized), selector: &RecordSelector) -> Result<Vec<Record>> {
     let selected = journal.select(selector)?;
     let RecordSelector::BackgroundTask { client, .. } = selector else { return Ok(selected) };
 
     let Some(mut record) = guess_task_call(journal, selected, client) else { return Ok(Vec::new()) };
-    // If task "1" was started in `/a`, the result that a client in `/b` fetches may belong to another task "1".
+    // Never replay the result if the guess is doubtful. For example, task "1" was started in the directory `/a`, but a
+    // client in `/b` fetches it, and may mean another task "1".
     if !record.matches_directory_and_environment(client) {
         record.forbid_replay();
     }

@@ -11,7 +11,8 @@ use crate::guard::record::{REPLAY_PERIOD, Record, RecordedDirectory, RecordedEnv
 use crate::guard::store::Result;
 
 impl<Message> Admission<'_, Message> {
-    /// Records the request, and returns the step that sends it.
+    /// Records the request, and returns the step that sends it. `predecessors` names the identical earlier calls, if
+    /// any, from which the request inherits a key or warnings.
     pub(super) fn record_new_write(
         &mut self,
         predecessors: Predecessors,
@@ -32,7 +33,7 @@ impl<Message> Admission<'_, Message> {
 
         match continued_call {
             None => self.insert_record(&mut record)?,
-            // An identical call has had no effect, so the request normally takes over its key and record.
+            // `continued` is an earlier identical call that had no effect. Its key and record are normally reused.
             Some(continued) => self.continue_call(&continued.record, &mut record)?,
         }
 
@@ -47,6 +48,7 @@ impl<Message> Admission<'_, Message> {
         Ok(())
     }
 
+    /// Notes that the client now waits for this guard, and that this guard waits for the server.
     fn begin_write(&mut self, record: &mut Record) -> Result<()> {
         record.begin_request(self.settings.client.process, self.request.client_deadline);
         record.begin_send(self.settings.client.process);
@@ -84,8 +86,8 @@ impl<Message> Admission<'_, Message> {
     fn continue_call(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
         choose_key(record, continued, &self.request.incoming);
 
-        // If a person had to check the call, its client may have timed out, so the model may reword its retry. Until
-        // the client has seen the result, this flag makes even other arguments count as a possible retry.
+        // Suspect even requests with other arguments, until the client has seen the result. A call that a person had to
+        // check may have timed out, and the model may reword its retry.
         if continued.state == State::NotApplied {
             record.client_may_have_given_up = true;
         }

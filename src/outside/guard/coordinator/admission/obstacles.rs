@@ -6,6 +6,9 @@
 //!
 //! In both replies, call 7 is the [`BlockingCall`]. The reply normally quotes its arguments and response, so that the
 //! model can see what has already happened.
+//!
+//! Several guards share one journal of calls. So a blocking call with another working directory or other environment
+//! variables may be another client's, and less of it is quoted.
 
 use super::{Admission, AdmissionStep, find_call};
 use crate::guard::coordinator::{BlockingCall, ClientLearns, ReplyContent};
@@ -19,6 +22,7 @@ const QUOTED_CALLS_MAX: usize = 3;
 impl<Message> Admission<'_, Message> {
     /// Refuses the repeat of a call whose outcome is unknown, until a person has said whether that call took effect.
     pub(super) fn refuse(&self, earlier: &EarlierCall) -> Result<AdmissionStep> {
+        // The guard refuses only a repeat from the earlier call's own working directory.
         let reason = WithholdReason {
             earlier_call: earlier.record.id,
             relation: RelationToEarlierCall::RepeatInSameDirectory,
@@ -38,7 +42,9 @@ impl<Message> Admission<'_, Message> {
         let mut blocking_calls = Vec::new();
         for &reason in reasons.iter().rev() {
             let earlier = find_call(earlier_calls, reason.earlier_call)?;
-            let mut blocking = self.blocking_call(self.reason_to_tell_client(reason), earlier);
+            let withheld_until = self.condition_to_announce(reason.withheld_until);
+            let mut blocking = self.blocking_call(WithholdReason { withheld_until, ..reason }, earlier);
+
             // A call from another working directory may belong to another project, so it is never quoted.
             let may_quote = reason.relation != RelationToEarlierCall::RepeatInOtherDirectory;
             if may_quote && blocking_calls.len() < QUOTED_CALLS_MAX {
@@ -48,21 +54,24 @@ impl<Message> Admission<'_, Message> {
             blocking_calls.push(blocking);
         }
 
-        // `blocking_calls` is for the text of the reply. The unchanged `reasons` are for the journal.
+        // Once the reply is written, `ClientLearns` tells the journal which calls the client was warned about.
         Ok(AdmissionStep::Reply(ReplyContent::WithheldWithWarning(blocking_calls), ClientLearns::Warning(reasons)))
     }
 
-    /// A decision never demands more than one warning, so the reply can normally say that the next try will be sent.
-    /// But a client that has timed out may not read this warning, so it will not count, and a second one will follow.
-    fn reason_to_tell_client(&self, reason: WithholdReason) -> WithholdReason {
+    /// Chooses what the warning says about the next try. This affects only its text.
+    ///
+    /// The text normally says "Ask again, and it will be sent". But a warning does not count if its client has already
+    /// timed out, so the text then says "You will get this warning once more".
+    fn condition_to_announce(&self, withheld_until: WithheldUntil) -> WithheldUntil {
         let has_client_timed_out = self.now >= self.request.client_deadline;
-        if has_client_timed_out && reason.withheld_until == WithheldUntil::ClientWarnedOnce {
-            WithholdReason { withheld_until: WithheldUntil::ClientWarnedTwice, ..reason }
+        if has_client_timed_out && withheld_until == WithheldUntil::ClientWarnedOnce {
+            WithheldUntil::ClientWarnedTwice
         } else {
-            reason
+            withheld_until
         }
     }
 
+    /// Describes the earlier call, without quoting anything yet.
     fn blocking_call(&self, reason: WithholdReason, earlier: &EarlierCall) -> BlockingCall {
         let is_from_other_environment = !earlier.record.has_environment(&self.settings.client.environment);
         BlockingCall { reason, earlier: earlier.clone(), is_from_other_environment, payload: CallPayload::default() }
@@ -78,7 +87,7 @@ impl<Message> Admission<'_, Message> {
         Ok(payload)
     }
 
-    /// The guard normally answers an identical retry with the call's stored result, such as "email sent". But a client
+    /// Records that a warning has quoted the call's result, so that this result no longer answers a retry. A client
     /// that reads "email sent" in a warning, and still asks again, wants a second email.
     fn stop_replaying_quoted_result(&mut self, blocking: &BlockingCall) -> Result<()> {
         let record = &blocking.earlier.record;

@@ -41,7 +41,9 @@ const RETRY_WAS_SENT: &str = "a possible retry";
 
 /// The guards have the defect, but are judged as if they had none.
 fn world_with_defect(setup: Setup, planted_defect: Option<Defect>) -> World {
-    World::new(setup, Setup { planted_defect, ..setup })
+    let judged_as = setup;
+    let run_as = Setup { planted_defect, ..setup };
+    World::new(judged_as, run_as)
 }
 
 #[test]
@@ -63,9 +65,10 @@ fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
 const POSSIBLE_TIMEOUT: [Event; 2] =
     [LIGHT_ON, Event::Respond { open_send: 0, response: ResponseKind::ReadsLikeTimeout }];
 
-/// Applies the events in `start`, and searches everything that can follow. The search must pass without the defect.
-/// With the defect, it must fail with a message that starts with `problem` or with [`RETRY_WAS_SENT`]. One defect can
-/// cause both violations, and the search reports whichever it reaches first.
+/// Asserts that the search from the events in `start` passes without the defect, and fails with it.
+///
+/// The failure message must start with `problem` or with [`RETRY_WAS_SENT`]. One defect can cause both violations, and
+/// the search reports whichever it reaches first.
 fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     let explore_with = |planted_defect| {
         let mut world = world_with_defect(setup, planted_defect);
@@ -86,7 +89,8 @@ fn the_exploration_finds_a_guard_that_accepts_a_warning_to_other_arguments() {
     assert_found(Defect::AcceptsWarningToOtherArguments, setup, &POSSIBLE_TIMEOUT, "an operation was repeated");
 }
 
-/// Two guards record their warnings in one journal. Each must recognise which of them went to its own client.
+/// Client 0 talks to guard 0, and client 1 to guard 1. The clients have different environment variables. Both guards
+/// record their warnings in one journal, so each must recognise which warnings went to its own client.
 #[test]
 fn the_exploration_finds_a_guard_that_accepts_a_warning_in_another_environment() {
     let setup = Setup { guard_count: 2, has_two_environments: true, ..DEFAULT };
@@ -94,8 +98,8 @@ fn the_exploration_finds_a_guard_that_accepts_a_warning_in_another_environment()
         LIGHT_ON,
         // A person presses the client's Stop button. The write may have taken effect, so a retry needs a warning.
         Event::PersonStops { request: 0 },
-        // Guard 0 recognises its own warnings by its process ID. A restart changes that ID, so the guard must compare
-        // environment variables instead. The defect is in that comparison.
+        // Restart guard 0, so that it must recognise its warnings by environment variables, and no longer by its
+        // process ID. The defect is in the comparison of those variables.
         Event::Crash { guard: 0 },
     ];
     // The search must find the rest. Client 1 asks for "light on", which looks like a retry, and gets a warning. Client
@@ -107,15 +111,16 @@ fn the_exploration_finds_a_guard_that_accepts_a_warning_in_another_environment()
 #[test]
 fn the_exploration_finds_a_guard_that_accepts_a_late_warning() {
     let start = [
-        // Request 0 keeps running.
+        // Request 0 is sent, and gets no response yet.
         LIGHT_ON,
-        // Request 1 may undo it. Without this step, a retry would get the result of request 0, and no warning.
+        // Request 1 succeeds, and may have undone request 0. So a retry of request 0 will need a warning.
         LIGHT_OFF,
         Event::Respond { open_send: 1, response: ResponseKind::Success },
-        // Request 2 is that retry. Its warning waits for the end of request 0, in order to say how that went.
+        // Request 2 is that retry. The guard delays the warning until the server has responded to request 0.
         LIGHT_ON,
+        // The client cancels request 0, so it will not get that result. The server is not told, and keeps working.
         Event::CancelOnTimeout { request: 0 },
-        // The client also gives up on request 2, but does not tell the guard.
+        // Request 2, the only one that still waits, times out without a cancellation. Its warning will now be late.
         Event::SilentTimeout,
     ];
     // The search must find the rest. The server responds to request 0, and request 2 gets a warning that nobody reads.

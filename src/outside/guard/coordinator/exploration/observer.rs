@@ -58,7 +58,7 @@ pub(super) struct Request {
     pub(super) status: RequestStatus,
     /// What the client knew when it made this request.
     known_when_made: ClientKnowledge,
-    /// A copy of [`Observer::outdated_writes`] from the time at which the client made this request.
+    /// The writes whose results were already too stale to reuse when the client made this request.
     writes_already_outdated: WriteSet,
     /// Whether the server has run the tool for this request, and not only looked up its key.
     has_executed: bool,
@@ -75,13 +75,15 @@ pub(super) struct Write {
     /// Whether the write took effect, according to a person who has checked.
     pub(super) resolution: Option<Resolution>,
     arguments_index: usize,
+    /// The working directory of the guard that sent the write, 0 or 1.
     directory: usize,
+    /// That guard's set of environment variables, 0 or 1.
     environment: usize,
     key: Option<String>,
-    /// The request that ran the tool, plus any later ones that the server has recognised by their key.
+    /// Counts the request that ran the tool, and any later ones that the server has recognised by their key.
     requests_received: u8,
     is_rejected: bool,
-    /// The failed writes that become [`Observer::possibly_fixed_failures`] if this write succeeds.
+    /// The earlier failures whose cause this write may fix, as "create folder" may fix a failed "write file".
     failures_it_may_fix: WriteSet,
 }
 
@@ -154,14 +156,22 @@ impl Observer {
         self.writes[write].environment == self.environment(guard)
     }
 
+    fn is_in_same_directory(&self, write: usize, request: &Request) -> bool {
+        self.is_same_directory(write, request.guard)
+    }
+
+    fn is_in_same_environment(&self, write: usize, request: &Request) -> bool {
+        self.is_same_environment(write, request.guard)
+    }
+
     fn has_arguments(&self, write: usize, arguments_index: usize) -> bool {
         self.writes[write].arguments_index == arguments_index
     }
 
     fn is_identical(&self, write: usize, request: &Request) -> bool {
         self.has_arguments(write, request.arguments_index)
-            && self.is_same_directory(write, request.guard)
-            && self.is_same_environment(write, request.guard)
+            && self.is_in_same_directory(write, request)
+            && self.is_in_same_environment(write, request)
     }
 
     fn all_writes(&self) -> WriteSet {

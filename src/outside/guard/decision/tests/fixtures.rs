@@ -67,10 +67,18 @@ pub(super) fn unseen_and_possibly_undone(state: State) -> EarlierCall {
 /// A call whose client has read only "Error executing tool". Like "disk full", that reply starts a warning period.
 /// Unlike "disk full", it may hide a timeout, so the client still does not know what happened. That is why
 /// `client_saw_result_at` stays unset.
-pub(super) fn delivered_error_without_cause(warning_period_end: Timestamp) -> EarlierCall {
+fn delivered_error_without_cause(warning_period_end: Timestamp) -> EarlierCall {
     with_record_change(call_whose_client_lacks_outcome(State::ErrorWithoutCause), |record| {
         record.warning_period_ends_at = Some(warning_period_end);
     })
+}
+
+pub(super) fn error_without_cause_in_warning_period() -> EarlierCall {
+    delivered_error_without_cause(NOW + 1)
+}
+
+pub(super) fn error_without_cause_past_warning_period() -> EarlierCall {
+    delivered_error_without_cause(NOW)
 }
 
 /// A call whose client knows what happened, because it has read a clear result.

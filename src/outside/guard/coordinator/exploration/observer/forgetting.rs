@@ -14,7 +14,7 @@ impl Observer {
             // The exception is the failures. If a waiting request is sent, `run_tool` looks up which of them it may
             // fix, as "create folder" may fix a failed "write file".
             request.knowledge_gained = ClientKnowledge {
-                errors_and_late_successes: request.knowledge_gained.errors_and_late_successes,
+                apparent_failures: request.knowledge_gained.apparent_failures,
                 ..ClientKnowledge::default()
             };
 

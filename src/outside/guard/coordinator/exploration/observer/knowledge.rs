@@ -6,7 +6,7 @@
 //! | The client then | Write 0 is added to |
 //! |---|---|
 //! | reads "sent" | `successes` |
-//! | reads "no such contact" | `errors_and_late_successes` |
+//! | reads "no such contact" | `apparent_failures` |
 //! | reads the error "timed out" | `ever_in_doubt` |
 //! | asks for "Hi", and gets the warning "Not sent, because write 0 may have taken effect" | `warned_about` |
 //! | asks for "Hello" again, and gets that warning | `warned_about` and `warned_with_same_arguments` |
@@ -20,7 +20,7 @@ pub(super) struct ClientKnowledge {
     pub(super) successes: WriteSet,
     /// The writes that have returned an ordinary error, or a success after the client's timeout. Both may look like
     /// failures to the model, which may have seen only that timeout.
-    pub(super) errors_and_late_successes: WriteSet,
+    pub(super) apparent_failures: WriteSet,
     /// The writes for which the client was ever left without an outcome, as by a timeout. A write stays in this set
     /// even if a later reply adds it to another.
     pub(super) ever_in_doubt: WriteSet,
@@ -55,7 +55,7 @@ impl Observer {
                     ResponseKind::Success => learned.successes = identical,
                     // "No such contact" describes only this write. `--strict` accepts no error as a clear outcome.
                     ResponseKind::OrdinaryError if !self.setup.safety.is_strict => {
-                        learned.errors_and_late_successes = WriteSet::only(write);
+                        learned.apparent_failures = WriteSet::only(write);
                     }
                     // Any other response, such as "timed out", leaves the write in doubt.
                     _ => learned.ever_in_doubt = WriteSet::only(write),

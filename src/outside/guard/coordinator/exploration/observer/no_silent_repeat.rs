@@ -9,6 +9,11 @@
 //! | "Disk full" | After a warning, as the email may have gone out | Yes |
 //! | A timeout, and then a late "sent" | After a warning, as the model may have seen only the timeout | Yes |
 //! | Only a timeout | Normally not. It must get the first write's result. | After a warning |
+//!
+//! "Disk full" and a late "sent" are *apparent failures*. A timeout or a crash leaves the client *in doubt*.
+//!
+//! There may be a second client, with another working *directory* (another project) or other *environment* variables
+//! (another database). Its "Hello" can look like a retry too.
 
 use super::{Observer, PromiseResult, Request, RequestStatus, WriteSet};
 
@@ -18,8 +23,9 @@ impl Observer {
         let request = &self.requests[request_index];
         let at_risk: WriteSet = self.all_writes().filter(|write| self.is_at_risk_of_duplicate(write, request));
 
+        // First, check the writes that the request repeats exactly.
         let repeated = at_risk.filter(|write| {
-            self.has_arguments(write, request.arguments_index) && self.is_same_directory(write, request.guard)
+            self.has_arguments(write, request.arguments_index) && self.is_in_same_directory(write, request)
         });
         if repeated.any(|write| self.is_still_running(write)) {
             return Err("an operation was repeated while it was still running");
@@ -28,6 +34,8 @@ impl Observer {
             return Err("an operation was repeated although the client did not know its outcome");
         }
 
+        // Then check the writes that have left the client in doubt. The request may retry such a write with either
+        // "Hello" or "Hi", so a second "Hello" may have to pass both checks.
         let possibly_retried = at_risk.filter(|write| self.is_possible_retry(write, request));
         if !possibly_retried.all(|write| self.may_send_possible_retry(write, request)) {
             return Err("a possible retry was sent without a warning");
@@ -35,7 +43,8 @@ impl Observer {
         Ok(())
     }
 
-    /// Whether doing the write again could give this client an unwanted duplicate. The arguments are not compared yet.
+    /// Whether a second run of this write would be an unwanted duplicate, given what the client knew when it made the
+    /// request.
     fn is_at_risk_of_duplicate(&self, write: usize, request: &Request) -> bool {
         let known = request.known_when_made;
         if !self.writes[write].may_have_effect() {
@@ -46,14 +55,14 @@ impl Observer {
         if known.successes.contains(write) {
             return false;
         }
-        self.is_same_environment(write, request.guard) || self.may_be_retry_after_restart(write, request)
+        self.is_in_same_environment(write, request) || self.may_be_retry_after_restart(write, request)
     }
 
     /// A write with other environment variables is normally another client's. But a client may time out, restart with
     /// new variables, and retry. That is possible only if the write went wrong, and nobody still waits for it.
     fn may_be_retry_after_restart(&self, write: usize, request: &Request) -> bool {
         let known = request.known_when_made;
-        let went_wrong = known.ever_in_doubt.contains(write) || known.errors_and_late_successes.contains(write);
+        let went_wrong = known.ever_in_doubt.contains(write) || known.apparent_failures.contains(write);
         let is_awaited =
             self.requests.iter().any(|other| other.status == RequestStatus::Waiting && self.is_identical(write, other));
         went_wrong && !is_awaited
@@ -74,19 +83,19 @@ impl Observer {
         let known = request.known_when_made;
         // Only a warning in reply to "Hello" counts, and not one in reply to another email.
         let was_warned = known.warned_with_same_arguments.contains(write);
-        if known.errors_and_late_successes.contains(write) {
+        if known.apparent_failures.contains(write) {
             // No warning is needed if a later write may have fixed the cause, as "empty trash" does for "disk full".
             return was_warned || self.possibly_fixed_failures.contains(write);
         }
 
-        // The client has no result, so a warning alone is not enough. If a crash has left the outcome unknown, for
-        // example, the guard must ask a person.
+        // The client has no result, and should get the first write's. A warning is enough only if that result is of no
+        // use.
         was_warned && self.is_result_of_no_use(write, request)
     }
 
-    /// Whether the guard is excused from answering the repeat with the earlier write's result.
+    /// Whether the write's result would not tell this client that its request has been carried out.
     fn is_result_of_no_use(&self, write: usize, request: &Request) -> bool {
-        let may_be_for_other_database = !self.is_same_environment(write, request.guard);
+        let may_be_for_other_database = !self.is_in_same_environment(write, request);
         // Another call may have undone the write, or a warning has already quoted its result.
         let is_outdated = self.outdated_writes.contains(write);
         // A person has pressed Stop, or the response mentions a timeout without being marked as an error.
@@ -95,13 +104,13 @@ impl Observer {
         may_be_for_other_database || is_outdated || may_never_be_clear
     }
 
+    /// Whether the write has ever left the client in doubt, and the request resembles that write.
     fn is_possible_retry(&self, write: usize, request: &Request) -> bool {
-        // A prompt "disk full" puts a write at risk of a duplicate, but does not leave its client in doubt.
         if !request.known_when_made.ever_in_doubt.contains(write) {
             return false;
         }
         // In the write's working directory, both "Hello" and "Hi" are suspected. In another directory, only "Hello" is.
-        self.is_same_directory(write, request.guard) || self.has_arguments(write, request.arguments_index)
+        self.is_in_same_directory(write, request) || self.has_arguments(write, request.arguments_index)
     }
 
     fn may_send_possible_retry(&self, write: usize, request: &Request) -> bool {
@@ -109,11 +118,11 @@ impl Observer {
         if self.is_blocked_by_strict_mode(write) {
             return false;
         }
-        // A result has ended the doubt, so "Hi" needs no warning. A second "Hello" has been checked as a repeat.
-        if known.errors_and_late_successes.contains(write) {
+        // The client has since read "disk full" or a late "sent", which has ended its doubt.
+        if known.apparent_failures.contains(write) {
             return true;
         }
-        if self.is_same_directory(write, request.guard) {
+        if self.is_in_same_directory(write, request) {
             // Any warning about the write will do, even one that answered a reworded request.
             known.warned_about.contains(write)
         } else {

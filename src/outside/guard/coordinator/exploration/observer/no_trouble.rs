@@ -49,8 +49,9 @@ impl Observer {
             return false;
         }
 
-        // The last excuse is an earlier write that the client has seen fail.
-        let failures = self.knowledge(guard).errors_and_late_successes;
+        // The last excuse is an earlier write that the client has seen fail. A success that came after the timeout also
+        // looks like a failure.
+        let failures = self.client_knowledge(guard).apparent_failures;
         !failures.any(|write| self.may_warn_about_failure(write, guard, arguments_index))
     }
 

@@ -9,7 +9,7 @@
 //! | After the timeout, but read | The write has succeeded, but the model may not know. | A warning |
 //! | After the timeout, and unread | The outcome is in doubt. | The first write's result |
 
-use super::{ClientKnowledge, Observer, PromiseResult, Request, RequestStatus};
+use super::{ClientKnowledge, Observer, PromiseResult, Request, RequestStatus, WriteSet};
 use crate::guard::coordinator::ReplyContent;
 
 impl Observer {
@@ -22,21 +22,20 @@ impl Observer {
         self.check_no_lost_write(index, answer)?;
         self.check_no_result_from_other_environment(index, answer)?;
 
-        // A warning can quote an earlier result, such as "sent". A client that reads it and still asks again wants a
-        // second email. The guard must stop reusing the result as soon as it quotes it, even if the warning goes
-        // unread.
+        // The guard must stop reusing a result once a warning has quoted it. A client that reads "sent" in a warning,
+        // and still asks again, wants a second email. The guard cannot be sure whether the warning was read.
         self.outdated_writes.extend(self.results_quoted_in_warning(index, answer));
 
-        let conveyed = self.knowledge_from_reply(index, answer)?;
+        let learned_if_read = self.knowledge_from_reply(index, answer)?;
         let request = &mut self.requests[index];
         match request.status {
             RequestStatus::Waiting => {
-                request.knowledge_gained = conveyed;
+                request.knowledge_gained = learned_if_read;
                 request.status = RequestStatus::JustAnswered;
             }
             // By default, the guard does not know the client's real timeout, and may assume that a late result is read.
             RequestStatus::TimedOut if self.setup.assumes_late_replies_are_read => {
-                request.learn_from_late_reply(conveyed);
+                request.learn_from_late_reply(learned_if_read);
             }
             // The reply is unread. After a timeout, the client keeps the doubt that was noted when it timed out.
             RequestStatus::TimedOut | RequestStatus::JustAnswered | RequestStatus::Done => {}
@@ -48,17 +47,22 @@ impl Observer {
 impl Request {
     /// The client reads a reply after its timeout. By then, it may already have reported that timeout to its model.
     fn learn_from_late_reply(&mut self, reply: ClientKnowledge) {
-        // The timeout has left the write in doubt, and that fact stays on record.
+        // The timeout has left the client without an outcome. `ever_in_doubt` keeps that fact even after a reply.
         let mut ever_in_doubt = self.knowledge_gained.ever_in_doubt;
         ever_in_doubt.extend(reply.ever_in_doubt);
 
         // To a model that has seen only the timeout, even a write that returned "sent" looks like a failure.
-        let mut errors_and_late_successes = reply.errors_and_late_successes;
-        errors_and_late_successes.extend(reply.successes);
+        let mut apparent_failures = reply.apparent_failures;
+        apparent_failures.extend(reply.successes);
 
         // A late warning is dropped. If the model missed it, the next retry would be a silent duplicate, so the guard
         // must warn again.
-        self.knowledge_gained =
-            ClientKnowledge { errors_and_late_successes, ever_in_doubt, ..ClientKnowledge::default() };
+        self.knowledge_gained = ClientKnowledge {
+            apparent_failures,
+            ever_in_doubt,
+            successes: WriteSet::NONE,
+            warned_about: WriteSet::NONE,
+            warned_with_same_arguments: WriteSet::NONE,
+        };
     }
 }

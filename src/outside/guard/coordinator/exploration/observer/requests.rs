@@ -14,7 +14,7 @@ impl Observer {
     /// Each client has its own guard, and `guard` is the index of both.
     pub(in super::super) fn make_request(&mut self, guard: usize, arguments_index: usize, made_at: Timestamp) {
         self.mark_replies_read();
-        let known_when_made = self.knowledge(guard);
+        let known_when_made = self.client_knowledge(guard);
         self.requests.push(Request {
             guard,
             arguments_index,
@@ -88,6 +88,6 @@ impl Observer {
         // A reply is noted as soon as the guard sends it, so erase any result. A warning stays noted even if the client
         // drops it, because the guard cannot make a client read it.
         knowledge_gained.successes = WriteSet::NONE;
-        knowledge_gained.errors_and_late_successes = WriteSet::NONE;
+        knowledge_gained.apparent_failures = WriteSet::NONE;
     }
 }

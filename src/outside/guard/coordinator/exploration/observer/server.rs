@@ -4,6 +4,8 @@
 //! For example, the server receives `create(a)` and runs the tool, which is *write* 0. It later responds "created". It
 //! then receives `delete(a)`, which is write 1. Write 0 is now *outdated*: it may have been undone, so the guard must
 //! not answer another `create(a)` with its result.
+//!
+//! A *call* is an entry in the guard's journal, and normally has one write. The guard stores one result for each call.
 
 use super::{Observer, Request, Write};
 use crate::guard::record::CallId;
@@ -33,7 +35,7 @@ impl Observer {
         let environment = self.environment(self.requests[request].guard);
         if let Some(write) = self.write_recognised_by_key(key.as_deref(), environment) {
             self.writes[write].requests_received += 1;
-            // The tool does not run again. But the guard cannot know that, so it must stop reusing other results.
+            // The tool does not run again. But for all that the guard knows, it has run and undone other writes.
             self.mark_other_calls_outdated(self.writes[write].call);
             return Ok(write);
         }
@@ -42,8 +44,8 @@ impl Observer {
         Ok(self.run_tool(request, call, key))
     }
 
-    /// Every simulated request has an idempotency key, but the server honours keys only in the tests of `--trust-keys`.
-    /// Each environment stands for a separate database, with its own keys.
+    /// Finds the earlier write with this idempotency key. The server honours keys only in the tests of `--trust-keys`.
+    /// Each `environment`, a set of environment variables, stands for a separate database with its own keys.
     fn write_recognised_by_key(&self, key: Option<&str>, environment: usize) -> Option<usize> {
         if !self.setup.safety.trust_keys {
             return None;
@@ -61,13 +63,13 @@ impl Observer {
         self.running_writes.insert(new_write);
         self.requests[request].has_executed = true;
 
-        // The new write may undo or replace every earlier one, even an earlier write of the same call.
+        // The new write may undo any earlier write.
         self.outdated_writes = earlier_writes;
 
-        // Suppose that the client has seen "write file" fail, and that this write is "create folder". If it succeeds,
-        // `respond` notes that the failure is possibly fixed, and "write file" may then be repeated without a warning.
-        let failures_it_may_fix =
-            self.knowledge(guard).errors_and_late_successes.filter(|write| self.is_same_directory(write, guard));
+        // This write may fix the cause of a failure that its client has seen, as "create folder" does for "write file".
+        // A late success counts as a failure here, because it looked like a timeout.
+        let failures = self.client_knowledge(guard).apparent_failures;
+        let failures_it_may_fix = failures.filter(|write| self.is_same_directory(write, guard));
 
         self.writes.push(Write {
             call,
@@ -97,18 +99,17 @@ impl Observer {
             ResponseKind::Success => self.possibly_fixed_failures.extend(write.failures_it_may_fix),
             // The guard may warn about this write, but needs no person.
             ResponseKind::ReadsLikeTimeout => self.writes_that_read_like_timeout.insert(index),
-            // Only this response always leaves the outcome unknown. After such trouble, the checker allows the guard
-            // to delay requests, and to ask a person.
+            // The outcome is unknown. From now on, the checker allows the guard to delay requests and to ask a person.
             ResponseKind::AmbiguousError => self.has_had_trouble = true,
             ResponseKind::Rejection | ResponseKind::OrdinaryError => {}
         }
         response.text(index)
     }
 
-    /// Spares all the writes of `call`, and not only the one that the server is handling.
+    /// Marks the writes of all other calls as outdated.
     ///
-    /// A call has a second write if it was sent again after a person had found no effect. The journal keeps one result
-    /// for both, so a late response to the first write must not make the second outdated.
+    /// For example, call 7 has writes 0 and 1, because it was sent again after a person had found no effect. A late
+    /// response to write 0 does not outdate write 1, because the guard stores one result for both.
     fn mark_other_calls_outdated(&mut self, call: CallId) {
         self.outdated_writes.extend(self.all_writes().filter(|write| self.writes[write].call != call));
     }
