@@ -15,7 +15,7 @@ pub(super) enum Contribution {
         at: u64,
         source: Source,
     },
-    /// It has no effect of its own, because an earlier or a later call has it, as under one idempotency key.
+    /// The effect is counted for another call of the same task, as when both calls have one idempotency key.
     SharesEffect,
     Uncertain,
 }
@@ -103,7 +103,7 @@ impl Contribution {
 /// Records that the order may have had an effect, unless there is better evidence.
 fn note_possible_effect(outer_delivery: &mut Delivery) {
     let is_proven_by_other_call = !outer_delivery.effect_times.is_empty();
-    // A successful order is judged later by its own status. If the log shows no writes, the first 201 is one effect.
+    // A successful order is judged later by its own status.
     let has_succeeded = matches!(outer_delivery.status, Some(..400));
     if !is_proven_by_other_call && !has_succeeded {
         outer_delivery.uncertain_effects = 1;

@@ -72,7 +72,7 @@ pub(super) fn outcome_of_span_error(message: &str) -> Option<CallOutcome> {
         return Some(to_outcome(classification));
     }
 
-    // The message has no known cause, so guess whether it came in a response, which `UnexplainedError` implies.
+    // The message has no known cause. `UnexplainedError` means that a response arrived, so guess whether one did.
     let message = message.to_lowercase();
     // "Something went wrong" and `something_broke` probably come from the call's handler. A bare "Error" shows nothing.
     let has_several_words = message.contains([' ', '_']);

@@ -76,6 +76,7 @@ pub(super) fn read(
     text.by_ref().take(unsupported::SEARCHED_BYTES).read_to_end(&mut head).map_err(DecodeError::Io)?;
 
     let mut sink = FileSink::new(file_index, options, *memory);
+    // Walk the head and then the rest. If lines end with a bare carriage return, that is read as a line feed.
     let walk_result = walk(rejoin_with_line_feeds(&head, text), &mut sink);
     let mut contents = sink.contents;
     let problems = walk_result.map_err(|error| ReadError::new(error, &contents, &head, options))?;
@@ -97,6 +98,7 @@ impl ReadError {
             error.message = secrets::mask_text(&error.message);
         }
 
+        // A tool call is *unread* if no reader understands it.
         let mentions_calls = unsupported::mentions_calls(head) || contents.unread_call_count() > 0;
         let has_sign_of_log = mentions_calls || contents.has_log_structure || contents.has_understood_record();
         match error {
@@ -118,8 +120,7 @@ impl ReadError {
 impl FileContents {
     /// Refuses a file that was read to its end, if too little of it was understood.
     fn require_understood(&self, problems: FormatProblems) -> Result<(), ImportError> {
-        // A tool call is *unread* if no reader understands it. If all calls are unread, the import would pass without
-        // having checked any.
+        // If all tool calls are unread, the import would pass without having checked any.
         let unread_calls = self.unread_call_count();
         if unread_calls > 0 && !self.transcripts.has_calls() {
             return Err(ImportError::UnreadToolCalls(unread_calls));

@@ -192,7 +192,7 @@ fn responses_suggest_two_objects(task: &Task) -> bool {
         task.calls.iter().map(Call::client_view).filter(|view| view.outcome == ClientOutcome::Success).collect();
     successes.windows(2).any(|pair| {
         let (earlier, later) = (&pair[0], &pair[1]);
-        // There is one exception. If only null ids have been set, the later call just updated the same object.
+        // A change from `paymentId: null` to `paymentId: 5` does not count, because it only updates the same object.
         earlier.suggests_second_object(later) && !earlier.has_only_null_ids_changed_by(later)
     })
 }
@@ -214,7 +214,8 @@ impl KeyBehavior {
 
 impl Finding {
     pub(super) fn new(kind: FindingKind, task: &Task, file: &Text) -> Self {
-        // The finding cites the weakest reason why its calls are one task. Reasons are ordered from strong to weak.
+        // The finding cites the weakest reason why its calls are one task. Weaker reasons sort later, so `max` finds
+        // it.
         let weakest_link = task.calls.iter().filter_map(|call| call.link_reason).max();
         let calls: Vec<FindingCall> =
             task.calls.iter().take(ITEMS_PER_FINDING_MAX).map(|call| FindingCall::new(call, task)).collect();

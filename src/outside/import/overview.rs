@@ -170,7 +170,7 @@ impl Summary {
     fn coverage(&self) -> String {
         let number = |count: usize| thousands(count as u64);
 
-        // Spans are not calls, so name the unit after them: "Read 90 spans: 6 calls may write".
+        // After a number of spans, the writes need their own unit: "Read 90 spans: 6 calls may write".
         let writes = if self.spans == 0 { number(self.writes) } else { counted(self.writes, "call") };
         let input = self.describe_input();
         format!(
@@ -185,9 +185,9 @@ impl Summary {
     fn describe_input(&self) -> String {
         // Traces are measured in spans, and transcripts in tool calls. An event log has neither, so its calls are
         // counted only in `writes`. There can therefore be more writes than tool calls.
-        let tool_calls_cover_writes = self.transcripts > 0 && self.tool_calls >= self.writes;
+        let seems_to_be_only_transcripts = self.transcripts > 0 && self.tool_calls >= self.writes;
         match (self.tool_calls, self.spans) {
-            (tool_calls, 0) if tool_calls_cover_writes => counted(tool_calls, "tool call"),
+            (tool_calls, 0) if seems_to_be_only_transcripts => counted(tool_calls, "tool call"),
             // An event log was read, alone or with transcripts. The larger number avoids "Read 0 calls: 6 may write".
             (tool_calls, 0) => counted(tool_calls.max(self.writes), "call"),
             (0, spans) => counted(spans, "span"),

@@ -23,9 +23,9 @@ pub(super) fn for_display(task: &mut Task) {
         return;
     }
 
-    // Resends are separated last of these three. A redirect's extra delivery would otherwise pass for a resend, and a
-    // resend's sending time is estimated from the service's times.
+    // Redirects are merged first, so that a redirect's extra delivery does not pass for a resend.
     merge_redirects(task);
+    // Clocks are aligned next, because a resend's sending time is estimated from the service's times.
     align_clocks(task);
     separate_resends(task);
 
@@ -124,6 +124,7 @@ fn least_clock_shift(task: &Task) -> Option<i128> {
 
 /// The most nanoseconds to add to the service's times, so that no response arrives before it was sent.
 fn greatest_clock_shift(task: &Task) -> Option<i128> {
+    // With several deliveries, the log does not say which one sent the response that the client received.
     let calls = task.calls.iter().filter(|call| call.is_logged_by_client && call.deliveries.len() == 1);
     let shifts = calls.filter_map(|call| {
         let received = run::received_response(call)?;

@@ -135,7 +135,8 @@ impl Proposal {
         let suffix = if logged.has_timestamps { "" } else { " (order only, no timestamps)" };
         scenario.name = Text::new(&format!("as seen: {}{suffix}", logged.operation));
 
-        // In retryscope's own event log format, `operation` is a task's name. In all other formats, it is a tool's.
+        // In retryscope's own event log format, `operation` names the task. In all other formats, it names the tool.
+        // Whichever the log does not name gets the fallback.
         if logged.format == LogFormat::EventLog {
             scenario.task.id = name;
             scenario.task.tool = fallback_name;

@@ -59,7 +59,8 @@ pub(super) struct CommandWrite {
     pub key: Option<String>,
     /// The header or option that held the key.
     pub key_name: Option<String>,
-    /// The headers that are named like credentials, in lower case. They are not compared, but one may hold the key.
+    /// The headers that are named like credentials, in lower case. They are not compared, but the user may name one as
+    /// the idempotency key, as in `--key-attribute X-Request-Token`.
     pub credential_headers: BTreeMap<String, String>,
     /// The place of the write in its command line, which decides whether an error of the line belongs to this write.
     pub place_in_command: PlaceInCommand,

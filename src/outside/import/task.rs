@@ -43,12 +43,12 @@ pub(super) struct Task {
     pub last_message: Option<Box<str>>,
 
     // Its effects.
-    /// Whether the log shows enough of the task's effects for a verdict. It may not, even with an `effect_source`: one
-    /// `INSERT` may be logged, while a second effect remains possible.
-    pub effect_visibility: EffectVisibility,
     /// What the effects were counted from: the writes themselves, such as an `INSERT`, or responses, such as a 201.
     /// `None` if the log has nothing to count from.
     pub effect_source: Option<Source>,
+    /// Whether the log shows enough of the task's effects for a verdict. It may not, even with an `effect_source`: one
+    /// `INSERT` may be logged, while a second effect remains possible.
+    pub effect_visibility: EffectVisibility,
     /// How many effects the task may have had beyond the counted ones. For example, a call that timed out may have
     /// taken effect without that being logged. This total includes the uncertain effects of its deliveries.
     pub uncertain_effects: usize,
@@ -69,7 +69,8 @@ pub(super) struct Task {
 /// How much the log shows of a task's effects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EffectVisibility {
-    /// The log shows enough for a verdict: the count is exact, or already proves a duplicate.
+    /// The log shows enough for a verdict: the count is exact, or already proves a duplicate. The value repeats the
+    /// task's `effect_source`.
     Conclusive(Source),
     /// One effect is known, and there may be more.
     AtLeastOne,

@@ -36,8 +36,6 @@ enum AssumedEffect {
 /// Completes the effects of a task's deliveries, and sets the task's number of uncertain effects. `coverage` says
 /// whether the log may lack deliveries.
 pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: LogCoverage) {
-    // Logged effects are collected first, so a delivery is judged against all of them, even those of later deliveries.
-    // An effect that is assumed from a status is known only to the deliveries after it.
     let mut known_effects = review_existing_effects(task);
     let presumed_replays = judge_deliveries_without_effects(task, source, &mut known_effects);
 
@@ -181,6 +179,9 @@ fn may_have_arrived_unlogged(call: &Call, coverage: LogCoverage) -> bool {
 }
 
 /// Whether a task has taken effect, and under which idempotency keys.
+///
+/// It starts with all logged effects, even those of later deliveries. An effect that is assumed from a status is added
+/// when its delivery is judged, so only the deliveries after that one see it.
 #[derive(Default)]
 struct KnownEffects {
     /// True after any effect, even one whose call has no key.

@@ -22,7 +22,8 @@ pub(super) fn discount_writes_of_replays(task: &mut Task) {
     let strongest_write = task.deliveries().filter_map(|delivery| delivery.write_kind).max();
     clear_effects_of_replays(task, strongest_write);
 
-    // A repeated `PUT` is meant to overwrite the same row, so its extra writes are no reason for doubt.
+    // The remaining rules are less sure, so an effect that they remove normally stays possible. The exception is an
+    // idempotent request such as `PUT`, which is meant to overwrite the same row again.
     let only_overwrites = strongest_write == Some(WriteKind::Overwrite);
     let removal =
         if only_overwrites && task.access == Access::Idempotent { Removal::AsReplay } else { Removal::AsUncertain };
@@ -41,14 +42,18 @@ pub(super) fn discount_writes_of_replays(task: &mut Task) {
     }
 }
 
-/// A delivery is taken for a replay if its response is marked as one, or if another delivery has a stronger write.
-///
-/// A delivery without a database write has the kind `None`, which is the weakest. That never clears an effect that the
-/// user named with `--effect`: with that option, no delivery has a write kind.
+/// Clears the effects of each delivery that seems to have only replayed the first response.
 fn clear_effects_of_replays(task: &mut Task, strongest_write: Option<WriteKind>) {
     for delivery in task.deliveries_mut() {
-        let has_weaker_write_kind = delivery.write_kind < strongest_write;
-        if has_weaker_write_kind || replay_mark_overrules_effects(delivery) {
+        let another_has_stronger_write = match (delivery.write_kind, strongest_write) {
+            // For example, this delivery only overwrote a row, while another inserted one.
+            (Some(write), Some(strongest)) => write < strongest,
+            // This delivery wrote nothing to the database, while another did.
+            (None, Some(_)) => true,
+            // The task has no database writes to compare.
+            (_, None) => false,
+        };
+        if another_has_stronger_write || has_trusted_replay_mark(delivery) {
             delivery.effect_times.clear();
             delivery.uncertain_effects = 0;
             delivery.database_write_count = 0;
@@ -56,15 +61,27 @@ fn clear_effects_of_replays(task: &mut Task, strongest_write: Option<WriteKind>)
     }
 }
 
-/// A mark such as `Idempotent-Replayed: true` overrules effects that were guessed from database writes or responses.
-/// It does not overrule a span that the user named with `--effect`, or the work of a message consumer.
-fn replay_mark_overrules_effects(delivery: &Delivery) -> bool {
-    let are_effects_guessed = delivery.write_kind.is_some() || delivery.is_inferred_from_downstream_call();
-    let is_exempt = delivery.has_explicit_effects || delivery.consumer.is_some();
-    delivery.is_replay && are_effects_guessed && !is_exempt
+/// Whether the response has a mark such as `Idempotent-Replayed: true`, and no better evidence contradicts that mark.
+fn has_trusted_replay_mark(delivery: &Delivery) -> bool {
+    if !delivery.is_replay {
+        return false;
+    }
+    // The user has said which writes are effects, as in `--effect "INSERT charges"`, so those count despite the mark.
+    if delivery.has_explicit_effects {
+        return false;
+    }
+    // The mark is trusted only for a request, and not for a message that a consumer took from a queue.
+    if delivery.consumer.is_some() {
+        return false;
+    }
+
+    // The mark outweighs an effect that was only guessed. The guess comes from a database write, or from a successful
+    // downstream call, such as a shop's call to its payment service.
+    delivery.write_kind.is_some() || delivery.is_inferred_from_downstream_call()
 }
 
-/// If an effect took three inserts in one delivery, another delivery's single insert may be only an audit entry.
+/// Removes the effects of each delivery that made fewer writes than one effect takes. For example, if an order took
+/// three inserts in one delivery, another delivery's single insert may be only an audit entry.
 fn remove_effects_with_fewer_writes(task: &mut Task, removal: Removal) {
     let with_one_effect = task.deliveries().filter(|delivery| delivery.effect_times.len() == 1);
     let Some(writes_per_effect) = with_one_effect.map(|delivery| delivery.database_write_count).max() else { return };
@@ -98,6 +115,7 @@ enum Removal {
     AsReplay,
 }
 
+/// Keeps the delivery's first `kept_count` effects, and removes the others.
 fn truncate_effects(delivery: &mut Delivery, kept_count: usize, removal: Removal) {
     match removal {
         Removal::AsUncertain => delivery.uncertain_effects += delivery.effect_times.len() - kept_count,

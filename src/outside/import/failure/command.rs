@@ -2,7 +2,13 @@
 //!
 //! A command line has one exit code and one output, however many commands it runs. So the write's place in the line
 //! matters. If `cd app && curl -d a=1 URL | jq .id` fails at `cd`, the request was not sent. If it fails at `jq`, the
-//! outcome is *ambiguous*: the request may have had an effect. `TimedOut` is an ambiguous outcome too.
+//! outcome is *ambiguous*: the request may have had an effect.
+//!
+//! | Outcome of a failed write | Counts as |
+//! |---|---|
+//! | `NotSent`, `DEFINITE_REJECTION` | No effect |
+//! | `TimedOut`, `AmbiguousError` | Ambiguous |
+//! | `UnexplainedError`, such as "something went wrong" | No effect, but ambiguous if the agent just repeats the write |
 
 mod curl;
 mod output;
@@ -59,7 +65,7 @@ impl PlaceInCommand {
         {
             return failure;
         }
-        // A nonzero exit code always sets this flag. The harness can also set it without giving an exit code.
+        // The output is flagged if the exit code is not zero, or if the harness marked the result as an error.
         if output.is_flagged_as_error {
             self.outcome_after_error_in_line(output)
         } else {
@@ -74,8 +80,8 @@ impl PlaceInCommand {
         if is_still_running || output.has_timed_out() {
             return Some(CallOutcome::TimedOut);
         }
-        // If `cd app && curl ...` finds no such directory, the write never runs. Nor did it run if the "ok" of
-        // `make && echo ok && curl ...` is missing. Only the whole output can show that a text is missing.
+        // The write never ran if an earlier step failed. For `cd app && curl ...`, the output then has an error from
+        // `cd`. For `make && echo ok && curl ...`, it lacks the "ok", which only the whole output can show.
         let has_nonzero_exit_code = output.exit_code.is_some_and(|code| code != 0);
         if has_nonzero_exit_code && output.is_whole && self.preconditions.are_unmet(output.text) {
             return Some(CallOutcome::NotSent);
@@ -156,7 +162,8 @@ impl PlaceInCommand {
 fn json_error_in_last_line(printed: &str) -> Option<CallOutcome> {
     let json = printed.trim_end().lines().next_back().filter(|line| line.starts_with('{'))?;
     let outcome = outcome_of_unflagged_result(json);
-    // The last line may be another command's. So ignore a refusal, which would wrongly rule out this write's effect.
+    // Accept only an error that leaves an effect possible. The last line may be another command's, so a refusal there
+    // must not rule out this write's effect.
     let is_error_with_possible_effect = outcome.is_ambiguous() || outcome == CallOutcome::UnexplainedError;
     is_error_with_possible_effect.then_some(outcome)
 }

@@ -42,11 +42,7 @@ impl<'a> FileSink<'a> {
         self.contents.span_count += 1;
         self.contents.span_formats.insert(format);
 
-        // `--trace ID` limits the import to one trace. The user may give the id in base64, while the span has it in
-        // hexadecimal.
-        let wanted = self.options.given.selection.trace.as_deref();
-        let is_wanted_in_base64 = || wanted.is_some_and(|id| otlp::hex_id(id.to_owned()) == record.id.trace);
-        if !self.options.selects_trace(&record.id.trace) && !is_wanted_in_base64() {
+        if !self.is_trace_selected(&record.id.trace) {
             return Ok(());
         }
 
@@ -56,6 +52,16 @@ impl<'a> FileSink<'a> {
         self.memory.add(span.memory_usage())?;
         self.contents.spans.push(span);
         Ok(())
+    }
+
+    /// All traces are selected, unless `--trace ID` limits the import to one.
+    fn is_trace_selected(&self, trace_id: &str) -> bool {
+        if self.options.selects_trace(trace_id) {
+            return true;
+        }
+        // The user may give the id in base64, while the span has it in hexadecimal.
+        let wanted = self.options.given.selection.trace.as_deref();
+        wanted.is_some_and(|id| otlp::hex_id(id.to_owned()) == trace_id)
     }
 
     /// Fills in the service of the spans from `first_span` on.
@@ -80,7 +86,8 @@ impl RecordSink for FileSink<'_> {
     ) -> Result<(), ImportError> {
         let line = location.line;
         self.contents.has_log_structure |= match kind {
-            // Any JSON file may have an `event` or a `type`, so those alone do not show a log.
+            // Only some records prove that the file is a log. Unrelated JSON can resemble a message or a step, and can
+            // have an `event`, so an event must also name its `call`.
             RecordKind::Event => record.contains_key("call"),
             RecordKind::Message | RecordKind::TracedStep => false,
             RecordKind::Span | RecordKind::ZipkinSpan | RecordKind::HarEntry => true,
@@ -157,7 +164,7 @@ impl RecordSink for FileSink<'_> {
     }
 
     fn on_damaged_lines(&mut self, lines: Range<usize>, first_span: usize) {
-        // A line is streamed, so it can yield spans before its damage is reached. Those may lack their service names.
+        // Drop the spans that were read from these lines before the damage, because they may lack their service names.
         self.contents.spans.truncate(first_span);
         match self.contents.damaged_lines.last_mut() {
             Some(previous) if previous.end >= lines.start => previous.end = lines.end,
@@ -227,7 +234,9 @@ mod tests {
     #[test]
     fn a_conversation_and_each_write_of_a_command_weigh_as_much_as_two_spans() {
         for writes in [1, 3] {
-            let base_weight = 2 + 2 * writes;
+            let conversation_weight = 2;
+            let weight_per_write = 2;
+            let base_weight = conversation_weight + weight_per_write * writes;
             let command: Vec<String> = (0..writes).map(|number| format!("curl -d a=1 shop.test/{number}")).collect();
             assert_eq!(usage_of(&tool_use("Bash", &json!({"command": command.join("; ")}))).base_weight, base_weight);
         }

@@ -48,9 +48,11 @@ pub(super) fn find_tasks(
 struct TaskSearch<'a> {
     files: &'a [SourceFile],
     options: &'a TrackedOptions,
-    /// Which conversation counts a call that several conversations have a copy of.
+    /// A resumed conversation starts with copies of earlier calls. This names each call's *owner*: the one conversation
+    /// that counts it.
     owners: CallOwners,
-    /// If one file ends with a call and the next starts with its result, this shows that the result is no orphan.
+    /// For each result that seems to be an orphan, how many conversations have its call. The call may be in another
+    /// file.
     conversations_by_call: ConversationCountsByCall,
 
     waiting_transcript_tasks: Vec<Task>,
@@ -68,8 +70,6 @@ struct TaskSearch<'a> {
 impl<'a> TaskSearch<'a> {
     fn new(files: &'a [SourceFile], contents: &[FileContents], options: &'a TrackedOptions) -> Self {
         let transcripts = contents.iter().map(|contents| &contents.transcripts);
-        // If an agent resumes the conversation in `monday.jsonl`, then `tuesday.jsonl` starts with a copy of Monday's
-        // calls. Each call must count only once. So one of the conversations becomes the call's *owner*, and counts it.
         let owners = if options.given.selection.trace.is_some() {
             // `--trace ID` limits the import to the conversation with that ID, which may not be the owner. So no owners
             // are assigned, and the selected conversation counts all its calls.
@@ -188,9 +188,9 @@ impl<'a> TaskSearch<'a> {
     /// The line of each tool result whose call is in none of the files.
     fn orphan_result_lines(&self, FileContents { events, transcripts, .. }: &FileContents) -> Vec<usize> {
         let mut lines = events.orphan_result_lines(self.options);
-        // The result of a call in an unknown shape looks like an orphan, so that call would be reported twice. To
-        // prevent that, skip one orphan for each such call. With 3 orphans and 2 such calls, 1 orphan is reported.
-        // The log does not say which orphans to skip, so the count is right, but the lines may be wrong.
+        // Skip one orphan for each unread call. The result of an unread call looks like an orphan, so that call would
+        // otherwise be reported twice. With 3 orphans and 2 unread calls, 1 orphan is reported. The log does not say
+        // which orphans to skip, so the count is right, but the lines may be wrong.
         let in_transcripts = transcripts.orphan_result_lines(&self.conversations_by_call, self.options);
         lines.extend(in_transcripts.into_iter().skip(transcripts.unread_call_count()));
         lines

@@ -48,7 +48,7 @@ pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl RecordSink) -> 
     };
     match walker.read_documents() {
         Ok(()) => Ok(walker.format_problems),
-        // `read_documents` has already passed any error inside a document through `with_location`, and made it fatal.
+        // A fatal error from `read_documents` needs no further location.
         Err(StreamError::Fatal(error)) => Err(error),
         Err(error) => Err(walker.with_location(error)),
     }
@@ -67,7 +67,7 @@ pub(in crate::import) struct FormatProblems {
 #[derive(Clone, Copy, Default)]
 struct Container {
     id: usize,
-    /// The length of the container's path, which is a prefix of the walker's `path`.
+    /// How much of the walker's `path` names this container. In `[3].messages[0]`, that is the length of `[3]`.
     path_length: usize,
 }
 
@@ -84,6 +84,7 @@ enum Parent {
 
 /// What the walk does with a member of a container.
 enum MemberRole {
+    /// The member is searched for records.
     Searched(ExpectedContent),
     Metadata,
     Skipped,
@@ -92,7 +93,7 @@ enum MemberRole {
 struct Walker<'a, R, S> {
     stream: JsonStream<R>,
     sink: &'a mut S,
-    /// The path of the current value, for errors and names. It is left in place on an error.
+    /// The path of the current value, such as `[3].messages[0]`. After an error, it still names the faulty value.
     path: String,
     depth: usize,
     container: Container,
@@ -102,7 +103,8 @@ struct Walker<'a, R, S> {
 }
 
 impl<R: Read, S: RecordSink> Walker<'_, R, S> {
-    /// Reads a document, or a value inside one. The elements of an array inherit what is `expected` of the array.
+    /// Reads a document, or a value inside one. `expected` says what a value in this place should hold. If the value is
+    /// an array, the same is expected of each element.
     ///
     /// | Place | Expected | An object is | A string or number is |
     /// |---|---|---|---|
@@ -171,11 +173,11 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
     /// An object's keys show whether it is a record, in any order. For example, `role` with `content` makes a message,
     /// but `{"role": "user", "messages": [...]}` is a container.
     fn read_record_or_container(&mut self, expected: ExpectedContent, parent: Parent) -> Result<(), StreamError> {
-        // A member that holds records may fill most of the file. So the keys after it are not seen if it reaches beyond
-        // the lookahead of at least 1 MiB, or if it is OTLP's `resourceSpans`. The keys so far then decide alone: a
-        // message whose `role` comes only after a huge `input` can be taken for a container.
-        let holds_records = |key: &str| ExpectedContent::under_known_key(key).is_some();
-        let keys = self.stream.peek_keys(holds_records)?;
+        // Peek at the object's keys without consuming it. A member that holds records, such as `messages`, may fill
+        // most of the file, so the peek may stop there. Only the keys up to that member are then used.
+        // Known limit: a message whose `role` follows an `input` of over 1 MiB can be taken for a container.
+        let may_stop_at = |key: &str| ExpectedContent::under_known_key(key).is_some();
+        let keys = self.stream.peek_keys(may_stop_at)?;
         if let Some(kind) = record_kind(&keys, expected) {
             return self.read_record(kind);
         }
@@ -200,6 +202,7 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
     fn read_container(&mut self, expected: ExpectedContent, parent: Parent) -> Result<(), StreamError> {
         let outer = self.container;
         self.enter_container();
+        // The metadata, such as a service's name, will apply to the spans from this index on.
         let first_span = self.sink.kept_span_count();
         let path_length = self.path.len();
         let separator = if parent == Parent::File { "" } else { "." };
@@ -250,6 +253,8 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
         Ok(if METADATA_KEYS.contains(&key) { MemberRole::Metadata } else { MemberRole::Skipped })
     }
 
+    /// Moves past a member that is not searched for records. If the member seems to hold tool calls anyway, the sink
+    /// gets to count them, so that it can warn the user of calls that were not imported.
     fn skip_member(&mut self, key: String) -> Result<(), StreamError> {
         if let Some(value) = self.stream.read_value_if(call_search::may_have_call)? {
             self.sink.on_skipped_member(&Value::Object(Map::from_iter([(key, value)])));
@@ -279,8 +284,8 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
             return;
         }
 
-        // `{"messages": []}` and `{"spans": [], "total": 0}` have no records, but their formats are known. Any file
-        // may have `messages` among other keys, whereas `spans`, `entries` and `resourceSpans` imply a log.
+        // An empty log in a known format is no problem. Either all its keys are known, as in `{"messages": []}`, or it
+        // has a key that only logs use, like `spans` in `{"spans": [], "total": 0}`.
         let has_only_known_keys = keys.iter().all(|key| ExpectedContent::under_known_key(key).is_some());
         let has_log_key =
             || keys.iter().filter_map(|key| ExpectedContent::under_known_key(key)).any(ExpectedContent::implies_log);

@@ -73,6 +73,7 @@ impl ServiceLog {
         }
         match task.effect_visibility {
             EffectVisibility::Conclusive(Source::Observed) => Self::ShowsEffects,
+            // The deliveries are real, so the service logged arrivals. Their effects are inferred or partly unknown.
             EffectVisibility::Conclusive(Source::Inferred) | EffectVisibility::AtLeastOne => Self::ShowsArrivals,
             EffectVisibility::Unknown => Self::Unusable,
         }
@@ -126,8 +127,8 @@ impl CallEvidence<'_> {
         self.may_be_duplicate && self.service_log == ServiceLog::Unusable && self.call.is_ambiguous()
     }
 
-    /// The travel time to put in `Delayed`. It replaces the normal latency, so it can also make a message faster.
-    /// `None` if the latency is between half and twice the normal one, give or take `JITTER`.
+    /// The travel time for `MessageDelivery::Delayed`. It replaces the normal latency, so it can also make a message
+    /// faster. `None` if the latency is between half and twice the normal one, give or take `JITTER`.
     fn unusual_latency(&self, ns: u64) -> Option<SimDuration> {
         let normal = self.scenario_without_faults.network.latency;
         let latency = rounded_duration(ns);

@@ -133,7 +133,10 @@ fn response_evidence(status: u16, headers: &Attributes, response: &mut JsonObjec
     // without an id is therefore left out of the evidence, and only decides the outcome.
     let has_id = payload::parse(body).is_some_and(|body| evidence::object_id(&body).is_some());
     let with_body = evidence::Response::http(status, headers(), Some(body));
-    let mut evidence = evidence::Response::http(status, headers(), Some(if has_id { body } else { b"" }));
-    evidence.outcome = with_body.outcome;
-    evidence
+    if has_id {
+        return with_body;
+    }
+    let mut without_body = evidence::Response::http(status, headers(), Some(b""));
+    without_body.outcome = with_body.outcome;
+    without_body
 }

@@ -46,7 +46,8 @@ pub(in crate::import) fn build_trace(task: &Task, scenario: Scenario, source: Te
     builder.finish(source)
 }
 
-/// The order of events at one instant.
+/// The order of events at one instant. Sending comes late, because a response or a timeout must precede the retry that
+/// it causes.
 ///
 /// A request still leaves before it arrives, because [`CorrectedTimes`] puts its arrival at least 1 ns later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -252,6 +253,7 @@ impl<'a> TraceBuilder<'a> {
         };
         let id = self.add_message(sent_at, Phase::ResponseLeaves, arrives_at, payload);
         if let Some(at) = arrives_at {
+            // A late response arrives "to nobody", because the client has stopped waiting for it.
             let is_late = self.task.calls[call].late_response.is_some();
             self.add_event(
                 at,
@@ -320,6 +322,7 @@ impl<'a> TraceBuilder<'a> {
         let mut events = std::mem::take(&mut self.events);
         events.sort_by_key(|event| (event.at, event.phase));
         let end = events.last().map_or(0, |last| last.at);
+        // `never_landed` counts the messages that are still in flight at the end.
         events.push(PendingEvent { at: end, phase: Phase::Report, kind: EventKind::Ended { never_landed: 0 } });
 
         self.renumber_messages_in_sending_order(&mut events);

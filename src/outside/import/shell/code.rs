@@ -19,6 +19,7 @@ const CREATING_METHODS: &str = "create send sendmail sendMail send_message sendM
     insertMany insert_one insert_many postMessage chat_postMessage";
 
 /// Calls that are only named like writes: a plain object, a server's response, and Codex's web search.
+/// [`calls_writing_tool`] would take that search for an MCP tool that may write.
 const HARMLESS_CALLS: &str = "Object.create res.send tools.web__run";
 /// Stands for an idempotency key that the code computes. The importer treats any key with a `$` as unknown.
 const COMPUTED_KEY: &str = "$unknown";
@@ -26,7 +27,7 @@ const COMPUTED_KEY: &str = "$unknown";
 /// The write that the code makes without starting another program. `literals` are its [`string_literals`].
 pub(super) fn direct_write(code: &str, literals: &[String], interpreter: &str) -> Option<ProgramWrite> {
     let calls: Vec<&str> = called_names(code).filter(|name| !words::list_contains(HARMLESS_CALLS, name)).collect();
-    let is_write = (sends_post(code, &calls, literals) && !posts_only_read(literals))
+    let is_write = (sends_post(code, &calls, literals) && !are_all_posts_reads(literals))
         || calls_method(&calls, CREATING_METHODS)
         || writes_rows(code, &calls, literals)
         || calls_writing_tool(&calls)
@@ -178,7 +179,7 @@ fn called_names(code: &str) -> impl Iterator<Item = &str> {
 
 /// Whether the `POST` requests only read. They are judged by the code's GraphQL documents if there are any, and
 /// otherwise by their URLs, such as `/search`.
-fn posts_only_read(literals: &[String]) -> bool {
+fn are_all_posts_reads(literals: &[String]) -> bool {
     let mut urls = literals.iter().filter(|literal| literal.contains("://")).peekable();
     if urls.peek().is_none() {
         return false;

@@ -80,29 +80,29 @@ struct Finder {
 }
 
 impl Finder {
-    /// `input` is the standard input of the line's first command.
+    /// `input` is the line's standard input, such as "hi" for the inner line of `echo hi | sh -c 'mail ann'`.
     fn search_line(&mut self, line: &str, mut input: Option<StandardInput>, scope: &Scope) {
         if !self.try_spend_on(line) {
             return;
         }
         let commands = self.parser.parse(line);
         // After `curl ... & wait`, the shell does wait for the background command.
-        let waits = commands.iter().any(|command| command.words[0] == "wait");
-        let per_command = preconditions::of_commands(&commands);
+        let waits_for_background = commands.iter().any(|command| command.words[0] == "wait");
+        let preconditions_per_command = preconditions::of_commands(&commands);
         // In `curl ... > out; cat out`, this file is `out`. Output that was sent there still reaches the log.
         let file_printed_last = PrintedFile::at_end_of(&commands);
 
-        for (mut command, own_preconditions) in commands.into_iter().zip(per_command) {
+        for (mut command, own_preconditions) in commands.into_iter().zip(preconditions_per_command) {
+            // Only the first command is offered the line's input.
+            let line_input = input.take();
+            command.input = command.input.or(line_input);
+
             // Only the outermost line's preconditions are used, because a wrapper may hide the errors inside it.
             // For example, `sh -c 'cd app && curl ...' 2>/dev/null` prints no error from `cd`.
             let is_outermost_line = scope.depth == 0;
             let preconditions = if is_outermost_line { own_preconditions } else { scope.preconditions.clone() };
 
-            // Only the first command is offered the line's input.
-            let line_input = input.take();
-            command.input = command.input.or(line_input);
-
-            let is_detached = scope.is_detached || (command.is_detached && !waits);
+            let is_detached = scope.is_detached || (command.is_detached && !waits_for_background);
             // A wrapper can hide the output too, as in `sh -c 'curl ...' > out`. So the lower visibility applies.
             let visibility = scope.visibility.min(OutputVisibility::of(&command, file_printed_last.as_ref()));
             self.search_command(command, &Scope { is_detached, visibility, preconditions, ..scope.clone() });

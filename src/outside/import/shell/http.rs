@@ -104,6 +104,7 @@ impl HttpRequest {
             RequestPart::Method => self.method = Some(value.to_uppercase()),
             RequestPart::Url => self.url_candidates.push_front(value.to_owned()),
             RequestPart::Header => self.headers.push(value.to_owned()),
+            // PowerShell takes headers or a body as a hashtable, such as `@{a=1}`.
             RequestPart::HeaderTable => {
                 self.headers.extend(hashtable::entries(value).iter().map(|(name, value)| format!("{name}: {value}")));
             }
@@ -154,7 +155,8 @@ impl HttpRequest {
         for (name, value) in self.headers.iter().filter_map(|header| header.split_once(':')) {
             let name = name.to_lowercase();
             if fields::is_credential(&name) {
-                // Credentials are not compared between attempts. They are kept because one may hold the key.
+                // Credentials are not compared between attempts. They are kept because a header such as
+                // `X-Request-Token` may really be the idempotency key.
                 compared.credential_headers.insert(name, value.trim().to_owned());
             } else if !words::list_contains(TRANSPORT_HEADERS, &name) {
                 compared.add(&name, value.trim().into());

@@ -53,8 +53,8 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
             by_command.push(for_rest_of_line.clone());
             continue;
         }
-        // `SequenceButMayNotRun` is the `; A=1 &&` in `make; A=1 && curl ...`. An assignment is not listed as a
-        // command, so curl starts the chain.
+        // `SequenceButMayNotRun` is the `; A=$(login) &&` in `make; A=$(login) && curl ...`, where the assignment can
+        // fail. An assignment is not listed as a command, so curl starts the chain.
         let starts_chain =
             matches!(command.separator_before, Separator::Sequence | Separator::SequenceButMayNotRun | Separator::Or);
         if starts_chain {

@@ -3,9 +3,12 @@
 //! For example, `TO=ann; echo hi | mail $TO` gives the commands `echo hi` and `mail ann`, the second with the input
 //! "hi". The assignment is remembered, but is not a command.
 //!
-//! Conditions are not evaluated, so the commands of every branch are returned. Each command keeps the separator
-//! before it, so that the line's output can later show whether it ran: if the `cd` in `cd app && curl URL` failed, curl
-//! did not run. No such conclusion is drawn in a line with *nesting*, such as a loop or a branch.
+//! Conditions are not evaluated, so the commands of every branch are returned. Each command keeps the separator before
+//! it, such as the `&&` in `cd app && curl URL`. If the log shows that `cd` failed, the importer can then tell that
+//! curl did not run.
+//!
+//! A *group* is a subshell, a loop, a branch or `{ ... }`. A line has *nesting* if it has a group, a function or a `!`.
+//! In such a line, the separators alone do not show which commands ran.
 
 mod command;
 
@@ -19,7 +22,7 @@ use super::tokens::{self, Token, Word, WordPiece};
 use crate::evidence::{Fingerprint, words};
 use crate::import::limit::{Limit, TOKENS_MAX};
 
-/// A space-separated list of the reserved words that make a line more than a plain chain of commands.
+/// A space-separated list of the reserved words that give a line nesting.
 const NESTING: &str = "if while until for case function { !";
 /// A space-separated list of the reserved words and built-ins that are dropped from the start of a command.
 ///
@@ -51,7 +54,7 @@ struct PartialLine {
     last_closed_group: Option<Group>,
 }
 
-/// A subshell, a loop, a branch or `{ ... }`. Groups are tracked because one `> out` can redirect a whole group.
+/// Groups are tracked because one redirection can apply to a whole group, as in `{ a; b; } > out`.
 struct Group {
     /// The index of the first command whose output goes into the group's output. That is `a` in both `{ a; b; }` and
     /// `a | { b; }`.
@@ -129,7 +132,8 @@ impl Parser {
         }
     }
 
-    /// Records the command's variables, and adds the rest of it to `commands`.
+    /// Adds `command` to `commands`, without the words before its program. For example, `then A=1 make` is added as
+    /// `make`, and the value of `A` is remembered.
     fn finish_command(&mut self, mut command: Command, commands: &mut Vec<Command>) {
         let prefix = command.words.drain(..prefix_length(&command.words));
         for word in prefix {
@@ -211,12 +215,14 @@ impl PartialLine {
 
     /// Handles the operator of a redirection, such as `<`. Its file name is still to come.
     fn start_redirection(&mut self, operator: &'static str) {
-        // In `mail < <(render)`, `mail` reads the output of `render`. The tokenizer yields two `<` in a row for that.
+        // Two operators in a row occur in `mail < <(render)`, which pipes the output of `render` to `mail`. No file
+        // name follows there: the `(` ends the command, and cancels the pending redirection. So the input is set now.
         let is_process_substitution = self.pending_redirection == Some("<");
         if is_process_substitution {
-            // Known limit: the inner command is not hashed, so `< <(render)` and `< <(date)` count as the same input.
-            let placeholder = Fingerprint::of(operator);
-            self.current.input = Some(StandardInput::Piped(placeholder));
+            // The piped text is unknown, so the operator serves as a stand-in for it.
+            // Known limit: `< <(render)` and `< <(date)` therefore count as the same input.
+            let unknown_text = Fingerprint::of(operator);
+            self.current.input = Some(StandardInput::Piped(unknown_text));
         }
         self.pending_redirection = Some(operator);
         self.current.is_redirected = true;
@@ -263,21 +269,29 @@ impl PartialLine {
 
     /// The index in `finished` of the first command whose output a redirection at this point captures.
     fn first_command_covered_by_redirection(&self) -> usize {
-        let may_follow_group = match self.current.words.first() {
-            // In `{ a; b; } > out`, the `}` is read as the first word of another command.
-            Some(word) => matches!(word.as_str(), "}" | "done" | "fi" | "esac"),
-            // In `(a; b) > out`, the `)` is an operator, so the current command has no words.
-            None => true,
-        };
-        let follows_group = may_follow_group && self.current.line_has_nesting;
-        if !follows_group {
-            // `a | b > out`
+        if !self.is_just_after_group() {
+            // `a | b > out` redirects the pipeline.
             return self.pipeline_start;
         }
         match &self.last_closed_group {
+            // `{ a; b; } > out` redirects the group.
             Some(group) => group.first_command,
-            // The group's start is unknown. Cover the whole line, so that no redirected output is taken for printed.
+            // No opening token matched. Cover the whole line, so that no redirected output is taken for printed.
             None => 0,
+        }
+    }
+
+    /// Whether a group seems to have just ended, with no new program since.
+    fn is_just_after_group(&self) -> bool {
+        if !self.current.line_has_nesting {
+            return false;
+        }
+        match self.current.words.first() {
+            // In `{ a; b; }`, the last `;` starts a new command. The `}` closes the group, and is also stored as the
+            // first word of that command.
+            Some(word) => matches!(word.as_str(), "}" | "done" | "fi" | "esac"),
+            // In `(a; b)`, the `)` closes the group and starts a new command, which has no words yet.
+            None => true,
         }
     }
 
@@ -312,7 +326,7 @@ fn separator_after(command: &Command, operator: &str) -> Separator {
     // This is an assignment followed by `&&`. An assignment is not listed as a command, so the separators on its
     // two sides must be combined into one.
     match command.separator_before {
-        // In `make; A=1 && curl`, curl does not depend on make, but runs only if the assignment succeeds.
+        // In `make; A=$(login) && curl`, curl does not depend on make, but does not run if `login` fails.
         Separator::Sequence => Separator::SequenceButMayNotRun,
         // `make || A=1 && curl` is treated as `make || curl`.
         before_assignment => before_assignment,

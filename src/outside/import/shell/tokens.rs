@@ -3,9 +3,12 @@
 //! For example, `echo "hi $USER" > log` has three words and a redirection. The second word has two *pieces*: the text
 //! `hi ` and the parameter `$USER`.
 //!
-//! The tokenizer never backtracks, so its time is linear in the length of the line. Of Bash's additions, it knows
-//! `$'...'`, `<<<`, `&>` and `|&`. Of PowerShell, it knows a hashtable after an option, and a continued line
-//! before one.
+//! The tokenizer never backtracks, so its time is linear in the length of the line. It also knows some syntax from
+//! outside POSIX:
+//!
+//! - Bash's `$'...'`, `<<<`, `&>` and `|&`.
+//! - PowerShell's hashtable as the value of an option, as in `-Body @{a=1}`.
+//! - PowerShell's backquote at the end of a line, if the next line starts with an option such as `-Body`.
 
 use super::hashtable;
 use crate::import::limit::{Limit, SHELL_DEPTH_MAX, TOKENS_MAX};
@@ -15,8 +18,9 @@ const OPERATORS: [&str; 21] = [
     "<<<", "<<-", "&>>", "<<", ">>", "<&", ">&", "<>", ">|", "&>", "&&", "||", "|&", ";;", "<", ">", "&", "|", ";",
     "(", ")",
 ];
-/// An invented operator for `2>` and the like, so that the `log` of `2>log` is not taken for the command's output file.
-/// The tokenizer treats any operator with `<` or `>` as a redirection, and so this one too.
+/// Replaces the operator if a stream other than standard input or output is redirected to or from a file, as in
+/// `2>log`. With a plain `>`, the parser would take `log` for the command's output file. Read the `n` as "any other
+/// descriptor".
 const OTHER_STREAM: &str = "n<>";
 /// The characters that end an unquoted word.
 const WORD_ENDS: [char; 11] = [' ', '\t', '\r', '\n', '<', '>', '&', '|', ';', '(', ')'];
@@ -26,7 +30,7 @@ pub(super) enum Token<'a> {
     Word(Word<'a>),
     /// A control operator, such as `&&`, `(` or a line break.
     Control(&'static str),
-    /// A redirection operator, without its file descriptor. A here-document is given as `<<<` and a word with its text.
+    /// A redirection operator, such as `>`, without its file descriptor.
     Redirection(&'static str),
 }
 
@@ -100,7 +104,9 @@ impl Quoting {
     }
 }
 
-/// A here-document whose text starts on the next line.
+/// A here-document whose `<<EOF` has been read, but whose text only starts on the next line.
+///
+/// It gives the same two tokens as `<<< "text"`. The second token is an empty word until the text has been read.
 struct PendingHereDocument {
     delimiter: String,
     /// The index of the empty word that the text will replace.
@@ -132,14 +138,7 @@ impl<'a> Tokenizer<'a> {
             }
 
             if self.eat("\n") {
-                for (index, PendingHereDocument { delimiter, placeholder }) in documents.drain(..).enumerate() {
-                    // In `cat <<A <<B`, the line break after the first document's delimiter has not been consumed yet.
-                    if index > 0 {
-                        self.take_until('\n')?;
-                    }
-                    let text = self.read_here_document(&delimiter)?;
-                    tokens[placeholder] = Token::Word(Word { pieces: vec![WordPiece::Text(text)] });
-                }
+                self.fill_in_here_documents(&mut documents, &mut tokens)?;
                 tokens.push(Token::Control("\n"));
                 continue;
             }
@@ -156,7 +155,9 @@ impl<'a> Tokenizer<'a> {
                     documents.push(PendingHereDocument { delimiter, placeholder: tokens.len() });
                     tokens.push(Token::Word(Word::default()));
                 }
+                // This includes `OTHER_STREAM`.
                 Some(operator) if operator.contains(['<', '>']) => tokens.push(Token::Redirection(operator)),
+                // This `)` ends the `$(...)` that is being read.
                 Some(")") if open_parentheses == 0 && until == Until::ClosingParenthesis => return Ok(tokens),
                 Some(operator) => {
                     match operator {
@@ -193,12 +194,30 @@ impl<'a> Tokenizer<'a> {
 
         // `eat` consumes the first operator that matches.
         let operator = OPERATORS.into_iter().find(|operator| self.eat(operator))?;
-        // Descriptors 0 and 1 are the standard input and output. Others, as in `2>` and `3<`, give `OTHER_STREAM`.
+        // Descriptors 0 and 1 are the standard input and output, so these two arms match `3<data` and `2>log`.
         match operator {
             "<" if !matches!(descriptor, "" | "0") => Some(OTHER_STREAM),
             ">" | ">>" | ">|" if !matches!(descriptor, "" | "1") => Some(OTHER_STREAM),
+            // Every other operator is kept, whatever its descriptor. For example, `2>&1` gives `>&`.
             operator => Some(operator),
         }
+    }
+
+    /// Reads the text of each pending here-document, and stores it in that document's placeholder in `tokens`.
+    fn fill_in_here_documents(
+        &mut self,
+        documents: &mut Vec<PendingHereDocument>,
+        tokens: &mut [Token<'a>],
+    ) -> Result<(), TokenizeError> {
+        for (index, PendingHereDocument { delimiter, placeholder }) in documents.drain(..).enumerate() {
+            // `cat <<A <<B` has two documents. Before reading the second, skip the line break after the closing `A`.
+            if index > 0 {
+                self.take_until('\n')?;
+            }
+            let text = self.read_here_document(&delimiter)?;
+            tokens[placeholder] = Token::Word(Word { pieces: vec![WordPiece::Text(text)] });
+        }
+        Ok(())
     }
 
     /// The lines before the delimiter. They are not expanded. Stops before the delimiter's line break.
@@ -211,8 +230,8 @@ impl<'a> Tokenizer<'a> {
                 // Bash also accepts `EOF)`, with the end of a substitution on the delimiter's line.
                 let closes_substitution = self.depth > 0 && after_delimiter.starts_with(')');
                 if after_delimiter.trim().is_empty() || closes_substitution {
-                    // Continue just after the delimiter.
-                    self.rest = &start[line.len() - after_delimiter.len()..];
+                    let delimiter_end = line.len() - after_delimiter.len();
+                    self.rest = &start[delimiter_end..];
                     return Ok(lines.join("\n"));
                 }
             }
@@ -376,7 +395,14 @@ const fn is_name_char(character: char) -> bool {
 mod tests {
     use super::*;
 
-    /// Words are in square brackets, and their expansions in angle brackets.
+    /// Writes tokens in a short notation:
+    ///
+    /// | Token | Line | Outline |
+    /// |---|---|---|
+    /// | A word is in square brackets. | `a b` | `[a][b]` |
+    /// | An operator stands between the words. | `a > b` | `[a]>[b]` |
+    /// | Inside a word, angle brackets mark an expansion. | `a$B` | `[a<$B>]` |
+    /// | A substitution holds its own tokens. | `$(a b)` | `[<[a][b]>]` |
     fn outline(tokens: &[Token<'_>]) -> String {
         let piece = |piece: &WordPiece<'_>| match piece {
             WordPiece::Text(text) => text.clone(),
@@ -393,21 +419,22 @@ mod tests {
     #[test]
     fn a_line_is_split_as_a_shell_splits_it() {
         for (line, expected) in [
-            // Quotes, escapes, an empty word and a comment.
+            // Adjacent quoted and escaped texts form one word. `''` is an empty word, and `#f` is a comment.
             (r#"a 'b c'"d\"\n"\ e '' #f"#, r#"[a][b cd"\n e][]"#),
             // A `#` inside a word, and continued lines.
             ("a#b \\\r\n c\\\nd", "[a#b][cd]"),
-            // A digit as a word and as a descriptor, and operators with `&`.
+            // The first `2` is a word, but the second is the descriptor of `>&`. Then come `&>`, `|&` and `&`.
             ("a 2 2>&1&>f|&b&", "[a][2]>&[1]&>[f]|&[b]&"),
             // Dollar signs that expand nothing.
             (r"$'a\'\n' '$b' $", "[a'\n][$b][$]"),
             // Nested parameters and arithmetic.
             ("$a-${b:-${c}}$((1<<(2)))", "[<$a>-<${b:-${c}}><$((1<<(2)))>]"),
-            // Both forms of substitution.
+            // Both forms of substitution. Neither the quoted `)` nor the subshell's `)` ends the first one.
             (r#""$( (a ")") )" `b c`"#, "[<([a][)])>][<[b][c]>]"),
-            // Two here-documents. One line break ends the command, and the other ends the last delimiter's line.
+            // Two here-documents, whose texts `it's` and `$(` are not parsed. Of the two line breaks in the outline,
+            // one follows `b`, and the other follows the closing `B-1`.
             ("a <<A <<-'B-1' | b\nit's\nA\n\t$(\n\tB-1\nc", "[a]<<<[it's]<<<[\t$(]|[b]\n\n[c]"),
-            // A here-document inside a substitution.
+            // A here-document inside a substitution. Its text is `)`, which does not end the substitution.
             ("a \"$(cat <<E\n)\nE)\" b", "[a][<[cat]<<<[)]\n>][b]"),
             // A quoted `<<` starts no here-document.
             ("a '<<E'\nb\nE", "[a][<<E]\n[b]\n[E]"),

@@ -73,7 +73,8 @@ pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, opt
         };
 
         // A service that is killed may have logged its `INSERT`, but not the server's span around it.
-        if let Some(attribution) = attributor.attribute(index, work.may_have_missing_ancestor(index)) {
+        let may_lack_server_span = work.may_have_missing_ancestor(index);
+        if let Some(attribution) = attributor.attribute(index, may_lack_server_span) {
             writes.push(AttributedWrite {
                 delivery: attribution.delivery,
                 span: write_span,
@@ -115,9 +116,9 @@ fn count_only_named_effects(calls: &mut Calls, options: &TrackedOptions) {
             delivery.effect_source = Some(Source::Observed);
         }
 
-        // Not every request is meant to have the named effect. `POST /cart` succeeds without a charge, and must not be
-        // reported for that. So unless `--match` says which requests ought to charge, each is presumed to be a read.
-        // The importer keeps a presumed read only if the log shows that it wrote.
+        // Treat the request as a read, which the importer drops unless the log shows an effect. Otherwise `POST /cart`
+        // would be reported for succeeding without a charge. With `--match`, the user has chosen the requests that
+        // ought to charge, so they stay as they are.
         if !options.has_match_option() {
             node.access = Access::Read;
         }

@@ -210,6 +210,7 @@ impl SpanRecord {
                 Some(failure::outcome_of_transport_error(&self.error_message()).unwrap_or(CallOutcome::Status(status)))
             }
             Some(status) => Some(CallOutcome::Status(status)),
+            // An HTTP request without a status may have an error from its library, such as "timed out".
             None if self.method().is_some() => failure::outcome_of_transport_error(&self.error_message()),
             None => self.outcome_from_texts(),
         }
@@ -218,6 +219,7 @@ impl SpanRecord {
     /// The outcome of a span without status codes, such as a tool run, from its error message and its result.
     fn outcome_from_texts(&self) -> Option<CallOutcome> {
         let message = self.error_message();
+        // The text of a result may report a failure, even if nothing flags it as an error.
         let outcome_in_result = self.tool_result().map(|result| failure::outcome_of_unflagged_result(&result.text));
         let failure_in_result = outcome_in_result.filter(|outcome| !outcome.is_success());
         if !self.has_failed && message.is_empty() {
@@ -225,10 +227,10 @@ impl SpanRecord {
         }
 
         match failure::outcome_of_span_error(&message) {
-            // The tool responded with an unexplained error. Its result may name the cause.
+            // The tool responded, but with a message such as "something went wrong". Its result may name the cause.
             Some(CallOutcome::UnexplainedError) => Some(failure_in_result.unwrap_or(CallOutcome::UnexplainedError)),
             Some(outcome) => Some(outcome),
-            // A vague message such as "Error" does not even show that a response arrived.
+            // A bare "Error" does not even show that a response arrived, so only the result can decide.
             None => failure_in_result,
         }
     }

@@ -71,6 +71,7 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole>
     let candidates_and_handlers = tree.nearest_by_span(|index| is_candidate[index] || is_handler(&tree.spans[index]));
     let only_forwards = proxies::find_proxies(tree, &is_candidate, &candidates_and_handlers);
 
+    // This pass gives wrappers the role `Call` too. They are told apart afterwards.
     let mut roles = vec![SpanRole::Other; tree.spans.len()];
     let mut position_of_children = vec![CallPathPosition::OutsideCall; tree.spans.len()];
     for &index in &tree.top_down {
@@ -159,7 +160,5 @@ fn handler_role(request: &Request, position: CallPathPosition, caller_is_tool: b
         return SpanRole::IgnoredRequest;
     }
 
-    // If a proxy retried and the log lacks the service behind it, `only_forwards` is false. Its handler is then a
-    // delivery and its requests are calls, so that those retries are checked too.
     if only_forwards { SpanRole::Proxy } else { SpanRole::Delivery }
 }

@@ -130,7 +130,7 @@ impl Span {
 
     /// The span's share of the memory that an import may use.
     pub(in crate::import) fn memory_usage(&self) -> MemoryUsage {
-        // Memory is measured in ordinary spans. A tool run counts as `CALL_WEIGHT` of them. So does an entry of a
+        // The unit of memory is one ordinary span. A tool run takes `CALL_WEIGHT` units. So does an entry of a
         // browser's HAR file, which is converted to a span.
         let base_weight = if self.format == LogFormat::Har || self.is_tool() { CALL_WEIGHT } else { 1 };
         let span_names = [&*self.trace_id, &*self.service_name];
@@ -218,7 +218,7 @@ fn is_complete_export(record: &SpanRecord) -> bool {
 /// | Names a database | `Database`, or `Other` if it has no usable [`statement`] |
 /// | Runs a tool, or belongs to a server or consumer | A request |
 /// | Calls a language model | `ModelRequest` |
-/// | Is internal, or is another MCP request | `Other` |
+/// | Is internal, or is an MCP request that runs no tool | `Other` |
 /// | Anything else, such as a client's `POST` | A request |
 fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interner) -> Activity {
     let matches = |pattern: &Pattern| pattern.matches_span(record);

@@ -164,8 +164,8 @@ impl TaskBuilder<'_> {
 
     fn notes(&self, nodes: &[CallNode]) -> Vec<String> {
         let mut task_notes = Vec::new();
-        // A request that names no parent starts its own trace. It can lie inside a tool of another trace because the
-        // importer has matched the two by their times.
+        // A request that names no parent starts its own trace. The importer attaches it to the tool that was running at
+        // the time, so the two trace IDs differ.
         let spans = &self.tree.spans;
         let is_attributed_by_time =
             nodes.iter().any(|node| spans[node.span].trace_id != spans[node.outermost_span].trace_id);

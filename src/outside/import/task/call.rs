@@ -50,8 +50,8 @@ pub(in crate::import) struct Call {
     // Its place in its task.
     /// Why it belongs to the task. `None` for the first call.
     pub link_reason: Option<LinkReason>,
-    /// Calls that certainly belong together, like a call and its exact retry, form one *part* of their task. A reworded
-    /// retry starts a new part, because it may really be another task.
+    /// Equal for the calls that certainly belong together, like a call and its exact retry. A reworded retry gets
+    /// another number, because it may really be another task.
     pub certain_part_id: usize,
     /// Whether the search for its retry stopped at a limit.
     pub may_have_unfound_retry: bool,
@@ -78,10 +78,10 @@ impl Call {
         Some(self.arguments.as_ref()?.fingerprints?.stable)
     }
 
-    /// Three hashes of the payload: an exact one, one without timestamps, and one without free text too.
-    /// All leave out its key and any IDs that the caller made up, such as a `client_order_id`.
+    /// Hashes of the payload without its key, and without any IDs that the caller made up, such as a `client_order_id`.
     pub(in crate::import) fn payload_ignoring_caller_ids(&self) -> Option<Fingerprints> {
         let arguments = self.arguments.as_ref()?;
+        // If the payload has no such IDs, its ordinary hashes will do.
         arguments.fingerprints_without_made_up_ids().or(arguments.fingerprints)
     }
 
@@ -120,8 +120,8 @@ impl Call {
 
     /// Whether the log shows that the client could not know if the call took effect.
     ///
-    /// Unlike `client_view`, this does not count a call that only the service logged. Its client may well have received
-    /// a response.
+    /// If only the service logged the call, this is false, because the client may well have received a response.
+    /// `client_view` does not make that exception.
     pub(in crate::import) fn is_ambiguous(&self) -> bool {
         match self.outcome() {
             Some(outcome) => outcome.is_ambiguous(),
@@ -132,10 +132,11 @@ impl Call {
 
     /// The facts by which calls are grouped into tasks. `route` is a hash of the method and path, or of the tool.
     ///
-    /// Facts that a `Call` does not hold get defaults. A caller that knows the real values replaces them.
+    /// A `Call` does not know its client, or its *scope*: the stretch of the log, such as one conversation, in which to
+    /// look for the task's next call. Such facts get defaults, which a caller can replace with the real values.
     pub(in crate::import) fn grouping_facts(&self, route: Fingerprint) -> LoggedCall<'_> {
         let last_delivery = self.deliveries.last();
-        let (ended_at, had_no_reason_to_retry) = match (self.end, last_delivery) {
+        let (ended_at, succeeded) = match (self.end, last_delivery) {
             // Only the service's side was logged.
             (None, Some(delivery)) if !self.is_logged_by_client => {
                 (delivery.responded_at, delivery.status.is_some_and(is_success_or_redirect))
@@ -143,29 +144,29 @@ impl Call {
             _ => (self.ended_at(), self.client_view().outcome.looks_successful()),
         };
 
-        let same_for_whole_route = route;
+        // Calls are grouped by comparing their clients and scopes for equality. Using the route's hash as a placeholder
+        // makes those equal for all calls to one route.
+        let placeholder = route;
         LoggedCall {
             route,
             key: self.key.text().map(Fingerprint::of),
             arguments: self.arguments.as_deref(),
             sent_at: self.sent_at,
             ended_at: ended_at.unwrap_or(self.sent_at),
-            succeeded: had_no_reason_to_retry,
+            succeeded,
 
-            // By default, one client made all the calls, and nothing else identifies them.
-            client: Some(same_for_whole_route),
+            // By default, all calls have the same client, and nothing else identifies them.
+            client: Some(placeholder),
             server: None,
             host: None,
             route_without_ids: None,
             operation_id: None,
             rerun_fingerprint: None,
 
-            // A failed call's retry is sought in its *scope*, a stretch of the log. By default, that is the whole log.
-            scope: same_for_whole_route,
+            // By default, all calls have the same scope, so the next call may come anywhere and at any later time.
+            scope: placeholder,
             expected_retry_location: RetryLocation::SameScope,
-
-            // Likewise, a successful call's repeat may come anywhere in the log, and at any later time.
-            repeat_scope: Some(same_for_whole_route),
+            repeat_scope: Some(placeholder),
             repeat_window: u64::MAX,
         }
     }

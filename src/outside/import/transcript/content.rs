@@ -135,9 +135,10 @@ fn parse_embedded(text: &str) -> Option<Value> {
 
 fn text_of_innermost(output: &Value) -> String {
     let is_block = |block: &Value| block["type"].is_string() || block["text"].is_string();
+    let are_blocks_with_text = |items: &[Value]| items.iter().all(is_block) && !message_text(output).is_empty();
     match output {
         Value::Null => String::new(),
-        Value::Array(blocks) if blocks.iter().all(is_block) && !message_text(output).is_empty() => message_text(output),
+        Value::Array(items) if are_blocks_with_text(items) => message_text(output),
         other => unquoted_text(other),
     }
 }
@@ -197,7 +198,8 @@ fn envelope_content(output: &Value) -> Option<&Value> {
         return members.get("kwargs");
     }
 
-    // A tool's own data may have a `content` too, as in `{"id": 7, "content": "Hi"}`, so that field is not enough.
+    // `{"content": ...}` or `{"kwargs": ...}` alone is an envelope. But `{"id": 7, "content": "Hi"}` is a tool's own
+    // data, so an object with further members needs another sign.
     let has_no_other_data = members.len() == 1 || (members.len() == 2 && members.contains_key("success"));
     let is_codex_command = output["metadata"].get("exit_code").is_some();
     let is_mcp_result = output["content"].is_array() || members.contains_key("isError");

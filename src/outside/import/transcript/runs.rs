@@ -6,6 +6,8 @@
 //!
 //! Most exports *mark* a tool's step with the type `tool`. Others log it as a general `SPAN`, like the framework's own
 //! steps. So all steps are kept until the end of the file, and then [`tools`] decides which are tool calls.
+//!
+//! A step that cannot be a tool has the kind `Model` or `Other`. A step is `Unknown` if only its patch was read.
 
 mod conversations;
 mod kind;

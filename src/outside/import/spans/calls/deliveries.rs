@@ -69,14 +69,14 @@ impl CallsBuilder<'_> {
         }
     }
 
-    /// The call above a server's or proxy's span.
+    /// The call above a server's or proxy's span. A *wrapper* is a tool's or an SDK's span with calls inside.
     fn call_by_ancestry(&self, server: SpanIndex) -> Option<NodeIndex> {
         let enclosing = self.requests_and_wrappers.above(server)?;
         if let Some(&node) = self.calls.node_by_span.get(&enclosing) {
             return Some(node);
         }
 
-        // The enclosing span is not a call, but it may be a *wrapper*: a tool's or an SDK's span with calls inside.
+        // The enclosing span is not a call, but it may be a wrapper.
         // Take the last call that the wrapper sent before the request arrived, or else its first call.
         let nodes = self.nodes_by_wrapper.get(&enclosing)?;
         let arrived_at = self.tree.spans[server].start;
@@ -162,8 +162,8 @@ fn take_facts_from_server(node: &mut CallNode, at_server: &Request) {
     node.task_field_hash = node.task_field_hash.or(at_server.task_field_hash);
     node.call.key.fill_if_missing(&at_server.key);
 
-    // Take the server's arguments only if the client sent them, like the body `{"amount": 5}`. Otherwise they are
-    // attributes of the server's span, such as a new order's ID, which may differ between duplicates.
+    // Take the server's arguments only if they are the request's payload, like the body `{"amount": 5}`. Otherwise they
+    // are attributes of the server's span, such as a new order's ID, which may differ between duplicates.
     if node.call.arguments.is_none() && is_logged_payload(at_server.arguments.as_deref()) {
         node.call.arguments.clone_from(&at_server.arguments);
     }

@@ -32,7 +32,8 @@ type FirstRequests = HashMap<LoggedRouteInTrace, GroupingRoute>;
 impl CallsBuilder<'_> {
     pub(super) fn adjust_routes_in_wrappers(&mut self) {
         let first_requests = self.separate_requests_of_different_tasks();
-        self.join_calls_named_like_wrappers(&first_requests);
+        self.join_tool_runs_without_requests(&first_requests);
+        self.join_requests_named_like_sdk_span(&first_requests);
     }
 
     /// Adds two things to the grouping route of each request inside a wrapper:
@@ -58,14 +59,14 @@ impl CallsBuilder<'_> {
             let call_span = self.calls.nodes[node_index].span;
             let innermost_wrapper = self.wrappers(call_span).next();
             let Some(wrapper) = innermost_wrapper else { continue };
-            // This rule is only for requests.
+            // A tool that runs inside another tool is not a request.
             if spans[call_span].is_tool() {
                 continue;
             }
 
             let node = &mut self.calls.nodes[node_index];
             let wrapper_route = spans[wrapper].logged_route();
-            // Nothing has adjusted this route yet.
+            // The grouping route still equals the logged route here.
             let logged_route = node.grouping_route;
             let earlier_successes = success_counts.entry((wrapper, logged_route)).or_default();
             node.grouping_route = Fingerprint::of((wrapper_route, logged_route, *earlier_successes));
@@ -77,35 +78,45 @@ impl CallsBuilder<'_> {
         first_requests
     }
 
-    /// If a call has the logged route of a wrapper, it is taken for an attempt at that wrapper's first request.
-    ///
-    /// Such a call can be a tool's run that logged no request:
+    /// Gives a tool's run that logged no request the grouping route of that tool's first request in the trace.
     ///
     /// ```text
-    /// pay  timed out          This call is named like the wrapper on the next line,
+    /// pay  timed out          This run logged no request,
     /// pay
-    /// └ POST /charges  201    so it joins this request.
+    /// └ POST /charges  201    so it is taken for an attempt at this one.
     /// ```
+    fn join_tool_runs_without_requests(&mut self, first_requests: &FirstRequests) {
+        for node in self.calls.nodes.iter_mut().filter(|node| node.is_tool_or_inside_tool) {
+            let span = &self.tree.spans[node.span];
+            if span.is_tool()
+                && let Some(&route_of_first_request) = first_requests.get(&LoggedRouteInTrace::of(span))
+            {
+                node.grouping_route = route_of_first_request;
+            }
+        }
+    }
+
+    /// Gives requests one grouping route if an SDK's span anywhere in their trace has the same logged route as they do.
     ///
-    /// It can also be a request inside a tool, if an SDK's span has the same name. The earlier successes then no longer
-    /// count, because an SDK that is asked for one order does not mean to make two:
+    /// This is an exception to the rule that a request after a success is another task. An SDK that is asked for one
+    /// order does not mean to make two:
     ///
     /// ```text
     /// order                   the tool
     /// └ POST /orders          the SDK's span
-    ///   ├ POST /orders  201
-    ///   └ POST /orders  201   This call is named like its wrapper, so it joins the first.
+    ///   ├ POST /orders  201   the SDK's first request
+    ///   └ POST /orders  201   gets the grouping route of the first request
     /// ```
     ///
-    /// Known limits:
-    ///
-    /// - The two requests stay apart if the SDK's span is outside any tool, or has a name such as `orders.create`.
-    /// - The wrapper may be anywhere in the trace. Once the trace has that SDK's span, the `POST /orders` of all tools
-    ///   share one grouping route.
-    fn join_calls_named_like_wrappers(&mut self, first_requests: &FirstRequests) {
+    /// Known limits: this also joins the `POST /orders` of different tools in that trace. And it does not recognise an
+    /// SDK's span with a name such as `orders.create`.
+    fn join_requests_named_like_sdk_span(&mut self, first_requests: &FirstRequests) {
+        // Known limit: an SDK outside any tool can repeat a request too, but those requests are not joined.
         for node in self.calls.nodes.iter_mut().filter(|node| node.is_tool_or_inside_tool) {
-            let logged_route = LoggedRouteInTrace::of(&self.tree.spans[node.span]);
-            if let Some(&route_of_first_request) = first_requests.get(&logged_route) {
+            let span = &self.tree.spans[node.span];
+            if !span.is_tool()
+                && let Some(&route_of_first_request) = first_requests.get(&LoggedRouteInTrace::of(span))
+            {
                 node.grouping_route = route_of_first_request;
             }
         }

@@ -16,16 +16,19 @@ use crate::import::spans::sql::Statement;
 use crate::import::spans::tree::{NearestSpans, SpanTree};
 
 /// Returns, for each span index, whether that span is a handler that only forwards.
+///
+/// A [`NearestSpans`] finds ancestors of one kind. So `outgoing_writes_and_handlers.above(span)` is the nearest
+/// ancestor of `span` that is an outgoing write or a handler.
 pub(super) fn find_proxies(
     tree: &SpanTree,
     is_outgoing_write: &[bool],
     outgoing_writes_and_handlers: &NearestSpans<'_>,
 ) -> Vec<bool> {
-    // Each span adds to the work of the nearest handler above it, which is the possible proxy.
+    // Any handler may be a proxy. It is judged by its work: the spans that have it as their nearest handler.
     let handlers = tree.nearest_by_span(|index| is_handler(&tree.spans[index]));
     let mut work_by_handler = vec![Work::default(); tree.spans.len()];
 
-    // First, examine the backends, and note the calls that reached them.
+    // First, compare each backend that may write with the possible proxy above it.
     let mut call_reached_backend = vec![false; tree.spans.len()];
     for (backend_index, backend_span) in tree.spans.iter().enumerate() {
         let Activity::Handler(backend) = &backend_span.activity else { continue };
@@ -35,12 +38,16 @@ pub(super) fn find_proxies(
             continue;
         }
 
+        // Going up from the backend normally leads to the proxy's call. If it leads straight to the proxy's handler,
+        // that call was not logged.
+        let above_backend = outgoing_writes_and_handlers.above(backend_index);
+        let outgoing_call = if above_backend == Some(proxy) { None } else { above_backend };
+
         let work = &mut work_by_handler[proxy];
-        let call_between = outgoing_writes_and_handlers.above(backend_index).filter(|above| *above != proxy);
         // Forwarding may change a path's prefix, as from `/api/charges` to `/charges`.
         if !incoming.may_be_forwarded_as(backend) {
             work.does_more_than_forward = true;
-        } else if let Some(call) = call_between {
+        } else if let Some(call) = outgoing_call {
             call_reached_backend[call] = true;
             work.has_traced_backend = true;
         } else if backend_span.service_name != tree.spans[proxy].service_name {
@@ -62,6 +69,7 @@ pub(super) fn find_proxies(
             }
             Activity::Client(outgoing) if is_outgoing_write[index] => {
                 work.outgoing_writes = work.outgoing_writes.saturating_add(1);
+                // The call may forward the incoming request if its own path fits, or if its backend's path did.
                 let may_be_same_request = incoming.may_be_forwarded_as(outgoing)
                     || call_reached_backend[index]
                     || failed_without_path(span, outgoing);
@@ -90,6 +98,7 @@ fn has_own_key(outgoing: &Request, incoming: &Request) -> bool {
 #[derive(Clone, Copy, Default)]
 struct Work {
     outgoing_writes: u8,
+    /// Whether the log has the span of a backend that received the forwarded request.
     has_traced_backend: bool,
     does_more_than_forward: bool,
 }

@@ -8,7 +8,7 @@
 //! ```
 //!
 //! The two orders are one task, because the second follows a failure. The two charges are another task, because the
-//! shop handled the same order twice.
+//! shop handled the same order twice. The task of the orders is the *top task* of all four calls.
 
 use super::redeliveries::mark_redelivered_messages;
 use super::{Level, TaskBuilder, TopTaskId, retry_location};
@@ -17,7 +17,7 @@ use crate::evidence::history::{self, LoggedCall, TaskMembership};
 use crate::import::access::Access;
 use crate::import::format::LogFormat;
 use crate::import::input::time::SECOND_NS;
-use crate::import::spans::calls::CallNode;
+use crate::import::spans::calls::{CallNode, DeliveryRef};
 
 /// How long after a success an equal call in a HAR file still joins its task. A HAR file is a browser's network
 /// log, and needs this limit because it may cover a whole session.
@@ -25,10 +25,11 @@ const HAR_REPEAT_WINDOW_NS: u64 = 60 * SECOND_NS;
 const UNLIMITED_WINDOW_NS: u64 = u64::MAX;
 
 impl TaskBuilder<'_> {
-    /// Stores each call's task in `level.memberships`, and the top-level task that it serves in `level.top_task_ids`.
+    /// Stores each call's task in `level.memberships`, and its top task in `level.top_task_ids`.
     /// The level `above` must already be grouped.
     pub(super) fn group(&self, level: &mut Level, above: Option<&Level>) {
         let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.facts_in_tree(node)).collect();
+        // If a piece of work ran twice, mark the matching calls of its two runs, so that they join one task.
         match above {
             // A service's work runs twice if its caller retries, as with the two orders.
             Some(above) => self.mark_nested_reruns(&level.nodes, &mut calls, &above.memberships),
@@ -37,51 +38,65 @@ impl TaskBuilder<'_> {
         }
         level.memberships = history::group_into_tasks(&calls);
 
-        // The two charges and the two orders are one mistake. Their shared top-level task lets it be reported once.
+        // The two charges and the two orders are one mistake. Their shared top task lets it be reported once.
         let members = level.nodes.iter().zip(&level.memberships);
         level.top_task_ids = members.map(|(node, membership)| top_task_of(node, membership, above)).collect();
     }
 
     /// The facts by which a call is grouped: its own, and those that its place in the tree adds.
     fn facts_in_tree<'n>(&self, node: &'n CallNode) -> LoggedCall<'n> {
-        let span = &self.tree.spans[node.span];
-        let request = span.request();
-        // `outermost_span` is the tool or SDK span around the call. If there is none, it is the call's own span.
-        let trace = Fingerprint::of(&self.tree.spans[node.outermost_span].trace_id);
-        // An agent's spans may name their chat, as in `gen_ai.conversation.id`. One chat can cover several traces.
-        let conversation = self.annotations.conversation(node.span);
         // The grouping route says what was called, such as `POST /charges` inside the tool `pay`.
-        let call_facts = node.call.grouping_facts(node.grouping_route);
+        let mut facts = node.call.grouping_facts(node.grouping_route);
+        facts.operation_id = self.declared_operation_id(node);
+        self.set_endpoints(&mut facts, node);
+        self.set_search_limits(&mut facts, node);
 
-        LoggedCall {
-            // A client may make up a new ID for each attempt. This lets `?client_order_id=a1` match its retry, `a2`.
-            route_without_ids: request.and_then(|request| request.route_without_ids),
-            // The host must come from the URL that the client called, so a server's span cannot supply it.
-            host: if node.call.is_logged_by_client { request.and_then(|request| request.host) } else { None },
-            client: node.call.is_logged_by_client.then(|| Fingerprint::of(&span.service_name)),
-            server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service_name)),
-
-            operation_id: self.declared_operation_id(node),
-            // `group` sets this afterwards, to link the calls of work that ran twice, such as the two charges.
-            rerun_fingerprint: None,
-
-            // After a failure, the retry is first sought in this scope. It may also be expected elsewhere, as in the
-            // next run of a failed job, or in a new trace if the client starts one for each call.
-            scope: conversation.unwrap_or(trace),
-            expected_retry_location: retry_location::expected(self.tree, node, conversation),
-
-            // After a success, an equal call joins the task only within both this scope and this time.
-            repeat_scope: self.repeat_scope(node, trace),
-            repeat_window: if span.format == LogFormat::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
-
-            // Once its tool has failed, the agent may retry, even if the request goes on and succeeds.
-            ended_at: node.tool_failed_at.map_or(call_facts.ended_at, |failed_at| failed_at.min(call_facts.ended_at)),
-            succeeded: call_facts.succeeded && node.tool_failed_at.is_none(),
-            ..call_facts
+        // A request counts as failed once the tool around it has failed. The agent may retry from then on, even if the
+        // request goes on and succeeds.
+        if let Some(failed_at) = node.tool_failed_at {
+            facts.ended_at = facts.ended_at.min(failed_at);
+            facts.succeeded = false;
         }
+        facts
     }
 
-    /// Identifies the stretch of the log within which two equal, successful calls are taken for one task.
+    /// Records who sent the call, and where it went.
+    fn set_endpoints(&self, facts: &mut LoggedCall<'_>, node: &CallNode) {
+        let span = &self.tree.spans[node.span];
+        let request = span.request();
+        if node.call.is_logged_by_client {
+            facts.client = Some(Fingerprint::of(&span.service_name));
+            facts.host = request.and_then(|request| request.host);
+        } else {
+            facts.client = None;
+            facts.host = None;
+        }
+        facts.server = node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service_name));
+        // A client may make up a new ID for each attempt. This lets `?client_order_id=a1` match its retry, `a2`.
+        facts.route_without_ids = request.and_then(|request| request.route_without_ids);
+    }
+
+    /// Records where to search for the task's next call. That is a *retry* if this call failed, and a *repeat* if it
+    /// succeeded. A *scope* is the stretch of the log that is searched.
+    fn set_search_limits(&self, facts: &mut LoggedCall<'_>, node: &CallNode) {
+        // Use the trace of the outermost tool or SDK span around the call, if there is one. The request itself has
+        // another trace ID if the tool did not pass its own on.
+        let trace = Fingerprint::of(&self.tree.spans[node.outermost_span].trace_id);
+        // An agent's spans may name their conversation, as in `gen_ai.conversation.id`. It can cover several traces.
+        let conversation = self.annotations.conversation(node.span);
+
+        // A retry is first sought in the same conversation or trace.
+        facts.scope = conversation.unwrap_or(trace);
+        // Some retries are expected outside that scope, as in the next run of a failed job.
+        facts.expected_retry_location = retry_location::expected(self.tree, node, conversation);
+
+        // A repeat joins the task only if it is within both a scope and a time limit.
+        let is_from_har = self.tree.spans[node.span].format == LogFormat::Har;
+        facts.repeat_scope = self.repeat_scope(node, trace);
+        facts.repeat_window = if is_from_har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS };
+    }
+
+    /// The scope within which two equal, successful calls are taken for one task. `None` if they never are.
     fn repeat_scope(&self, node: &CallNode, trace: Fingerprint) -> Option<Fingerprint> {
         if is_presumably_repeated_on_purpose(node) {
             return None;
@@ -113,7 +128,7 @@ fn is_presumably_repeated_on_purpose(node: &CallNode) -> bool {
 fn top_task_of(node: &CallNode, membership: &TaskMembership, above: Option<&Level>) -> TopTaskId {
     match (node.enclosing_delivery, above) {
         // A charge serves the same top task as the order that the shop was handling.
-        (Some(delivery), Some(above)) => above.top_task_ids[delivery.node],
+        (Some(DeliveryRef { node: index_in_level_above, .. }), Some(above)) => above.top_task_ids[index_in_level_above],
         // The call is at the top level, so its own task is the top task.
         _ => membership.task,
     }

@@ -4,7 +4,8 @@
 //! of that possible duplicate should say that the agent checked first. [`Conversation::reads_between`] finds the check.
 //!
 //! A shell line or a piece of code in which the import recognises no write, such as `make`, is kept as a read too. That
-//! is only a guess, so this file also tracks how each such *unrecognised command* ended.
+//! is only a guess, so this file also tracks how each such *unrecognised command* ended. One that succeeded is
+//! noted in `changes`, because it may explain why the agent then repeats a write on the same MCP server.
 //!
 //! Many transcripts have no timestamps. So `at`, `sent_at` and `ended_at` hold a *step*: a position in the transcript.
 
@@ -84,7 +85,8 @@ impl Conversation {
     }
 }
 
-/// A hash of the command that a read runs. `None` if it runs none, or if the user vouches for it with `--read-tool`.
+/// A hash of the command that a read runs. `None` if it runs none, or if nothing needs to be guessed, because the user
+/// has classified the command with `--read-tool` or `--write-tool`.
 fn unrecognised_command(tool: &ToolUse) -> Option<Fingerprint> {
     if !tool.is_shell_or_code() || tool.is_declared_read_or_write {
         return None;

@@ -4,7 +4,7 @@
 //! `curl -d a=1 URL; curl -d b=2 URL` does. Each write is one request to a service, which `Write::call` describes.
 //!
 //! A resumed session starts with copies of earlier tool calls, so one tool call may be in several conversations. The
-//! longest of those conversations *owns* it.
+//! longest of those conversations *owns* the tool call, and is the only one to count it.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -27,21 +27,22 @@ impl Conversation {
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
-        // An error such as "something went wrong" has so far counted as no effect. But if the agent repeats the write
-        // without correcting anything, the write was presumably valid, and the error may have come after its effect.
+        // Mark a write's outcome as uncertain if the agent sent it again after a vague result, such as "something went
+        // wrong". `changes` lists other explanations for a repeat, such as a file that the agent edited in between.
         repeats::doubt_outcomes_of_repeated_writes(&mut writes, &self.changes);
         let mut writes_by_task = grouping::group_by_task(writes);
 
+        // This gives the conversation that owns a tool call, or `None` if this conversation owns it.
         let other_owner = |index: ToolCallIndex| owners.other_owner(self.call_identities[index], conversation_id);
         writes_by_task.retain(|writes| !is_copied_task(writes, other_owner));
         mark_writes_counted_elsewhere(&mut writes_by_task, other_owner);
 
-        // Running the shell line above twice gives a task for `a` and a task for `b`, but is one mistake. So only `a`
-        // is emitted. If just one of the two shows a problem, both are emitted, so that the problem is not lost.
         let tasks = writes_by_task.into_iter().map(|writes| {
             let origin = TaskOrigin::of(&writes);
             (self.build_task(writes, conversation_id), origin)
         });
+        // Emit each mistake once. For example, repeating a shell line with two writes gives two tasks. Their origins
+        // show that they come from the same tool calls.
         overlaps::emit_distinct(tasks, emit);
 
         (0..self.tool_call_count()).filter(|&index| other_owner(index).is_none()).count()
@@ -51,7 +52,7 @@ impl Conversation {
         let first = &writes[0];
         let last = &writes[writes.len() - 1];
         let mut task = Task {
-            // The name is the session's ID. If the log has none, it is the chat's position in the file, such as `[3]`.
+            // `session_name` is the session's ID, or else the conversation's position in the file, such as `[3]`.
             trace_or_session_id: (!self.session_name.is_empty()).then(|| Arc::clone(&self.session_name)),
             // An agent and its subagent may log under one session ID. This tells their conversations apart.
             conversation: self.has_session_id.then(|| Fingerprint::of(conversation_id)),
@@ -63,6 +64,7 @@ impl Conversation {
         };
 
         let reads = self.reads_between(first, last);
+        // Many transcripts have no timestamps. The clock then makes up times from the order of the calls.
         let clock = Clock::for_task(&writes, &reads);
         task.has_timestamps = clock == Clock::Timestamps;
         task.lookups = reads.iter().map(|read| clock.timed_lookup(read)).collect();
@@ -77,7 +79,7 @@ impl Conversation {
 /// Whether a single other conversation owns every tool call of the task, and so reports the task itself.
 fn is_copied_task(writes: &[Write], other_owner: impl Fn(ToolCallIndex) -> Option<ConversationId>) -> bool {
     let Some(first_owner) = other_owner(writes[0].tool_call_index) else { return false };
-    // One owner must have them all. If A owns a tool call and B owns its retry, perhaps neither shows both.
+    // If a tool call and its retry have different owners, perhaps neither has the whole task, so it is kept here.
     writes.iter().all(|write| other_owner(write.tool_call_index) == Some(first_owner))
 }
 

@@ -4,7 +4,8 @@
 //! For example, `create_ticket` returns `{}`, so the agent calls it again and gets `{"id": 7}`. The agent evidently did
 //! not take `{}` for a success, so the first call becomes `Unconfirmed`, and the second is its retry.
 //!
-//! All the rules are heuristics.
+//! All the rules are heuristics. Several apply only within one *turn*, which ends when the user speaks, because the
+//! user may have asked for a later repeat.
 
 use serde_json::Value;
 
@@ -16,7 +17,7 @@ use crate::import::task::CallOutcome;
 
 /// The outcome that replaces the success of `first`. `None` if it remains a success.
 pub(super) fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<CallOutcome> {
-    // A result can have an id without being a confirmation, like `{"id": 7, "status": "pending"}`.
+    // Check the ids first, because they can prove an effect even if the result says "pending".
     if object_ids_show_effects(first, repeat) {
         return None;
     }
@@ -30,6 +31,7 @@ pub(super) fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) 
         ResultConfirmation::Confirmed | ResultConfirmation::UnrelatedContent => None,
         // After `{"status": "pending"}`, the agent stopped waiting for the work, as after a timeout.
         ResultConfirmation::Running => is_same_turn(first, repeat).then_some(CallOutcome::TimedOut),
+        // `create_ticket` returned `{}` instead of a ticket.
         ResultConfirmation::Empty if should_name_created_object(first) && is_same_turn(first, repeat) => {
             Some(CallOutcome::Unconfirmed)
         }
@@ -45,7 +47,6 @@ fn should_name_created_object(write: &Write) -> bool {
     write.access == Access::Create && !write.is_shell_or_code()
 }
 
-/// A turn ends when the user speaks. A repeat in a later turn may be something that the user asked for.
 const fn is_same_turn(first: &Write, repeat: &Write) -> bool {
     first.turn == repeat.turn
 }
@@ -54,8 +55,8 @@ const fn is_same_turn(first: &Write, repeat: &Write) -> bool {
 fn object_ids_show_effects(first: &Write, repeat: &Write) -> bool {
     let (Some(response), Some(repeat_response)) = (&first.call.response, &repeat.call.response) else { return false };
     match response.same_object(repeat_response) {
-        // Both name ticket 7, so the first call already had the result. An equal `authorId` does not show that, if a
-        // secondary id such as `commentId` differs.
+        // Both results have the same main id, such as ticket 7, so the first call had already made that ticket. But the
+        // other ids must agree too: results with one `authorId` and two `commentId`s describe two comments.
         Some(true) => !response.differs_only_in_secondary_id(repeat_response),
         // They name tickets 7 and 8. If the tool creates things, each call made one.
         Some(false) => first.access == Access::Create,
@@ -74,23 +75,29 @@ fn success_looks_different(first: &Write, repeat: &Write, changes: &Changes) -> 
         return true;
     }
 
-    // Neither result is a confirmation. That leaves a weaker sign: the same call got different results in one turn. For
-    // example, `send_email` first returns `{}`, and then a short message. Two `Unclear` results differ if their
-    // wording differs.
-    if !is_same_turn(first, repeat) || first.confirmation == repeat.confirmation {
-        return false;
+    // Neither result is a confirmation. That leaves a weaker sign: two calls that should answer alike did not. For
+    // example, `send_email` first returns `{}`, and then a short message. Two messages are compared by their wording.
+    let results_differ = first.confirmation != repeat.confirmation;
+    is_same_turn(first, repeat) && results_differ && should_answer_alike(first, repeat)
+}
+
+/// Whether the two calls are expected to return the same result if both succeed.
+fn should_answer_alike(first: &Write, repeat: &Write) -> bool {
+    if !first.is_shell_or_code() {
+        // A tool that is named like a write, such as `send_email`, should answer alike each time. Other tools need not:
+        // `browser_click` describes whichever page it leads to.
+        return access::tool_name_writes(&first.tool_name);
     }
 
-    // That sign counts only if the two calls should have answered alike.
-    if first.is_shell_or_code() {
-        // `curl -d a=1 URL` and `curl -d a=1 URL | tail -1` make the same write with different output, so the lines
-        // must be equal. Known limit: an empty output is suspicious even if the lines differ, as by `> /dev/null`.
-        let printed_nothing = first.confirmation == Some(ResultConfirmation::Empty);
-        printed_nothing || command_line(first) == command_line(repeat)
-    } else {
-        // `send_email` should answer alike each time, whereas `browser_click` describes whichever page it leads to.
-        access::tool_name_writes(&first.tool_name)
+    // If the repeat printed something, the first command is assumed to print something on success too.
+    // Known limit: that is wrong if only the first command discarded its output, as with `> /dev/null`.
+    let first_printed_nothing = first.confirmation == Some(ResultConfirmation::Empty);
+    if first_printed_nothing {
+        return true;
     }
+
+    // Otherwise the command lines must be equal. Adding `| tail -1` to a command changes its output, but not its write.
+    command_line(first) == command_line(repeat)
 }
 
 fn command_line(write: &Write) -> Option<Value> {
