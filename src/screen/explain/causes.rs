@@ -3,7 +3,7 @@
 //! An explanation uses only the events up to its snapshot, so it never reveals the future.
 //!
 //! For example: response 1 was lost, so the agent timed out; it retried; and without a key, the service could not spot
-//! the repeat. An effect with `nth > 1` is a duplicate.
+//! the repeat.
 //!
 //! Start at [`RunHistory::explain`]. Each child module adds the methods that answer one question, such as why a lookup
 //! missed an effect. They return *clauses*, which have no capital or full stop, so that they can be joined.
@@ -73,7 +73,7 @@ impl<'a> RunHistory<'a> {
     /// Explains the latest duplicate, or the outcome if there is no duplicate. If there are several duplicates, the
     /// headline covers all of them.
     pub(crate) fn explain(self) -> Explanation {
-        let Some(duplicate) = self.snapshot.ledger.iter().rfind(|charge| charge.nth > 1) else {
+        let Some(duplicate) = self.snapshot.ledger.iter().rfind(|charge| is_duplicate(charge)) else {
             return self.explain_outcome();
         };
         let latest = self.explain_duplicate(duplicate);
@@ -106,8 +106,8 @@ impl<'a> RunHistory<'a> {
         Explanation { headline: clause_to_sentence(&reason.clause), detail, causes }
     }
 
-    /// For callers that compare keys: the task's latest earlier effect with the duplicate's key. If there is no such
-    /// effect, returns the task's latest earlier effect.
+    /// The earlier effect whose key to compare with the duplicate's key. It is the task's latest one with the same key,
+    /// or else simply the task's latest one. The callers ask only about keys, so the sender does not matter here.
     pub(crate) fn earlier_effect_to_compare(self, duplicate: &Charge) -> Option<&'a Charge> {
         self.earlier_effect_with_same_key(duplicate).or_else(|| self.earlier_effects_of_task(duplicate).next_back())
     }
@@ -164,7 +164,7 @@ impl<'a> RunHistory<'a> {
     }
 
     /// Whether a message has arrived by the time on the clock.
-    fn has_arrived(self, message: &Message) -> bool {
+    fn has_arrived_on_screen(self, message: &Message) -> bool {
         // The arrival time alone is not enough. A simulation waits only a limited time for late messages, and a message
         // that is due later stays in flight for ever. `wire` lists the messages in flight.
         let is_in_flight = self.snapshot.wire.binary_search_by_key(&message.id, |sent| sent.message.id).is_ok();
@@ -185,7 +185,7 @@ impl<'a> RunHistory<'a> {
 
     /// The events of a message's agent, from just after the message was sent up to the time on the clock.
     fn events_after(self, message: &'a Message) -> impl Iterator<Item = &'a Event> {
-        // Jump to the millisecond in which the message was sent.
+        // To save time, skip all events before the millisecond in which the message was sent.
         let first_index = if message.sent_at == Time::ZERO {
             0
         } else {
@@ -220,12 +220,17 @@ impl Cause {
     }
 }
 
+/// `nth` numbers the effects of one task, from 1.
+const fn is_duplicate(effect: &Charge) -> bool {
+    effect.nth > 1
+}
+
 /// Whether both effects have a key, and it is the same key.
 pub(super) fn have_same_key(one: &Charge, other: &Charge) -> bool {
     one.key.is_some() && one.key == other.key
 }
 
-/// The clause must not start with the user's own text, which would get a capital.
+/// Adds a capital and a full stop. Do not start `clause` with the user's own text, or `acme` would become `Acme`.
 pub(super) fn clause_to_sentence(clause: &str) -> String {
     format!("{}.", capital(clause))
 }

@@ -49,8 +49,14 @@ pub(crate) fn prepend_circumstances(paragraphs: &mut Vec<Paragraph>, grid: &Grid
     }
 }
 
+/// The paragraphs about a run, in this order:
+///
+/// 1. Where the run comes from.
+/// 2. Its fault, its outcome and any warnings.
+/// 3. The agents' strategies, keys and tasks.
+/// 4. The service and the network.
 pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph> {
-    // Some paragraphs are copied from the text that `retryscope run` prints.
+    // `printed` is the text that `retryscope run` prints. Each call of `with_topics` copies paragraphs from it.
     let includes_outcome = disclosure == Disclosure::UpToOutcome;
     let printed = by_topic(trace, includes_outcome);
     let scenario = trace.scenario();
@@ -81,7 +87,8 @@ pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph
             truncated_name(&scenario.task.id)
         );
         paragraphs.push((Topic::Tool, tool));
-        // The first two are the first agent's task and strategy, which have just been described.
+        // `printed` starts with a task and a strategy for the first agent. Skip those two, because that agent has just
+        // been described.
         let about_other_agents = tasks_and_strategies.skip(2);
         paragraphs.extend(about_other_agents);
     } else {
@@ -142,7 +149,7 @@ fn strategy(trace: &Trace) -> [Paragraph; 3] {
 
 /// The first keys in full, each beside its badge (the short name that the stage shows), and then how a key is made.
 fn keys(trace: &Trace, disclosure: Disclosure) -> Option<Paragraph> {
-    // A second key could be the answer to the audience's question.
+    // While the audience is guessing, show only the first key. They may have been asked which key the retry carries.
     let keys_shown = if disclosure == Disclosure::SettingsOnly { 1 } else { KEYS_MAX };
     let mut sentences = Vec::new();
     for key in first_keys(trace).into_iter().take(keys_shown) {

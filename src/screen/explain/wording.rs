@@ -74,6 +74,18 @@ pub(crate) fn summary_fault_descriptions(fault: &Fault) -> Option<[&'static str;
     Fault::presets().iter().zip(WORDS).find(|(preset, _)| preset.plan == fault.plan).map(|(_, words)| words)
 }
 
+/// Each strategy's title and short name, for the run screen's selector. If an earlier strategy has either name, both
+/// names of the later strategy get a prefix: `own pinned key`.
+pub(crate) fn strategy_names(strategies: &[Strategy]) -> Vec<[String; 2]> {
+    let mut pairs: Vec<[String; 2]> = Vec::new();
+    for title in strategies.iter().map(names::strategy_title) {
+        let pair = [title.clone(), short_strategy_name(&title)];
+        let is_taken = pairs.iter().flatten().any(|earlier_name| pair.contains(earlier_name));
+        pairs.push(if is_taken { pair.map(|name| format!("own {name}")) } else { pair });
+    }
+    pairs
+}
+
 /// A strategy's title above its column in the summary. If the user's strategy repeats an earlier title, it gets the
 /// prefix `own`, as in `own pinned key`.
 pub(crate) fn column_title(strategies: &[Strategy], column: usize) -> String {
@@ -124,18 +136,6 @@ pub(crate) fn short_strategy_name(title: &str) -> String {
         [first, "key", "per", _] => format!("{first} key"),
         _ => title.to_owned(),
     }
-}
-
-/// Each strategy's title and short name, for the run screen's selector. If an earlier strategy has either name, both
-/// names of the later strategy get a prefix: `own pinned key`.
-pub(crate) fn strategy_names(strategies: &[Strategy]) -> Vec<[String; 2]> {
-    let mut pairs: Vec<[String; 2]> = Vec::new();
-    for title in strategies.iter().map(names::strategy_title) {
-        let pair = [title.clone(), short_strategy_name(&title)];
-        let is_taken = pairs.iter().flatten().any(|earlier_name| pair.contains(earlier_name));
-        pairs.push(if is_taken { pair.map(|name| format!("own {name}")) } else { pair });
-    }
-    pairs
 }
 
 /// `the agent`. If there are several, `the agent for invoice-8` or `agent 2`.
@@ -191,6 +191,7 @@ pub(crate) fn uneven_counts(effect: &Effect, counts: &[u32], is_final: bool) -> 
         forms.push(format!("{} too many, {missing} missing", effect.counted(extra)));
         forms.push(format!("{extra} extra, {missing} missing"));
     }
+    // `2 / 0 charges`, and then `2/0`
     forms.push(effect.counted_each(counts));
     forms.push(counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/"));
     Some(forms)

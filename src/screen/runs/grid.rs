@@ -32,7 +32,7 @@ use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{Policy, RunSpec};
 use retryscope_core::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope_core::trace::{OutcomeKind, Tally, Trace};
-use specs::OtherAgentsKeys;
+use specs::SpecTemplate;
 use user_specs::UserSpecs;
 
 /// A position in the grid, as indices into [`Grid::strategies`] and [`Grid::faults`].
@@ -77,8 +77,8 @@ pub struct Grid {
 
     /// How each of `strategies` makes its key. A `Strategy` alone cannot say whether its key is hashed or pinned.
     column_keys: Vec<ColumnKey>,
-    /// How any further agents, such as a second worker, make their keys.
-    other_agents_keys: OtherAgentsKeys,
+    /// The starting point of each cell's spec. It supplies the keys of any further agents, such as a second worker.
+    spec_template: SpecTemplate,
 
     // ── What the user can select, so that a rebuilt grid offers the same. No cell reads these. ──
     pub sets: Sets,

@@ -155,6 +155,7 @@ impl PlaybackSchedule {
     /// The stop's event limit, if playback has reached the stop's simulated time and has not yet gone on.
     fn event_limit(&self, played: Duration, simulated: Time) -> Option<usize> {
         let stop = self.range.stop?;
+        // The simulated clock reaches `stop.at` first. Playback then goes on until `stop_time`, where it pauses.
         let is_at_stop = stop.at == simulated && played <= self.stop_time?;
         if is_at_stop { stop.event_limit } else { None }
     }

@@ -176,7 +176,8 @@ fn draw_names(frame: &mut Frame<'_>, scale: &Scale, scene: &Scene<'_>, marks: &[
         // A timeout's name ends at its mark, because an effect often follows closely.
         let columns = capped_u16(width(name));
         let preferred_start = if *mark == Mark::Timeout { (column + 1).saturating_sub(columns) } else { *column };
-        let start = preferred_start.min(scale.area.width.saturating_sub(columns)).max(first_free_column);
+        let start_within_area = preferred_start.min(scale.area.width.saturating_sub(columns));
+        let start = start_within_area.max(first_free_column);
         let fits_above_mark = start <= *column && start + columns <= scale.area.width;
         if named.contains(mark) || !fits_above_mark {
             continue;

@@ -68,8 +68,9 @@ impl RunHistory<'_> {
         }
 
         let keys = (original.key, duplicate.key);
-        // A `Key::Intent` is made from the operation ID and a hash of the arguments. The operation is the same here,
-        // so the arguments must have changed.
+        // A `Key::Intent` is made from the operation ID and a hash of the arguments. It normally stays the same for all
+        // attempts, but a strategy can compute it anew for each call. Two different ones mean that the arguments
+        // changed.
         if are_hashes || matches!(keys, (Some(Key::Intent(_)), Some(Key::Intent(_)))) {
             return "the arguments changed, so their hash gave the retry a new key";
         }

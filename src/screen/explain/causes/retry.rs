@@ -51,13 +51,23 @@ pub(super) struct RepeatReason {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum RepeatReasonKind {
     Unknown,
-    Redelivery { deliveries: usize },
+    Redelivery {
+        deliveries: usize,
+    },
     OtherAgent,
     Restart,
     Person,
+    /// A lookup missed the effect.
     Lookup(LookupMiss),
-    Obstacle { kind: ObstacleKind, is_sdk_retry: bool },
-    NeedlessRepeat { has_succeeded: bool },
+    /// Something went wrong with the previous request. For example, its response was lost.
+    Obstacle {
+        kind: ObstacleKind,
+        is_sdk_retry: bool,
+    },
+    /// Nothing went wrong. The previous request had succeeded, or the sender did not wait for its response.
+    NeedlessRepeat {
+        has_succeeded: bool,
+    },
 }
 
 impl RunHistory<'_> {
@@ -67,6 +77,7 @@ impl RunHistory<'_> {
         let (Some(original_delivery), Some(duplicate_delivery)) = (original.request, duplicate.request) else {
             return Repeat::unexplained();
         };
+        // This maps a copy to the request that the agent sent, so `first` and `second` can be the same request.
         let [first, second] = self.requests_in_sending_order(original_delivery, duplicate_delivery);
 
         if first.id == second.id {
@@ -82,9 +93,10 @@ impl RunHistory<'_> {
         }
 
         // If the first request was delayed, it may be the one that made the duplicate.
-        let effect = if self.request_as_sent(duplicate_delivery).id == first.id { duplicate } else { original };
+        let effect_of_first_request =
+            if self.request_as_sent(duplicate_delivery).id == first.id { duplicate } else { original };
         let key_expired_early = self.has_key_expired_early(original, duplicate);
-        self.explain_retry(&FirstRequest { request: first, effect, key_expired_early }, second)
+        self.explain_retry(&FirstRequest { request: first, effect: effect_of_first_request, key_expired_early }, second)
     }
 
     fn explain_redelivery(self, request: &Message, copy: MessageId) -> Repeat {
@@ -112,7 +124,7 @@ impl RunHistory<'_> {
     fn count_deliveries(self, request: &Message, sent_until: Time) -> usize {
         let messages = self.trace.sent_since(request.sent_at).take_while(|message| message.sent_at <= sent_until);
         messages
-            .filter(|message| self.request_as_sent(message.id).id == request.id && self.has_arrived(message))
+            .filter(|message| self.request_as_sent(message.id).id == request.id && self.has_arrived_on_screen(message))
             .count()
     }
 }

@@ -213,11 +213,10 @@ impl<'a> RunHistory<'a> {
             Some(_) if self.trace.is_on_time(message) => {
                 (ObstacleKind::StillInFlight(leg), format!("{name} was still in flight after {waited}"))
             }
-            Some(at) if self.has_arrived(message) => {
+            Some(at) if self.has_arrived_on_screen(message) => {
                 let delay = at.since(message.sent_at);
                 (ObstacleKind::Delayed(leg, Some(delay)), format!("{name} took {} to arrive", delay.human()))
             }
-            // The message has not arrived by the time on screen.
             Some(_) => (ObstacleKind::Delayed(leg, None), format!("{name} was delayed")),
         };
         Some(RequestObstacle::new(message.sent_at, StageAnchor::Arrow(message.id), kind, clause))

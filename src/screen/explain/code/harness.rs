@@ -92,8 +92,8 @@ const fn single_name(name: &'static str) -> MessageNames {
     MessageNames { explained: &[], long: name, short: name }
 }
 
-/// The code of a run's first agent. `task` supplies the operation ID, so that both sides of a diff can show the same
-/// one.
+/// The code of a run's first agent. `task` supplies the operation ID, so that two listings can show the same ID when
+/// the screen compares them.
 pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<HarnessLineId>> {
     let strategy = &run.settings().strategy;
     let mut lines = Vec::new();
@@ -142,11 +142,11 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<HarnessLineId
 
 fn indented_statement(run: &RunSpec, id: HarnessLineId, text: String) -> Statement<HarnessLineId> {
     let text = if id.is_in_loop() { format!("  {text}") } else { text };
-    Statement { id, text, flaw: None, is_hidden_first: is_dropped_first_if_crowded(run, id) }
+    Statement { id, text, flaw: None, is_hidden_first: is_hidden_first_if_crowded(run, id) }
 }
 
 /// A pinned key makes the listing long, so its less important lines give way if the listing does not fit its area.
-fn is_dropped_first_if_crowded(run: &RunSpec, id: HarnessLineId) -> bool {
+fn is_hidden_first_if_crowded(run: &RunSpec, id: HarnessLineId) -> bool {
     let Some(pin) = run.key_source().pin_options() else { return false };
     match id {
         // If the strategy sets a lifetime other than the default, the reader needs to see where it is checked.

@@ -63,8 +63,8 @@ impl RunFacts<'_> {
         self.holds_with_hashed_key(|hashed| !hashed.has_effect_of(agent))
     }
 
-    /// Whether more requests would have been sent with a hashed key instead of the pinned key.
-    pub(super) fn hash_would_send_more_requests(self) -> bool {
+    /// Whether more requests would have been sent with a hashed key, which has no record, instead of the pinned key.
+    pub(super) fn would_send_more_without_record(self) -> bool {
         self.holds_with_hashed_key(|hashed| hashed.total_request_count() > self.total_request_count())
     }
 

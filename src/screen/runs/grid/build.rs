@@ -7,11 +7,7 @@
 //! *share* three settings of the user's strategy with the presets: its timeout, whether the agent crashes, and whether
 //! the model rewords a retry. If the timeout is shared, all five columns wait 10 s.
 //!
-//! | Constructor | Shares the timeout | Shares the crash and rewording |
-//! |---|---|---|
-//! | `with_unchanged_presets` | no | no |
-//! | `around` | yes | no |
-//! | `with_presets_adapted_to`, `around_edited_spec` | yes | yes |
+//! Each constructor below says which of these settings it shares.
 
 use std::sync::{Arc, OnceLock};
 
@@ -24,7 +20,7 @@ use retryscope_core::trace::Trace;
 use super::circumstances::GridCircumstances;
 use super::column::StrategyColumn;
 use super::column_list::list_columns;
-use super::specs::OtherAgentsKeys;
+use super::specs::SpecTemplate;
 use super::user_specs::UserSpecs;
 use super::{Cell, Grid, Sets};
 
@@ -41,8 +37,8 @@ impl Grid {
 
     /// The grid for an existing run, either simulated or recorded from a real client. It shares only the timeout.
     ///
-    /// The app starts with this grid, whichever screen it opens. A lesson page or a recording does not share the crash
-    /// and the rewording, so sharing those is a separate step: `with_shared_crash_and_rewording`.
+    /// The app starts with this grid. Unless it shows a lesson page or a recording, the app can then share the other
+    /// two settings by calling `with_shared_crash_and_rewording`.
     pub fn around(run: Trace) -> Self {
         let spec = run.spec();
         let mut grid = GridBuilder::new(spec).share_timeout(spec).build(spec);
@@ -58,7 +54,8 @@ impl Grid {
         grid
     }
 
-    /// The grid for an edited scenario, which shares all three settings. The scenario as opened stays selectable.
+    /// The grid for `latest`, the scenario that the user has just edited. It shares the timeout, crash and rewording.
+    /// It also keeps the strategy and the fault that the user first opened, if the edited ones have other names.
     pub(crate) fn around_edited_spec(&self, latest: &RunSpec) -> Self {
         let mut builder = GridBuilder::new(latest).share_timeout(latest).share_crash_and_rewording(latest);
         let opened = self.user_specs().opened;
@@ -67,10 +64,11 @@ impl Grid {
     }
 }
 
-// A rebuilt grid starts from the settings of the old grid. It lacks the old grid's recorded run, until the app passes
-// that on with `inherit_recorded_run`.
+// These methods rebuild a grid with one input changed. They do not copy the recording of a real client. The app does
+// that afterwards, with `inherit_recorded_run`.
 impl Grid {
-    /// Rebuilds this grid with another contract or other presets. The selection is kept if possible.
+    /// Rebuilds this grid with another contract, or other sets of preset strategies and faults. The cursor stays on the
+    /// same strategy and fault if possible.
     pub(crate) fn with_contract_and_sets(&self, contract: Contract, preset_sets: Sets) -> Self {
         let chosen_run =
             self.spec_without_circumstances(self.chosen).edited(|parts| parts.base_scenario.contract = contract);
@@ -136,10 +134,8 @@ impl GridBuilder {
 
     /// Builds the grid, and computes every cell's outcome.
     ///
-    /// `chosen_run` is the run to open on screen. In a new grid, that is the user's scenario. In a rebuilt grid, it can
-    /// be any cell's run. It always gets a column and a row, and all cells copy its task, contract and network.
-    ///
-    /// `chosen_run` needs no circumstances, because every cell gets those of the builder.
+    /// `chosen_run` is the run to open on screen. It always gets a column and a row. Every cell takes its task,
+    /// contract and network from `chosen_run`, and its circumstances from this builder.
     pub(super) fn build(self, chosen_run: &RunSpec) -> Grid {
         let Self { preset_sets, user_specs, circumstances, preset_timeout } = self;
 
@@ -159,7 +155,7 @@ impl GridBuilder {
         };
         let cell_count = strategies.len() * faults.len();
 
-        // These locals say what the released fields `own`, `choice` and `seen` hold.
+        // The fields `own`, `choice` and `seen` cannot be renamed, so their values get clearer names here.
         let user_scenarios = user_specs.scenarios().map(Scenario::clone);
         let cursor = chosen_cell;
         let recorded_run = None;
@@ -168,7 +164,7 @@ impl GridBuilder {
             strategies,
             column_keys,
             faults,
-            other_agents_keys: OtherAgentsKeys::of(chosen_run),
+            spec_template: SpecTemplate::of(chosen_run),
             circumstances,
             preset_timeout,
 
@@ -193,7 +189,7 @@ impl GridBuilder {
     }
 }
 
-/// Updates the scenario as opened, so that its column and row do not repeat the names of the edited ones.
+/// Returns `opened`, with the strategy and the fault of `latest` in place of any that have the same name.
 ///
 /// For example, the user edits the strategy "mine" without renaming it. The edited strategy then replaces the opened
 /// one, because otherwise two columns would be called "mine". The same goes for the fault.

@@ -1,8 +1,10 @@
 //! The circumstances that a grid of strategies and faults adds to every one of its runs.
 //!
-//! Most are *chosen*, in a file or on the "What if" screen. A crash or a rewording can also be *shared* from the user's
-//! strategy, to make the comparison fair. For example, if that strategy has a `crash` after 10 s, every other strategy
-//! gets a `Circumstance::Restart` after 10 s.
+//! They have two sources:
+//!
+//! - A *chosen* circumstance comes from a file or from the "What if" screen.
+//! - A *shared* circumstance copies a crash or a rewording from the user's strategy, so that all strategies face the
+//!   same test. If the user's strategy crashes after 10 s, the others get a `Circumstance::Restart` after 10 s.
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{RunSpec, SpecParts, crash_and_rewording_of_strategy};
@@ -12,7 +14,7 @@ use super::Grid;
 #[derive(Clone, Debug)]
 pub(super) struct GridCircumstances {
     chosen: Vec<Circumstance>,
-    /// The crash and the rewording of the user's strategy. `should_share` decides on each.
+    /// The candidates for sharing: the crash and the rewording of the user's strategy.
     from_user_strategy: Vec<Circumstance>,
     /// Whether runs lose their `expect`, the result that the user's file predicts. A change on the What if screen sets
     /// this, because the prediction may no longer hold.
@@ -79,22 +81,22 @@ impl GridCircumstances {
             return false;
         }
 
-        // A rewording is shared only if no agent starts over. As a circumstance, it would also reword that agent's
-        // first call, which the user's strategy does not. The other strategies would then face a harder test.
-        if matches!(candidate, Circumstance::Rewording(_)) {
-            let agent_starts_over = self.from_user_strategy.iter().chain(&self.chosen).any(starts_operation_over);
-            return !agent_starts_over;
-        }
-        true
+        // Do not share a rewording if an agent starts the operation over, as after a restart. That would be unfair: the
+        // user's strategy rewords only its retries, but the other strategies would also have to reword the first call
+        // after the restart.
+        let is_unfair = matches!(candidate, Circumstance::Rewording(_))
+            && self.from_user_strategy.iter().chain(&self.chosen).any(starts_operation_over);
+        !is_unfair
     }
 }
 
+/// Whether the operation is started a second time, with a new first call.
 const fn starts_operation_over(circumstance: &Circumstance) -> bool {
     matches!(circumstance, Circumstance::Restart { .. } | Circumstance::SecondWorker(_) | Circumstance::TurnRepeats(_))
 }
 
-/// Whether both describe the same event. Two crashes need only the same timing, because each strategy has its own way
-/// to resume.
+/// Whether both describe the same event. Two restarts count as the same if they crash and resume at the same times,
+/// even if the agents then go on in different ways.
 fn is_same_event(one: &Circumstance, other: &Circumstance) -> bool {
     match (one, other) {
         (Circumstance::Restart { crash: one, .. }, Circumstance::Restart { crash: other, .. }) => {

@@ -1,14 +1,10 @@
 //! Chooses the columns of the grid of runs: the preset strategies, and then the user's own.
 //!
-//! The presets normally wait 30 s. They can get the user's timeout instead, so that none looks safe by waiting longer.
-//! This is the *shared timeout*. Suppose that it is 10 s:
+//! The presets normally wait 30 s for a response. A grid can give them the timeout of the user's strategy instead, so
+//! that none looks safe by waiting longer. This is the *shared timeout*.
 //!
-//! | The user's strategy | Columns |
-//! |---|---|
-//! | "mine" | Five: the four presets at 10 s, and "mine" |
-//! | `naive-retry` at 10 s | Four, because it equals the first preset |
-//! | `naive-retry` at 30 s, not on screen | Four, because it is a preset, and so gets the 10 s too |
-//! | `naive-retry` at 30 s, on screen | Five, because the run on screen must not change |
+//! For example, the user's strategy "mine" waits 10 s. The grid then has five columns: the four presets at 10 s, and
+//! "mine". If the user's strategy is just `naive-retry` at 10 s, it equals the first column, so there are only four.
 
 use retryscope_core::internal::spec::Policy;
 use retryscope_core::model::by_name::Preset as _;
@@ -34,8 +30,8 @@ pub(super) fn list_columns(
     let mut user_columns: Vec<&StrategyColumn> = user_columns.iter().collect();
 
     if model_rewords {
-        // If a `PerIntent` key is neither hashed nor pinned, a reworded retry could carry the old key or a new one.
-        // Such a column's outcomes would be guesses, so it is left out.
+        // Leave out the *ambiguous* columns, whose outcomes would be guesses. Their key is neither hashed nor pinned,
+        // so nothing says whether a reworded retry carries the old key or a new one.
         columns.retain(|column| !column.is_ambiguous_under_rewording());
         user_columns.retain(|column| *column == on_screen || !column.is_ambiguous_under_rewording());
 
@@ -48,13 +44,15 @@ pub(super) fn list_columns(
     }
 
     for column in user_columns {
+        // An unchanged preset gets the shared timeout, even if it came from the user's file. For example, the user
+        // opens `naive-retry`, and edits it into "mine" at 10 s. The opened `naive-retry` then waits 10 s too.
         let takes_shared_timeout = column != on_screen && is_preset_with_default_settings(presets, &column.strategy);
         let column = if takes_shared_timeout { column.clone().with_timeout(shared_timeout) } else { column.clone() };
         replace_or_push(&mut columns, column);
     }
 
-    // This column goes in last, so that no other replaces it. For example, "mine" is on screen as it was opened, with a
-    // hashed key. If the edited version differs only by a pinned key, both versions compete for one place.
+    // A column replaces an earlier one with an equal strategy. So add the column on screen last, when nothing can
+    // replace it.
     replace_or_push(&mut columns, on_screen.clone());
     columns
 }
@@ -65,7 +63,7 @@ fn preset_columns(presets: &ShownPresets, timeout: Option<SimDuration>) -> Vec<S
     let mut columns = Vec::new();
     for preset in presets.strategies.iter().chain(extra_presets) {
         let column = StrategyColumn::of_preset(preset).with_timeout(timeout);
-        if existing_place_of(&column, &columns).is_none() {
+        if index_of_equal_strategy(&column, &columns).is_none() {
             columns.push(column);
         }
     }
@@ -76,22 +74,22 @@ fn is_preset_with_default_settings(presets: &ShownPresets, strategy: &Strategy) 
     presets.strategies.iter().any(|preset| Policy::is_same_strategy(preset, strategy))
 }
 
-/// Puts `column` in its existing place, or else adds it on the right.
+/// Replaces the column that has an equal strategy. If there is none, adds `column` on the right.
 fn replace_or_push(columns: &mut Vec<StrategyColumn>, column: StrategyColumn) {
-    match existing_place_of(&column, columns) {
+    match index_of_equal_strategy(&column, columns) {
         Some(index) => columns[index] = column,
         None => columns.push(column),
     }
 }
 
-/// Two columns take the same place if their strategies have the same name and settings, including the timeout. It does
-/// not matter if one key is hashed and the other pinned.
-fn existing_place_of(column: &StrategyColumn, columns: &[StrategyColumn]) -> Option<usize> {
+/// Finds the column whose strategy has the same name and settings, including the timeout. A `Strategy` does not say
+/// whether its key is hashed or pinned, so the two columns may differ in that.
+fn index_of_equal_strategy(column: &StrategyColumn, columns: &[StrategyColumn]) -> Option<usize> {
     if let Some(index) = columns.iter().position(|other| other.strategy == column.strategy) {
         return Some(index);
     }
 
-    // One preset has two names, `pinned-key` and the older `pinned-intent-key`. Only their timeouts must match.
+    // `pinned-key` and the older `pinned-intent-key` are one preset. They count as equal if their timeouts are equal.
     if column.key != ColumnKey::PinnedKeyPreset {
         return None;
     }

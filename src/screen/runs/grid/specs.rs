@@ -17,10 +17,10 @@ impl Grid {
     }
 
     pub(super) fn spec_without_circumstances(&self, cell: Cell) -> RunSpec {
-        self.other_agents_keys
-            .spec_for(self.base_scenario_of(cell), |parts| self.set_key_of_column(cell.strategy, parts))
+        self.spec_template.spec_for(self.base_scenario_of(cell), |parts| self.set_key_of_column(cell.strategy, parts))
     }
 
+    /// Sets the first agent's *key source*, which says how its key is made, such as by hashing or pinning.
     fn set_key_of_column(&self, column: usize, parts: &mut SpecParts) {
         let strategy = &self.strategies[column];
         match self.column_keys.get(column) {
@@ -62,8 +62,8 @@ impl Grid {
         }
         spec.edited(|parts| {
             circumstances.add_to(parts);
-            // List the material arguments again, because the circumstances can change them. For example, an e-mail's
-            // `subject` stops being material if the model only rewords it.
+            // Pin the key again, because the circumstances can change which arguments are material. For example, an
+            // e-mail's `subject` stops being material if the model only rewords it.
             if self.column_keys.get(cell.strategy) == Some(&ColumnKey::PinnedKeyPreset) {
                 parts.pin_key();
             }
@@ -84,17 +84,19 @@ impl Grid {
     }
 }
 
-/// How the agents after the first make their keys. The core lets us copy those keys only as part of a whole spec.
+/// The spec that each cell copies and fills in. It supplies the keys of the agents after the first, because the core
+/// crate can copy those keys only as part of a whole spec.
 #[derive(Clone, Debug)]
-pub(super) struct OtherAgentsKeys(RunSpec);
+pub(super) struct SpecTemplate(RunSpec);
 
-impl OtherAgentsKeys {
+impl SpecTemplate {
     pub(super) fn of(spec: &RunSpec) -> Self {
-        // Every cell clones this spec. Its drift is never read, and can hold long arguments that are slow to clone.
+        // Drop the drift, whose long arguments would be slow to clone for every cell. Each cell replaces the strategy
+        // anyway.
         Self(spec.edited(|parts| parts.base_scenario.strategy.drift = None))
     }
 
-    /// The spec of `scenario` with these keys, and without circumstances.
+    /// Fills in the template with `scenario` and the first agent's key. The result has no circumstances.
     fn spec_for(&self, scenario: Scenario, set_first_agents_key: impl FnOnce(&mut SpecParts)) -> RunSpec {
         self.0.edited(|parts| {
             parts.base_scenario = scenario;

@@ -148,8 +148,9 @@ impl FixSetting {
         let value = *self.values(challenge, run).get(index)?;
         Some(run.edited(|parts| {
             if self == Self::Key {
-                // Setting a key can modify `drift`, which says whether the key changes with the arguments. Restore the
-                // challenge's original first, so that the result does not depend on which keys the player tried before.
+                // Setting a key can modify `drift.key_follows`, which says whether the key changes with the arguments.
+                // Restore the challenge's drift first, so that the result does not depend on which keys the player
+                // tried before.
                 parts.base_scenario.strategy.drift.clone_from(&challenge.spec().base_scenario().strategy.drift);
             }
             value.apply_to(parts);

@@ -57,7 +57,7 @@ pub struct Challenges {
     pub open: Option<OpenChallenge>,
     /// An index into the settings that the open fix-it challenge offers.
     pub(crate) selected_setting_index: usize,
-    /// Whether an editor for the run's fields replaces the game, or the settings of a fix.
+    /// Whether an editor for the run's fields replaces the game or the settings of a fix.
     shows_field_editor: bool,
     /// The game of the open challenge, and of each that was left unsolved, by its index.
     games: BTreeMap<usize, GameState>,

@@ -171,18 +171,18 @@ fn list_row(appearance: Appearance, row: &Row<'_>, name_columns: usize, columns:
 }
 
 /// The task and its rules, with blank lines if there is room.
-fn description(appearance: Appearance, level: &ChallengeSpec, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    let challenge = level.challenge();
+fn description(appearance: Appearance, spec: &ChallengeSpec, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    let challenge = spec.challenge();
     let wrap = |role, text: &str| lines::wrap_styled(appearance, role, text, columns);
     let mut paragraphs = vec![wrap(StyleRole::Title, &challenge.name), wrap(StyleRole::Text, &challenge.ask)];
-    let notes: Vec<&str> = level.notes().iter().map(Text::as_str).collect();
+    let notes: Vec<&str> = spec.notes().iter().map(Text::as_str).collect();
     if !notes.is_empty() {
         paragraphs.push(wrap(StyleRole::Text, &notes.join(" ")));
     }
-    if let Some(target) = messages::result_to_reproduce_text(level) {
+    if let Some(target) = messages::result_to_reproduce_text(spec) {
         paragraphs.push(wrap(StyleRole::Text, &target));
     }
-    let rules = if challenge.kind == Kind::Mend { rules_of_fix(level) } else { rules_of_game(level) };
+    let rules = if challenge.kind == Kind::Mend { rules_of_fix(spec) } else { rules_of_game(spec) };
     paragraphs.push(wrap(StyleRole::Text, &rules));
 
     let text_rows: usize = paragraphs.iter().map(Vec::len).sum();

@@ -32,7 +32,7 @@ use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::widgets::lines::{capped_u16, write_clipped, write_line};
 
-/// The columns that the lanes leave for labels. If there are too many lanes for that, they overlap on the right.
+/// The columns that are kept free for labels. Lanes that would reach into them overlap in the last lane's column.
 const LABEL_COLUMNS: u16 = 12;
 /// The extra columns that a label needs if it starts with a name such as `agent 2:`.
 const AGENT_NAME_COLUMNS: u16 = 9;
@@ -90,8 +90,8 @@ impl Stage<'_> {
         }
     }
 
-    /// Draws one cell of each passing lane, in front of the row's arrow. If that arrow is a departure or a landing, it
-    /// already includes the corner (`┓` or `┗`) of `turning_lane`.
+    /// Draws one cell of each passing lane, in front of the row's arrow. `turning_lane` is the lane that departs or
+    /// lands in this row. Its column is skipped, because the arrow has already drawn the corner (`┓` or `┗`) there.
     fn draw_lanes_in_row(
         &self,
         frame: &mut Frame<'_>,
@@ -115,8 +115,21 @@ impl Stage<'_> {
             write_clipped(frame, (visible.x, y), symbol, 1, appearance.line_style(role));
         }
 
-        // If an overlapping lane continues below the corner, `┗` would cut it in two. The corner then becomes `┣`.
-        let Some(lane) = turning_lane else { return };
+        if let Some(lane) = turning_lane {
+            self.join_corner_to_overlapping_lane(frame, y, row_index, passing, lane);
+        }
+    }
+
+    /// Redraws the corner `┗` of `lane` as `┣` if another lane in the same column continues below it.
+    fn join_corner_to_overlapping_lane(
+        &self,
+        frame: &mut Frame<'_>,
+        y: u16,
+        row_index: usize,
+        passing: &[&VisibleLane<'_>],
+        lane: &Lane,
+    ) {
+        let appearance = self.scene.appearance;
         let x = self.lane_x(lane);
         if passing.iter().any(|other| other.x == x && other.lane != lane && other.last_row > row_index) {
             let goes_to_service = self.scene.trace.message(lane.message).is_outbound();
@@ -205,8 +218,8 @@ impl Stage<'_> {
             return false;
         }
 
-        // The landing is the next event. Rows are revealed in steps, but the turn follows the smooth animation between
-        // those steps. So a request that lands at 01:30 turns as soon as the animation passes 01:28.
+        // The landing is the next event, so the lane turns as soon as the animation shows the message crossing. With a
+        // latency of 2 s, a request that lands at 01:30 turns at 01:28.
         starts_crossing_at(self.scene.trace, message) < self.scene.animated_until()
     }
 

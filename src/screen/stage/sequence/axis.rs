@@ -21,7 +21,7 @@ use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{capped_u16, write_clipped};
 
-/// The width of the stage from which the times have margins around them.
+/// The least width of the stage at which the times have margins around them.
 pub(super) const MARGINS_FROM_WIDTH: u16 = 70;
 /// The three spaces and the sign in ` 00:17 » `. The `»` appears while playback fast-forwards a wait.
 const MARGIN_COLUMNS: u16 = 4;
@@ -95,7 +95,8 @@ impl Stage<'_> {
         } else {
             appearance.style(StyleRole::Title)
         };
-        write_clipped(frame, (gutter.x, gutter.y - 1), title, gutter.width.into(), style);
+        let row_above_times = gutter.y - 1;
+        write_clipped(frame, (gutter.x, row_above_times), title, gutter.width.into(), style);
     }
 
     /// Draws the title, the times and the clock, and the axis itself in column `x`.

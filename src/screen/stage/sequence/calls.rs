@@ -1,6 +1,6 @@
 //! The rows of a real client's tool call: its tool, and the arguments that it sent.
 //!
-//! A call takes two rows. A retry, which has `previous` arguments, shows only what changed:
+//! A call takes two rows. For a retry, `previous` holds the last call's arguments, and the rows show only what changed:
 //!
 //! | Row | First call | Retry |
 //! |---|---|---|

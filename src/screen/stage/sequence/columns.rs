@@ -19,7 +19,7 @@ use ratatui::layout::{Margin, Rect};
 use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::capped_u16;
 
-/// The width from which the usual layout has room for the model's words and keys in large type.
+/// The least width at which the usual layout has room for the model's words, and for keys in large type.
 const WIDE_STAGE_FROM: u16 = 100;
 /// The width of an Agent column that holds `model reads "Error: timed out"`.
 const AGENT_WIDTH_FOR_MODEL_TEXT: u16 = 33;

@@ -31,8 +31,8 @@ const SEEN_BEFORE_COLUMNS: u16 = 18;
 
 /// The text of an entry, in one or two lines.
 ///
-/// Only an effect with a key, a duplicate and a replayed effect can have a second line. The diagram reserves the next
-/// row for each of those, so a second line never covers another entry.
+/// Three kinds of entry can have a second line: an effect with a key, a duplicate, and a replayed effect. The diagram
+/// reserves the next row for each of those, so a second line never covers another entry.
 pub(super) struct LedgerEntryText {
     pub(super) first: Label,
     pub(super) second: Option<Label>,

@@ -33,11 +33,11 @@ pub(super) fn is_sdk_resend(trace: &Trace, request: &Message) -> bool {
 
 /// Whether a message vanishes on its way. A request whose connection is refused never arrives either, but is not lost.
 pub(super) fn is_lost(trace: &Trace, message: &Message) -> bool {
-    // A message is *unseen* if a log recorded only one of its ends, so it may have arrived.
+    // A message is *unseen* if a log recorded only its departure or only its arrival. That does not prove a loss.
     if message.arrives_at().is_some() || trace.is_unseen(message.id) {
         return false;
     }
-    // A refusal is sent at the same instant as its request.
+    // Look for a refusal of this message. The trace gives a refusal the same sending time as its request.
     let mut at_same_time = trace.sent_since(message.sent_at).take_while(|other| other.sent_at == message.sent_at);
     let is_refused = at_same_time.any(|other| other.answers() == Some(message.id) && is_connection_refusal(other));
     !is_refused
@@ -131,17 +131,19 @@ impl Stage<'_> {
     /// Starts the label of an arrow. If a run has several agents, each has a `req 1`, so the label starts with the
     /// agent's name. That name is an operation ID, such as `invoice-8`, or else a number, such as `#2`.
     fn agent_name_on_arrow(&self, message: &Message, row_names_agent: bool) -> Label {
-        if row_names_agent {
-            // A response's arrow points straight at the name in the Agent column, so it need not repeat the name.
-            if !message.is_outbound() {
-                return self.empty_label();
-            }
-            // A request repeats the name. Unlike a number, an ID can be long, so it is repeated only if there is room.
-            if let Some(id) = self.operation_id_as_agent_name(message.agent) {
-                return self.empty_label().with_optional(FieldRank::High, StyleRole::Text, [id]);
-            }
+        if !row_names_agent {
+            return self.label_with_agent_name(message.agent);
         }
-        self.label_with_agent_name(message.agent)
+        // A response's arrow points straight at the name in the Agent column, so it need not repeat the name.
+        if !message.is_outbound() {
+            return self.empty_label();
+        }
+        match self.operation_id_as_agent_name(message.agent) {
+            // An operation ID can be long, so a request repeats it only if there is room.
+            Some(id) => self.empty_label().with_optional(FieldRank::High, StyleRole::Text, [id]),
+            // A number is short, so a request always repeats it.
+            None => self.label_with_agent_name(message.agent),
+        }
     }
 
     /// The key to show on an arrow in place of a name such as `req 2`. `None` if the arrow keeps its name.
@@ -149,12 +151,16 @@ impl Stage<'_> {
     /// This applies to pinned keys on a phone. There, the words `harness resends` fill the Agent column, and leave no
     /// room for the key.
     fn key_in_place_of_name(&self, message: &Message) -> Option<Key> {
+        if !self.columns.is_for_phone {
+            return None;
+        }
+
         let Payload::Request { key, copy_of: None, .. } = message.payload else { return None };
         let Scene { trace, is_game, causes, .. } = self.scene;
         // The game and the list of causes refer to requests by name.
         let is_named_elsewhere = *is_game || !causes.is_empty();
         let needs_name = is_named_elsewhere || message.arrives_at().is_none() || trace.agents().len() > 1;
-        if !self.columns.is_for_phone || needs_name {
+        if needs_name {
             return None;
         }
 

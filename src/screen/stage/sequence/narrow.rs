@@ -110,7 +110,7 @@ fn draw_run(frame: &mut Frame<'_>, area: Rect, run: &NarrowRun<'_>, diagram: Dia
 /// ```text
 /// ╭ 1 naive retry ─╮                  ┐
 /// │ Agent   Ledger │  ┐               │
-/// │ the diagram    │  │ the result    │ `area`
+/// │ the diagram    │  │ return value  │ `area`
 /// ╰────────────────╯  ┘               │
 ///     2 charges                       ┘
 /// ```

@@ -9,8 +9,8 @@
 //!  00:30   ┊ ◷ timeout                    the deadline
 //! ```
 //!
-//! Any other wait gets a *status* beside the clock, such as `backs off: 4 s left`. This file decides when timers are
-//! shown, and draws the statuses.
+//! A wait without a countdown, such as a backoff, gets a *status* beside the clock: `backs off: 4 s left`. This file
+//! decides when timers are shown, and draws the statuses.
 
 mod bars;
 mod countdown;
@@ -62,24 +62,31 @@ impl Stage<'_> {
             }
         }
 
-        // A stage that has scrolled draws no deadlines. It normally keeps two rows below the clock, but fewer near the
-        // run's last row. A deadline that moved closer to the clock could thus give away that the run is about to end.
-        // A game always draws them, because its ending is not decided yet.
-        let is_scrolled = self.first_row_in_view > 0;
-        if !is_scrolled || self.scene.is_game {
+        if !self.deadline_could_reveal_end() {
             self.draw_deadlines(frame, row_below_statuses);
         }
     }
 
-    /// Whether the clock is in a row that only shows time passing, or has passed one since an agent last acted.
+    /// Whether the position of a deadline could tell the audience that the run is about to end.
+    ///
+    /// A deadline must fit between the clock and the bottom of the stage. While the stage scrolls, that space is two
+    /// rows high. Near the end of the run, scrolling stops and the space shrinks, so the deadline would visibly move
+    /// closer to the clock.
+    fn deadline_could_reveal_end(&self) -> bool {
+        let is_scrolled = self.first_row_in_view > 0;
+        // A game has no ending to reveal, because the player has yet to decide it.
+        is_scrolled && !self.scene.is_game
+    }
+
+    /// Whether the clock is in a wait. The diagram draws a wait as rows that only show time passing.
     fn is_clock_in_wait(&self) -> bool {
         let Some(present) = self.diagram.rows.get(self.present_row) else { return false };
         if present.only_shows_time_passing() {
             return true;
         }
 
-        // The clock may be in the row of an event that the agent cannot see, such as a late charge. That event does not
-        // end the agent's wait, so look further up, as far as the agent's latest entry.
+        // A wait goes on through an event that the agent cannot see, such as a late charge. So also look for a wait in
+        // the rows above the clock, back to the latest entry in the Agent column.
         let mut since_agent_acted =
             self.diagram.rows[..=self.present_row].iter().rev().take_while(|row| row.agent_cell.is_none());
         since_agent_acted.any(Row::only_shows_time_passing)
@@ -108,6 +115,7 @@ impl Stage<'_> {
     /// What an agent is waiting for, with a time that changes as the clock moves.
     fn wait_status(&self, agent: AgentId, columns: u16) -> Option<LineBuilder> {
         if let Some(attempt) = self.pending_attempt(agent) {
+            // The countdown is normally in the attempt's own row. If that row is out of view, it becomes the status.
             return self.countdown_if_row_is_out_of_view(agent, attempt, columns);
         }
         let label = self.label_with_agent_name(agent);

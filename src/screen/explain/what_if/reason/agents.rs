@@ -4,9 +4,9 @@
 //! `original` is the run as it was, and `changed` has the question's change. Each function returns the first
 //! sentence that is true of the runs, or `None` to fall back on the run's general explanation.
 //!
-//! A sentence names a cause only if the result depends on that cause. For example, `key_prevents_duplicate` simulates
-//! the run against a service that ignores keys, and holds if that makes more effects. The checks with `would` in their
-//! names also simulate a variant. That is slow, so they come last in a condition.
+//! A sentence names a cause only if the result depends on that cause. To find out, some checks simulate the run again
+//! without the cause. For example, `key_prevents_duplicate` holds if a service that ignores keys would make more
+//! effects. Simulating is slow, so such a check comes last in its condition.
 
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::what_if::has_restart;
@@ -28,15 +28,15 @@ pub(super) fn restart_reason(original: RunFacts<'_>, changed: RunFacts<'_>) -> O
         return duplicate_after_restart(original, changed);
     }
 
-    let is_resent_harmlessly = is_resent_after_restart && changed.effect_count() == 1;
+    let is_resent_without_duplicate = is_resent_after_restart && changed.effect_count() == 1;
     let hashes_same_words = changed.has_hashed_key() && !changed.model_rewords();
     let is_blocked =
         changed.total_request_count() == 1 && changed.has_harness_step(|step| step == StepKind::BlocksRepeat);
-    let sentence = if is_resent_harmlessly && hashes_same_words && changed.key_prevents_duplicate() {
+    let sentence = if is_resent_without_duplicate && hashes_same_words && changed.key_prevents_duplicate() {
         "The hash survives only because the restarted agent uses the same words as before."
-    } else if is_resent_harmlessly && changed.has_pinned_key() && changed.key_prevents_duplicate() {
+    } else if is_resent_without_duplicate && changed.has_pinned_key() && changed.key_prevents_duplicate() {
         "The key was saved before request 1, so the restarted agent sends the same key, and the service acts once."
-    } else if is_blocked && changed.hash_would_send_more_requests() {
+    } else if is_blocked && changed.would_send_more_without_record() {
         "The call was saved before request 1, so the restarted harness finds it, sends nothing and asks a person."
     } else {
         return None;
@@ -70,7 +70,7 @@ fn duplicate_after_restart(original: RunFacts<'_>, changed: RunFacts<'_>) -> Opt
     Some(sentence)
 }
 
-/// What if two workers take the task? That adds an agent at the end of the list, with the same operation.
+/// What if two workers take the task? The second worker is the last agent of the changed run.
 pub(super) fn second_worker_reason(changed: RunFacts<'_>) -> Option<String> {
     let first_worker = AgentId::default();
     let second_worker = changed.trace.agents().last()?;
@@ -82,15 +82,15 @@ pub(super) fn second_worker_reason(changed: RunFacts<'_>) -> Option<String> {
         return Some(sentence.to_owned());
     }
 
-    let has_sent_harmlessly = changed.effect_count() == 1 && changed.has_sent(second_worker);
+    let has_sent_without_duplicate = changed.effect_count() == 1 && changed.has_sent(second_worker);
     let hashes_same_words = changed.has_hashed_key() && !changed.model_rewords();
     let has_waited =
         changed.total_request_count() == 1 && changed.has_harness_step(|step| matches!(step, StepKind::Waits(_)));
-    let sentence = if has_sent_harmlessly && hashes_same_words && changed.key_prevents_duplicate() {
+    let sentence = if has_sent_without_duplicate && hashes_same_words && changed.key_prevents_duplicate() {
         "The two hashes are equal only because both workers use exactly the same words."
-    } else if has_waited && changed.hash_would_send_more_requests() {
+    } else if has_waited && changed.would_send_more_without_record() {
         "The second worker finds the first one's request in the record, so it waits and sends nothing."
-    } else if has_sent_harmlessly && changed.has_pinned_key() && changed.key_prevents_duplicate() {
+    } else if has_sent_without_duplicate && changed.has_pinned_key() && changed.key_prevents_duplicate() {
         "Both workers find the same key under the operation ID, so the service acts only once."
     } else {
         return None;

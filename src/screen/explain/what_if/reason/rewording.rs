@@ -35,7 +35,7 @@ fn how_record_handles_new_words(after: RunFacts<'_>) -> Option<String> {
         "The harness resends the saved key with the first arguments, so the new words are never sent.".to_owned()
     } else if after.has_resent_saved_args() {
         format!("The new words are never sent. {}", after.general_explanation())
-    } else if after.hash_would_send_more_requests() {
+    } else if after.would_send_more_without_record() {
         // For example, the agent repeats its turn after a success, and the record returns that success.
         "The harness finds the call by its operation ID, whatever its words, and sends nothing more.".to_owned()
     } else {

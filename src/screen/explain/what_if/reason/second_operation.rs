@@ -1,14 +1,16 @@
 //! Explains the answer to "What if the customer buys it again?"
 //!
-//! The changed run has one more agent, with an operation of its own, so two charges are right. The danger is that the
-//! second operation is taken for a retry. For example, two equal purchases have the same hashed key, so the service
-//! replays the first charge, and the second is lost.
+//! To answer it, the run is simulated again with a second agent, which makes the second purchase. That is the `changed`
+//! run, and two charges are right in it.
+//!
+//! The danger is that the second purchase is taken for a retry. For example, two equal purchases have the same hashed
+//! key, so the service replays the first charge, and the second is lost.
 
 use retryscope_core::model::AgentId;
 
 use crate::explain::what_if::facts::RunFacts;
 
-/// The first sentence that is true of the run, or `None` to fall back on its general explanation.
+/// Says why the second operation was lost, or why it took effect. With `None`, the caller uses a general explanation.
 pub(super) fn reason(changed: RunFacts<'_>) -> Option<String> {
     let noun = changed.effect_noun();
     let second_agent = changed.trace.agents().last()?;
@@ -20,8 +22,7 @@ pub(super) fn reason(changed: RunFacts<'_>) -> Option<String> {
         ));
     }
 
-    // The remaining sentences apply only if the second operation took effect exactly once. An effect without a request
-    // does not count, because it was in the ledger before the run.
+    // The remaining sentences apply only if the second agent's requests made exactly one effect.
     let new_effect_count =
         changed.trace.ledger().iter().filter(|effect| effect.agent == second_agent && effect.request.is_some()).count();
     if new_effect_count != 1 {
@@ -41,22 +42,22 @@ fn effect_despite_equal_arguments(changed: RunFacts<'_>, second_agent: AgentId) 
     let noun = changed.effect_noun();
     let second_id = &changed.trace.task_of(second_agent).id;
 
-    let because_of_id =
+    let own_id_sentence =
         |result: &str| format!("{second_id} has its own operation ID, so {result}, although the arguments are equal.");
 
     // A harness that sends each operation only once would block a repeat. Only the new ID lets this call through.
     if changed.harness_sends_once() {
-        return because_of_id("the harness sends it");
+        return own_id_sentence("the harness sends it");
     }
 
-    // To learn whether the operation ID mattered, simulate the run again with a hashed key, which ignores it.
+    // The pinned key gets the credit only if the same run with a hashed key would have lost the second operation.
     if changed.has_pinned_key() && changed.hash_would_suppress_effect_of(second_agent) {
         if changed.trace.scenario().contract.stores_keys() {
-            return because_of_id(&format!("it gets its own key and its own {noun}"));
+            return own_id_sentence(&format!("it gets its own key and its own {noun}"));
         }
-        // This service ignores keys, so the difference lies in the harness. For example, a hashed key has no record to
-        // block the first operation's retry. If it succeeds, a cache of successes can skip the second operation.
-        return because_of_id("the harness sends it");
+        // This service ignores keys, so the sentence is about the harness. With a hashed key, the harness might have
+        // found the first operation in its cache of successes, and skipped the second.
+        return own_id_sentence("the harness sends it");
     }
 
     if changed.has_duplicate() {

@@ -69,7 +69,7 @@ fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     let appearance = input.view.appearance;
     let level = input.state.game().level();
     let goal = format!("Goal: {}", level.challenge().ask);
-    // `draw_headline` turns spare rows into margins. The goal has no margins, so reserve all rows for the game.
+    // To draw the goal without margins, tell `draw_headline` that there are no rows to spare.
     let rows_needed_below = usize::from(area.height);
     let below_goal = chrome::draw_headline(frame, area, appearance, &goal, rows_needed_below);
     let Some(target) = &input.result_to_reproduce else { return below_goal };

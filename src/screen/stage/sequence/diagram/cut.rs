@@ -12,8 +12,9 @@
 //! Suppose that the page stops after the request arrives, but before the charge. Whatever comes after the stop is
 //! *pending*. Here that is the ledger's entry in row 1, and all of row 2.
 //!
-//! The stage shows everything whose time the clock has reached. To hide the pending parts while the clock says 00:31,
-//! the cut postpones them to 00:31.001. An arrow has no time to postpone, and `Scene::shows_departure` hides it.
+//! The stage shows every row and entry whose time the clock has reached. To hide the pending ones while the clock says
+//! 00:31, the cut postpones them to 00:31.001. Arrows need no change here, because the drawing code already skips a
+//! message that is sent after the stop.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::EventKind;
@@ -33,7 +34,7 @@ impl PendingParts {
         self.agent_entry || self.arrow || self.ledger_entry
     }
 
-    /// Whether the stop comes before the first part of `row`.
+    /// Whether every part of `row` is pending. False for a row without parts.
     const fn cover_whole_row(&self, row: &Row) -> bool {
         let shows_agent_entry = row.agent_cell.is_some() && !self.agent_entry;
         let shows_arrow = row.arrow.is_some() && !self.arrow;
@@ -47,19 +48,19 @@ impl Diagram {
         let Some(events_before_stop) = scene.event_limit else { return };
         let now = scene.snapshot.at;
 
+        // Once a row has a pending part, everything in the rows below it is pending too.
         let mut is_below_stop = false;
         for index in 0..self.rows.len() {
             let pending = self.pending_parts(scene, &self.rows[index], events_before_stop);
             let row = &mut self.rows[index];
 
-            // The row's time decides how far down the clock has come.
+            // Postpone a row that is wholly pending, so that the clock's marker on the time axis stays above it.
             if is_below_stop || pending.cover_whole_row(row) {
-                // A row can span some time: its request leaves at `at`, and arrives at `until`.
                 postpone_if_now(&mut row.at, now);
                 postpone_if_now(&mut row.until, now);
             }
 
-            // An entry is drawn from its own time on, even if its row is postponed.
+            // Postponing a row does not hide its entries, so postpone those too.
             if let Some(cell) = &mut row.agent_cell
                 && (is_below_stop || pending.agent_entry)
             {
@@ -87,7 +88,8 @@ impl Diagram {
     }
 }
 
-/// Other times need no change: an earlier time is before the stop, and a later time is hidden anyway.
+/// Moves `at` 1 ms into the future if it equals `now`. Earlier times must stay visible, and later ones are hidden
+/// anyway.
 fn postpone_if_now(at: &mut Time, now: Time) {
     if *at == now {
         *at = now + SimDuration::ms(1);
@@ -101,8 +103,7 @@ fn is_agent_entry_pending(scene: &Scene<'_>, cell: Cell<AgentEntry>, events_befo
     // A *step* is a decision of the harness or a person, such as blocking a repeat. The trace lists steps apart from
     // its events, and each step says how many events came before it.
     if let AgentEntry::HarnessWithholds(step) | AgentEntry::PersonDecides { step, .. } = cell.entry {
-        // The stop comes directly after the last event that is shown. So with equal counts, the order is: that event,
-        // the stop, and then the step.
+        // If the page stops directly after event 5, a step that follows 5 or more events is pending.
         return step.events_before as usize >= events_before_stop;
     }
 

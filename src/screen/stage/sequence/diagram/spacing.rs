@@ -94,7 +94,7 @@ impl Spacing {
         }
     }
 
-    /// Switches to the finest scale that fits, and draws the longest wait in at most `row_budget` rows, if any does.
+    /// Switches to the finest scale that fits and gives the longest wait at most `row_budget` rows, if there is one.
     fn stretch_waits(&mut self, longest_wait: Option<SimDuration>, row_budget: usize, fits: impl Fn(Self) -> bool) {
         let Some(longest_wait) = longest_wait else { return };
         if let Some(scale) = self.scale.finest_fitting(longest_wait, row_budget, |scale| fits(Self { scale, ..*self }))

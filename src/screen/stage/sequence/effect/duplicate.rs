@@ -91,7 +91,7 @@ impl Stage<'_> {
     /// `sm_2 Your parcel…`, if that fits. As for every summary, the operation's first call decides what fits.
     fn summary_keeping_main_value(&self, charge: &Charge, columns: u16) -> Option<String> {
         let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), columns)?;
-        let fits = self.first_call_values(charge).fits_with_abbreviated_main_value(value_columns);
+        let fits = self.first_call_values(charge).shows_amount_and_main_value(value_columns);
         if fits { Some(self.effect_summary(charge, columns)) } else { None }
     }
 

@@ -15,7 +15,7 @@ use crate::widgets::lines::truncate;
 
 /// A value's *rank* says how important it is. Only the amount is `High`, and other values are `Medium` or `Low`.
 const AMOUNT_RANK: FieldRank = FieldRank::High;
-/// Three letters and an ellipsis. Fewer letters would not identify anyone.
+/// The least width to which the main value is cut: three letters and an ellipsis, as in `acm…`.
 const STUB_COLUMNS_MIN: usize = 4;
 
 #[derive(Clone)]
@@ -36,7 +36,7 @@ pub(super) struct EffectValue {
 enum MainValueLength {
     /// `Your parcel arrives today`, even if that leaves no room for less important values.
     Whole,
-    /// `Your parcel…`, or another of the value's prepared forms.
+    /// `Your parcel…`, or whichever of the value's `forms` fits.
     Abbreviated,
     /// `Your…`, cut to the free width because not even the shortest form fits.
     Stub,
@@ -61,8 +61,9 @@ impl EffectValues {
 
     /// The values that fit in `columns`, with spaces between them.
     ///
-    /// An effect and its duplicate should list the same arguments, even if a retry has changed their lengths. So a
-    /// value is left out if the operation's `first_call` has no room for it.
+    /// `self` is the entry being drawn, which may come from a retry. `first_call` has the values of the operation's
+    /// first call. A value that does not fit in `first_call` is left out here too, so that a duplicate looks like its
+    /// original.
     pub(super) fn text_laid_out_like(mut self, mut first_call: Self, columns: u16) -> String {
         match self.main_value_length(&first_call, columns) {
             MainValueLength::Whole => {
@@ -76,25 +77,27 @@ impl EffectValues {
         self.label().fit_to_width(columns).into_line().to_string()
     }
 
-    /// The main value stays whole only if it fits in both calls. It becomes a stub only if the first call needs one.
     fn main_value_length(&self, first_call: &Self, columns: u16) -> MainValueLength {
-        if first_call.fits_with_whole_main_value(columns) && self.fits_with_whole_main_value(columns) {
+        let is_whole_in_both =
+            first_call.fits_with_whole_main_value(columns) && self.fits_with_whole_main_value(columns);
+        if is_whole_in_both {
             MainValueLength::Whole
-        } else if first_call.fits_with_abbreviated_main_value(columns) {
-            // If the retry's main value is still too long, it is dropped. In 8 columns, a first call reads `acme $49`,
-            // and a retry for the customer `initech` reads `$49.00`.
+        } else if first_call.shows_amount_and_main_value(columns) {
+            // Known limit: only the first call is checked. If a retry's main value is longer, it may not be shown.
             MainValueLength::Abbreviated
         } else {
             MainValueLength::Stub
         }
     }
 
-    /// If the first call's description does not fit in `columns`, a duplicate omits its description too, however short.
+    /// Drops each value that `first_call` has no room for. For example, if the first call's description is too long, a
+    /// retry's description is dropped too, however short it is.
     fn drop_values_omitted_by(&mut self, first_call: &Self, columns: u16) {
         // Values are matched by position, which is impossible if a retry has added or removed an argument.
         if self.list.len() != first_call.list.len() {
             return;
         }
+        // Go backwards, so that a removal does not shift the remaining indices.
         for (index, is_shown) in first_call.label().shown_in(columns).into_iter().enumerate().rev() {
             if !is_shown {
                 self.list.remove(index);
@@ -102,8 +105,8 @@ impl EffectValues {
         }
     }
 
-    /// Whether the main value and the amount both fit, in their shortest forms. A missing value always fits.
-    pub(super) fn fits_with_abbreviated_main_value(&self, columns: u16) -> bool {
+    /// Whether neither the amount nor the main value has to be dropped to fit `columns`. They may be abbreviated.
+    pub(super) fn shows_amount_and_main_value(&self, columns: u16) -> bool {
         let is_shown = self.label().shown_in(columns);
         [self.amount_index(), self.main_value_index()].into_iter().flatten().all(|index| is_shown[index])
     }
@@ -112,7 +115,7 @@ impl EffectValues {
     pub(super) fn fits_with_whole_main_value(&self, columns: u16) -> bool {
         let mut values = self.clone();
         values.keep_main_value_whole();
-        values.fits_with_abbreviated_main_value(columns)
+        values.shows_amount_and_main_value(columns)
     }
 
     pub(super) fn amount(&self) -> Option<&EffectValue> {

@@ -56,8 +56,8 @@ impl Stage<'_> {
 
         match event {
             EventKind::Replayed { charge: Some(charge), request } => {
-                // A label shortens its words before it drops an optional part, such as the key. `seen before` matters
-                // more than the key, so offer `seen` only in a narrow column.
+                // Offer the short form `seen` only in a narrow column. In a wider one, a label that does not fit then
+                // drops the key and keeps `seen before`, which matters more.
                 let is_narrow = self.columns.ledger.width < SEEN_BEFORE_COLUMNS;
                 let forms: &[&str] = if is_narrow { &["seen before", "seen"] } else { &["seen before"] };
                 self.label_with_key(request).with_required(self.replay_role(request, charge), forms.iter().copied())
@@ -177,8 +177,8 @@ impl Stage<'_> {
         }
         let id = self.diagram.message_in(row)?;
         let message = trace.message(id);
-        // Either the log has only one end of the message, or the message arrived and the log has no ledger.
-        let is_effect_unknown = trace.is_unseen(id) || (message.arrives_at().is_some() && !trace.knows_ledger());
+        let is_partly_recorded = trace.is_unseen(id);
+        let is_effect_unknown = is_partly_recorded || (message.arrives_at().is_some() && !trace.knows_ledger());
         let is_shown_request =
             row.at <= self.scene.revealed_until() && matches!(message.payload, Payload::Request { .. });
         (is_effect_unknown && is_shown_request).then(|| {

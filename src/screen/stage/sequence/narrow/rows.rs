@@ -29,7 +29,7 @@ use crate::widgets::pane::fill;
 /// From this width inside the borders, there is a blank column beside each border and between the lanes.
 const PADDED_WIDTH_MIN: u16 = 15;
 /// If a row's text area is narrower than this, its words may run into the right padding.
-const WORDS_USE_PADDING_BELOW_WIDTH: u16 = 19;
+const ROOMY_WIDTH_MIN: u16 = 19;
 /// The distance to the words from the rightmost lane, or from the agent's symbol in a row without lanes.
 const LANE_TO_WORDS_COLUMNS: u16 = 2;
 const SYMBOL_COLUMNS: usize = 1;
@@ -86,11 +86,8 @@ impl Stage<'_> {
         let without_padding = with_padding.inner(Margin::new(padding(inside), 0));
         let rightmost_lane_x = lanes_in_row.iter().map(|visible| visible.x).fold(without_padding.x, u16::max);
         let words_x = rightmost_lane_x + LANE_TO_WORDS_COLUMNS;
-        let words_right = if without_padding.width < WORDS_USE_PADDING_BELOW_WIDTH {
-            with_padding.right()
-        } else {
-            without_padding.right()
-        };
+        let words_right =
+            if without_padding.width < ROOMY_WIDTH_MIN { with_padding.right() } else { without_padding.right() };
         RowAreas {
             without_padding,
             rightmost_lane_x,

@@ -30,7 +30,7 @@ use crate::theme::symbols::LEFT;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::outcome::{OutcomeStyle, report_style};
 
-/// The width inside the borders from which a request's name fits beside its key.
+/// The least width inside the borders at which a request's name fits beside its key.
 const NAME_AND_KEY_COLUMNS_MIN: u16 = 28;
 
 /// The agent's side of a row: a symbol at the left edge, and words to the right of the lanes, which are the vertical
@@ -90,7 +90,7 @@ impl Stage<'_> {
         })
     }
 
-    /// A glyph and words in the same colour.
+    /// A glyph and words in the same colour. The words are added to `label`, which may already hold the agent's name.
     fn side_with(&self, label: Label, glyph: Glyph, role: StyleRole, forms: &[&str]) -> AgentSide {
         AgentSide {
             symbol: self.scene.appearance.glyph(glyph),
@@ -99,10 +99,11 @@ impl Stage<'_> {
         }
     }
 
-    /// Says what the model wrote. A call's *wording* is the argument that can change between attempts. That is usually
-    /// free text such as a description, but can be a value such as the amount.
+    /// Says whether the model repeated its call, reworded free text such as a description, or changed a value such as
+    /// the amount.
     fn model_call_side(&self, label: Label, agent: AgentId, call: ModelCall) -> AgentSide {
-        let (glyph, forms) = if !self.model_changed_wording(agent, call) {
+        let is_unchanged = !self.model_changed_wording(agent, call);
+        let (glyph, forms) = if is_unchanged {
             (Glyph::ACTION, ["model retries", "retries"])
         } else if self.is_wording_free_text(agent, call) {
             (Glyph::Differs, ["model rewords", "rewords"])
@@ -112,8 +113,8 @@ impl Stage<'_> {
         self.side_with(label, glyph, StyleRole::Title, &forms)
     }
 
-    /// Says what the harness sent, which is in `sent.args`: `sends new words`. With a pinned key, the text is
-    /// `resends old words`, even if the model has reworded them.
+    /// Says `sends new words`, or `resends old words` as with a pinned key. `sent` is the model's call, with its
+    /// arguments replaced by those that the harness really sent.
     fn sent_arguments_side(&self, label: Label, agent: AgentId, sent: ModelCall) -> AgentSide {
         let trace = self.scene.trace;
         let sends_new_args = *trace.args(sent.args) != trace.task_of(agent).args;

@@ -58,8 +58,8 @@ pub(super) fn draw(
 
     // The outcome gets its own row only if three rows can be centred, which needs an odd height.
     let has_outcome_row = text_area.height >= 3 && text_area.height % 2 == 1;
-    let count_labels = outcome.count_labels(appearance, &number_with_noun, &number);
-    let count_labels = if has_outcome_row { count_labels } else { outcome.add_problem_to(count_labels) };
+    let count_forms = outcome.count_forms(appearance, &number_with_noun, &number);
+    let count_forms = if has_outcome_row { count_forms } else { outcome.add_problem_to(count_forms) };
 
     let columns = usize::from(text_area.width);
     let text_rows = if has_outcome_row { 3 } else { 2 };
@@ -69,7 +69,7 @@ pub(super) fn draw(
         write_centered(frame, row, &best_fit(appearance, &outcome.labels(), columns), outcome_row_style);
         row = skip_rows(row, 1);
     }
-    write_centered(frame, row, &best_fit(appearance, &count_labels, columns), count_style);
+    write_centered(frame, row, &best_fit(appearance, &count_forms, columns), count_style);
     write_centered(frame, skip_rows(row, 1), &best_fit(appearance, &report_labels(run, tally), columns), report_style);
 }
 
@@ -94,10 +94,9 @@ impl Outcome {
     }
 
     /// For example `! 1 charge`, `!1 charge` and `! 1`.
-    fn count_labels(self, appearance: Appearance, number_with_noun: &str, number: &str) -> Vec<String> {
+    fn count_forms(self, appearance: Appearance, number_with_noun: &str, number: &str) -> Vec<String> {
         if self.is_clear_from_count() {
-            // Such a run is spelled out only for its report, as when the runs' reports differ. Its count keeps the
-            // usual form, `✓ 1 charge` or `2 CHARGES`.
+            // The count keeps its usual form, `✓ 1 charge` or `2 CHARGES`.
             return vec![
                 count_label(appearance, self.kind, number_with_noun),
                 count_label(appearance, self.kind, number),
@@ -108,13 +107,13 @@ impl Outcome {
     }
 
     /// If the run has a problem, adds longer labels that name it, such as `! 1 charge: FALSE FAILURE`.
-    fn add_problem_to(self, count_labels: Vec<String>) -> Vec<String> {
+    fn add_problem_to(self, count_forms: Vec<String>) -> Vec<String> {
         if self.kind == OutcomeKind::Right && self.caveat.is_none() {
-            return count_labels;
+            return count_forms;
         }
-        let longest_count = &count_labels[0];
+        let longest_count = &count_forms[0];
         let with_problem = self.labels().map(|problem| format!("{longest_count}: {problem}"));
-        with_problem.into_iter().chain(count_labels).collect()
+        with_problem.into_iter().chain(count_forms).collect()
     }
 }
 

@@ -20,7 +20,7 @@ use super::DiagramBuilder;
 use super::calls::PendingCall;
 use crate::stage::sequence::diagram::{AgentActivity, AgentEntry, AttemptText, Cell, ModelCall, RecordRow};
 
-/// The rows above an attempt. `previous` holds the arguments of the model's previous call.
+/// The rows that show the model's call, above its attempt. `previous` holds the arguments of the call before it.
 #[derive(Clone, Copy)]
 enum CallLayout {
     NoRows,
@@ -84,7 +84,7 @@ impl DiagramBuilder<'_> {
             Some(args) => {
                 let is_record_new = std::mem::take(&mut self.call_states[agent.index()].has_saved_record);
                 let request = SentRequest { at, agent, key, args, is_record_new };
-                let call = self.take_call_behind(request, number);
+                let call = self.take_call_that_led_to(request, number);
                 let layout = self.choose_call_layout(call, request);
                 self.add_call_rows(layout, request);
                 self.attempt_text(layout, request)
@@ -100,7 +100,7 @@ impl DiagramBuilder<'_> {
         } else {
             self.rows.start_exchange(cell);
         }
-        // `harness resends` is followed by the words of the first call.
+        // Below `harness resends`, one more row quotes the resent words, as the model wrote them for attempt 1.
         if let (AttemptText::ResendsCall, Some(args)) = (text, sent_args) {
             self.rows
                 .continue_exchange(Cell { entry: AgentEntry::CallWording(ModelCall { attempt: 1, args }), ..cell });
@@ -109,14 +109,20 @@ impl DiagramBuilder<'_> {
     }
 
     /// Takes the model's call that led to a request. A call is *pending* from when it is written until it is laid out.
-    fn take_call_behind(&mut self, request: SentRequest, attempt: u32) -> PendingCall {
+    fn take_call_that_led_to(&mut self, request: SentRequest, attempt: u32) -> PendingCall {
         if self.pin_options(request.agent).is_none() {
-            // A harness without a pinned key does not always log the call. But it sends exactly what the model wrote.
-            self.call_states[request.agent.index()].receive_call_unless_pending(request.args);
+            // If no call was logged, make one from the request. Without a pinned key, the request has exactly the
+            // arguments that the model wrote.
+            self.call_states[request.agent.index()].assume_call_if_none_is_pending(request.args);
         }
         self.take_pending_call(request.agent, attempt)
     }
 
+    /// Chooses the rows above an attempt. `pending` is one of these:
+    ///
+    /// - `Quoted`: the call's words are worth showing.
+    /// - `Unquoted`: they are not, as when the model repeats its last call.
+    /// - `None`: no call is left to lay out. For example, it got its rows while it waited for another attempt.
     fn choose_call_layout(&self, pending: PendingCall, request: SentRequest) -> CallLayout {
         if self.input.is_side_by_side {
             return self.side_by_side_layout(pending, request.agent);
@@ -126,9 +132,7 @@ impl DiagramBuilder<'_> {
         match pending {
             PendingCall::Quoted { call, .. } if draws_record => CallLayout::WithRecord { quote: Some(call) },
             PendingCall::Quoted { call, previous } => CallLayout::FullQuote { call, previous },
-            // The call was laid out earlier, as when it had to wait for another attempt. Only the record is left.
             PendingCall::None if draws_record => CallLayout::WithRecord { quote: None },
-            // There are no new words to show or to contrast with a record, as when the model repeats its last call.
             PendingCall::Unquoted | PendingCall::None => self.unquoted_layout(request),
         }
     }
@@ -145,14 +149,15 @@ impl DiagramBuilder<'_> {
         }
     }
 
-    /// A harness that sends only once blocks a repeat, which is drawn as `model asks again`. For that to make sense,
-    /// the first call needs a row too. No other unquoted call gets one.
+    /// An unquoted call normally gets no row. The exception is the first call to a send-once harness, which never
+    /// resends. The model's repeat will be drawn as `model asks again`, so the viewer must see it ask the first time.
     fn unquoted_layout(&self, request: SentRequest) -> CallLayout {
         let is_first_call = request.is_record_new;
         let sends_once = self.pin_options(request.agent).is_some_and(PinOptions::sends_once);
-        // If a person decides unknown outcomes, that decision is drawn instead of the blocked repeat.
-        let shows_repeat = self.has_room_for_unquoted_calls() && !self.input.options.has_deciding_person;
-        if is_first_call && sends_once && shows_repeat { CallLayout::WithoutWords } else { CallLayout::NoRows }
+        // `model asks again` is left out of a crowded picture, and of a run in which a person decides what happens
+        // next.
+        let will_draw_repeat = self.has_room_for_unquoted_calls() && !self.input.options.has_deciding_person;
+        if is_first_call && sends_once && will_draw_repeat { CallLayout::WithoutWords } else { CallLayout::NoRows }
     }
 
     fn add_call_rows(&mut self, layout: CallLayout, request: SentRequest) {
@@ -197,14 +202,15 @@ impl DiagramBuilder<'_> {
         }
     }
 
-    /// The text of the attempt's own row. A pinned key's record takes priority over a quote.
+    /// The text of the attempt's own row. If it could refer either to the record or to a quote, it refers to the
+    /// record.
     fn attempt_text(&self, layout: CallLayout, request: SentRequest) -> AttemptText {
         let SentRequest { agent, args, is_record_new, .. } = request;
         match layout {
             // `harness then sends it`, or `harness resends the saved call`
             CallLayout::WithRecord { .. } => AttemptText::SendsBoxedRecord { args, is_new: is_record_new },
             // `harness saves and sends`, or `harness finds it, resends`
-            _ if record_explains_run(self.trace, agent) => AttemptText::MentionsRecord { is_new: is_record_new },
+            _ if is_record_worth_mentioning(self.trace, agent) => AttemptText::MentionsRecord { is_new: is_record_new },
             // `harness resends`
             CallLayout::FullQuote { previous, .. } if previous == Some(args) => AttemptText::ResendsCall,
             // `harness sends it`
@@ -220,9 +226,9 @@ impl DiagramBuilder<'_> {
     }
 }
 
-/// Whether the saved record of a pinned key helps to explain a run, as it does after a restart. If the only trouble is
-/// a network fault, such as a lost response, the key alone explains the run.
-fn record_explains_run(trace: &Trace, agent: AgentId) -> bool {
+/// Whether the attempts should mention the record of a pinned key. After a restart, for example, the record explains
+/// how the agent still knows its key. A mere network fault, such as a lost response, needs no such explanation.
+fn is_record_worth_mentioning(trace: &Trace, agent: AgentId) -> bool {
     let Some(pin) = trace.spec().key_source_of(agent).pin_options() else { return false };
     let strategy = trace.strategy_of(agent);
     let has_custom_key_lifetime = pin.key_lifetime != PinOptions::DEFAULT_KEY_LIFETIME;

@@ -76,7 +76,7 @@ impl CallState {
         self.pending_args = Some(args);
     }
 
-    pub(super) fn receive_call_unless_pending(&mut self, args: ArgsId) {
+    pub(super) fn assume_call_if_none_is_pending(&mut self, args: ArgsId) {
         self.pending_args.get_or_insert(args);
     }
 

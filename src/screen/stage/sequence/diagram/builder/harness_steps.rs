@@ -5,9 +5,12 @@
 //! if a harness with a pinned key sends nothing:
 //!
 //! ```text
-//! model asks again             `Called`. The call is *pending*, and has no row, until the harness acts on it.
-//! harness BLOCKS the repeat    `BlocksRepeat` adds both rows. They form an *exchange*, which has extra space above it.
+//! model asks again
+//! harness BLOCKS the repeat
 //! ```
+//!
+//! Here the step `Called` comes first. Its call is *pending*, and has no row, until the harness acts on it. The step
+//! `BlocksRepeat` then adds both rows. They form an *exchange*, which has extra space above it.
 //!
 //! The call is *quoted*, which means that its words are shown, if those words explain the run. That is so if the model
 //! has reworded the call, or if a lesson page supplies its text.
@@ -36,7 +39,7 @@ impl DiagramBuilder<'_> {
 
     fn add_step(&mut self, step: &HarnessStep) {
         let state = &mut self.call_states[step.agent.index()];
-        // The call stays queued only if this step is another `Waits`.
+        // A call can be queued behind a running attempt. It stays queued only if this step is another `Waits`.
         let was_queued = std::mem::take(&mut state.is_queued_behind_attempt);
         match step.kind {
             StepKind::Called(args) => state.receive_call(args),

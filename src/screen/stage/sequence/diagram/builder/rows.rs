@@ -31,10 +31,9 @@ use crate::stage::sequence::messages::is_connection_refusal;
 
 pub(super) struct RowsBuilder<'a> {
     trace: &'a Trace,
-    /// Whether the run is one of several side by side. Every request then lands in a row of its own.
+    /// Whether the run is one of several side by side. Even a quick request then takes a lane.
     is_side_by_side: bool,
-    /// The longest time that a quick message takes: the network's latency, but at least 1 s (250 ms in a recording).
-    /// Any longer pause between events is drawn as a wait.
+    /// The longest time that a quick message takes. It is the network's latency, unless that is very short.
     quick_travel_max: SimDuration,
     diagram: Diagram,
     /// The latest time in any row.
@@ -49,7 +48,7 @@ pub(super) struct RowsBuilder<'a> {
 struct InFlight {
     /// The message that is crossing in the last row. If a row is added before it arrives, it gets a lane.
     unarrived_in_last_row: Option<MessageId>,
-    /// Quick messages to the agent, and copies that closely follow a request. They get their row when they arrive.
+    /// The messages that have no row yet, and get one when they arrive. A quick response is an example.
     awaiting_row: BTreeSet<MessageId>,
     /// The index of the lane of each message that is in one.
     open_lanes: BTreeMap<MessageId, usize>,
@@ -109,9 +108,8 @@ impl<'a> RowsBuilder<'a> {
         self.push(&Row { agent_cell: Some(cell), ledger, ..Row::empty(cell.at, RowKind::Event) }, Gap::BeforeEvent);
     }
 
-    /// Adds a ledger entry, such as a charge. If the message that is its `cause` has just arrived, the entry shares
-    /// the row of that arrival. Otherwise it gets a new row without a gap, so that it reads as a continuation of the
-    /// row above.
+    /// Adds a ledger entry, such as a charge. `cause` is the message that led to it. If that message has just arrived,
+    /// the entry goes beside its arrow. Otherwise the entry gets a new row, directly below the last one.
     pub(super) fn push_ledger(&mut self, cell: Cell<LedgerEntry>, cause: Option<MessageId>) {
         let follows_closely = cell.at.since(self.latest_time) <= self.quick_travel_max;
         let has_just_arrived = cause.is_some() && cause == self.message_ending_in_last_row() && follows_closely;
@@ -197,35 +195,30 @@ impl RowsBuilder<'_> {
         }
     }
 
-    /// Routes a copy that the network makes of a request.
+    /// Sends a copy that the network makes of a request. A slow copy takes a lane, and a quick one normally does not.
     ///
-    /// | The copy arrives | If its original is just leaving | Otherwise |
-    /// |---|---|---|
-    /// | Soon after the original | One row, on arrival | One row, on arrival |
-    /// | Soon, in runs side by side | A lane from the original's arrow | One row, on arrival |
-    /// | Much later | A lane from the original's arrow | A lane from a new row |
-    pub(super) fn send_copy(&mut self, copy: &Message, original: MessageId) {
-        let Some(travel) = travel_time(copy) else { return self.push_lost(copy) };
-        // A copy usually leaves together with its original. So the limit allows one quick trip for the original to
-        // arrive, and as long again for the copy to follow.
-        let follows_original_closely = travel <= self.quick_travel_max + self.quick_travel_max;
-        let branches_if_possible = !follows_original_closely || self.is_side_by_side;
-
-        if branches_if_possible && self.is_original_just_leaving(copy, original) {
-            self.open_lane(copy, self.last_index());
-        } else if follows_original_closely {
-            self.in_flight.awaiting_row.insert(copy.id);
-        } else {
-            self.depart_from_new_row(copy);
-        }
-    }
-
-    /// Whether the original is just leaving in the last row, so that the copy's lane can branch off its arrow:
+    /// If the original is just leaving in the last row, the copy's lane *branches* off the original's arrow:
     ///
     /// ```text
     /// ├──┬─ request 1 ─▶│
     /// │  ┃ copy         │
     /// ```
+    pub(super) fn send_copy(&mut self, copy: &Message, original: MessageId) {
+        let Some(travel) = travel_time(copy) else { return self.push_lost(copy) };
+        // A copy normally arrives after its original, so it may take twice as long and still count as quick.
+        let is_slow = travel > self.quick_travel_max + self.quick_travel_max;
+        // If runs are side by side, even a quick copy branches.
+        let branches = (is_slow || self.is_side_by_side) && self.is_original_just_leaving(copy, original);
+
+        if branches {
+            self.open_lane(copy, self.last_index());
+        } else if is_slow {
+            self.depart_from_new_row(copy);
+        } else {
+            self.in_flight.awaiting_row.insert(copy.id);
+        }
+    }
+
     fn is_original_just_leaving(&self, copy: &Message, original: MessageId) -> bool {
         if !self.is_side_by_side {
             return self.in_flight.unarrived_in_last_row == Some(original);
@@ -263,7 +256,7 @@ impl RowsBuilder<'_> {
         }
     }
 
-    /// Gives the quick messages that are still in flight at the diagram's end the rows in which they will arrive.
+    /// Adds an arrival row for each quick message that is still waiting for its row when the diagram ends.
     fn push_future_arrivals(&mut self) {
         let awaiting_row = std::mem::take(&mut self.in_flight.awaiting_row).into_iter();
         let mut arrivals: Vec<_> =
