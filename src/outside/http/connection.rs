@@ -20,8 +20,8 @@ use tokio::net::TcpStream;
 
 use self::sent_ahead::SentAhead;
 
-/// Clones share the socket. hyper must be set to `half_close(true)`, because [`Self::run_until_disconnect`] detects
-/// disconnects.
+/// Clones share the socket. [`Self::run_until_disconnect`] detects disconnects, so hyper must not close the connection
+/// itself. Set it to `half_close(true)`.
 #[derive(Clone, Debug)]
 pub(crate) struct Connection(Arc<Mutex<Socket>>);
 

@@ -1,4 +1,4 @@
-//! The control API under `/retryscope/`, which gives each test of a suite its own ledger and fault.
+//! The lab's control API under `/retryscope/`. With it, each of the user's tests gets its own ledger and fault.
 //!
 //! A test posts `{"fault": "lost-ack"}` to `reset`, runs the code under test, and then gets `result`. It can also post
 //! to `fault`, which injects a fault without clearing the ledger.
@@ -23,7 +23,7 @@ use super::config::faults;
 use super::engine::Engine;
 use crate::http::{BODY_BYTES_MAX, Reply, into_reply, read_body};
 
-/// The most effects that a test may expect. This is also the most write requests that a run accepts.
+/// The most effects that a test may expect. It must equal `CALLS_MAX`, the most write requests that a run accepts.
 const EFFECTS_MAX: u32 = 1_000_000;
 const _: () = assert!(EFFECTS_MAX as usize == CALLS_MAX);
 const PREFIX: &str = "/retryscope/";
@@ -64,7 +64,10 @@ enum Command {
     Result,
 }
 
-/// `F` is `String` for a named fault, and otherwise `Fault`. A field may be omitted, but `present` refuses a null.
+/// The JSON body of `reset`. A field may be omitted, but `present` refuses a null.
+///
+/// A test can name its fault, or describe it in an object. The object is parsed with `F = Fault`. A known name is
+/// parsed with `F = String`, because `Fault` would reject the names that only the lab has, such as `gateway-502`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound = "F: Deserialize<'de>")]
 struct ResetBody<F> {
@@ -138,7 +141,8 @@ async fn parse(request: Request<Incoming>) -> Result<Command, ControlError> {
         return Err(ControlError::new(StatusCode::METHOD_NOT_ALLOWED, ROUTES_HINT));
     }
 
-    // Ignoring `?fault=lost-ack` would let a test pass without its fault.
+    // Refuse any query, and name its first parameter. Ignoring `?fault=lost-ack` would let a test pass without its
+    // fault.
     if let Some(name) = head.uri.query().and_then(|query| query.split(['=', '&']).next()) {
         return Err(ControlError::invalid(
             name,
@@ -148,38 +152,37 @@ async fn parse(request: Request<Incoming>) -> Result<Command, ControlError> {
 
     match route {
         Route::Result => Ok(Command::Result),
-        Route::Fault => match named_fault(&body)? {
-            Some(named) => parse_injection(&body, |_name: String| named),
-            None => parse_injection(&body, |fault: Fault| fault),
-        },
-        Route::Reset => match named_fault(&body)? {
-            Some(named) => parse_reset(&body, |_name: String| named),
-            None => parse_reset(&body, |fault: Fault| fault),
-        },
+        Route::Fault => parse_injection(&body),
+        Route::Reset => parse_reset(&body),
     }
 }
 
+fn parse_injection(body: &[u8]) -> Result<Command, ControlError> {
+    if let Some(fault) = named_fault(body)? {
+        // The fault is known, but the rest of the body must still be valid.
+        parse_body::<FaultBody<String>>(body)?;
+        return Ok(Command::InjectFault(fault));
+    }
+    Ok(Command::InjectFault(parse_body::<FaultBody<Fault>>(body)?.fault))
+}
+
+fn parse_reset(body: &[u8]) -> Result<Command, ControlError> {
+    let (fault, expect) = if let Some(fault) = named_fault(body)? {
+        let fields = parse_body::<ResetBody<String>>(body)?;
+        (Some(fault), fields.expect)
+    } else {
+        let fields = parse_body::<ResetBody<Fault>>(body)?;
+        (fields.fault, fields.expect)
+    };
+    Ok(Command::Reset { fault, expect: expect.and_then(|count| NonZeroU32::new(count.get())) })
+}
+
 /// The fault that the body names, if the lab knows that name.
-///
-/// `Fault` cannot deserialise the names that only the lab has, such as `gateway-502`. So a body with a known name is
-/// parsed with a string in place of the fault.
 fn named_fault(body: &[u8]) -> Result<Option<Fault>, ControlError> {
     Ok(parse_body::<Value>(body)?["fault"].as_str().and_then(faults::named))
 }
 
-fn parse_injection<F: DeserializeOwned>(
-    body: &[u8],
-    into_fault: impl FnOnce(F) -> Fault,
-) -> Result<Command, ControlError> {
-    let FaultBody { fault } = parse_body(body)?;
-    Ok(Command::InjectFault(into_fault(fault)))
-}
-
-fn parse_reset<F: DeserializeOwned>(body: &[u8], into_fault: impl FnOnce(F) -> Fault) -> Result<Command, ControlError> {
-    let ResetBody { fault, expect } = parse_body(body)?;
-    Ok(Command::Reset { fault: fault.map(into_fault), expect: expect.and_then(|count| NonZeroU32::new(count.get())) })
-}
-
+/// Parses JSON, and treats an empty body as `{}`.
 fn parse_body<T: DeserializeOwned>(body: &[u8]) -> Result<T, ControlError> {
     let text = std::str::from_utf8(body).map_err(|_| ControlError::invalid("body", "the body is not UTF-8"))?;
     json::from_str(if text.trim().is_empty() { "{}" } else { text }).map_err(|errors| {

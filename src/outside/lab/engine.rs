@@ -228,9 +228,10 @@ impl Engine {
     /// Submits a call and waits for the response. Dropping the future records a client disconnect.
     pub(crate) async fn submit(&self, call: Call, hooks: CallHooks) -> Result<CallEnd, CallError> {
         let (respond, response) = oneshot::channel();
-        let Ticket { run, call } =
+        let Ticket { run, call: call_number } =
             self.update(|state| state.add_call(call, hooks, respond)).map_err(CallError::Full)?;
-        let _guard = DisconnectGuard { engine: self, run, on_drop: |state: &mut EngineState| state.disconnect(call) };
+        let _guard =
+            DisconnectGuard { engine: self, run, on_drop: |state: &mut EngineState| state.disconnect(call_number) };
         match response.await {
             Ok(result) => result.map(|(response, charge)| CallEnd::Responded { response, charge }),
             Err(_sender_dropped) => Ok(CallEnd::ResetConnection),
@@ -288,8 +289,8 @@ impl Engine {
     /// Records the client's reported status.
     pub fn report(&self, report: Report) {
         self.update(|state| {
-            // Record whether every request has reached the service by now. If a delayed request has, the client may
-            // simply have waited for it, and the lab can warn that no retry was tested.
+            // Record whether every request has reached the service by now. If a delayed request has arrived, the client
+            // may simply have waited for it, and the lab can warn that no retry was tested.
             state.current_run.had_all_requests_arrived_at_report = state.simulator.last_request_due().is_none();
             state.simulator.report(AgentId::default(), report);
         });

@@ -66,7 +66,7 @@ pub struct Session {
     phase: Phase,
     /// Set to kill the client without a grace period.
     kill_now: Arc<AtomicBool>,
-    /// The closing thread holds the `Arc` until it has stopped the client. `wait_for_client_exit` waits for that.
+    /// Alive while the closing thread is stopping the client. `wait_for_client_exit` waits until it is dropped.
     stopping_client: Weak<()>,
 }
 

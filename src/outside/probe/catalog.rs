@@ -1,4 +1,4 @@
-//! The list of checks, with the requests that each may send.
+//! The checks with which `retryscope probe` tests a service, and the requests that each may send.
 //!
 //! A *copy* is a request that overlaps an identical one. To *hang up* is to abandon a request without reading its
 //! response.
@@ -19,10 +19,9 @@ pub(super) const SECOND_INSTANCE_ROUNDS: usize = 4;
 pub(super) const REPLAY_RETRIES: usize = 3;
 
 /// The moments at which `disconnect` hangs up and retries at once, in percent of the response time. If a response
-/// takes 200 ms, 10 means a hang-up after 20 ms.
+/// takes 200 ms, 10 means a hang-up after 20 ms. The check may stop after the first two, so one is early and one late.
 pub(super) const HANG_UP_PERCENTS_RETRIED_AT_ONCE: [Percent; 5] = [10, 70, 0, 40, 90];
-/// `disconnect` skips the rest of the list above once `Retry-After` has made it wait this many times. That is why the
-/// first two moments in the list are far apart.
+/// `disconnect` stops trying those moments once `Retry-After` has made it wait this many times.
 pub(super) const DISCONNECT_WAITS_MAX: usize = 2;
 /// The moments at which `disconnect` hangs up, and retries only after the handler has ended. They are closer together
 /// towards 100 %, because handlers commit near their end.
@@ -34,8 +33,8 @@ const DISCONNECTS: usize = HANG_UP_PERCENTS_RETRIED_AT_ONCE.len() + HANG_UP_PERC
 /// or each of its worker processes has its own key store.
 pub(super) const DIAGNOSIS_BURSTS: usize = 2;
 pub(super) const DIAGNOSIS_RETRIES: usize = 6;
-/// A *staggered* trial sends a request and two copies at these moments, in percent of the response time. It finds a
-/// service that wrongly unlocks the key when it refuses the first copy, and so runs the second.
+/// A *staggered* trial sends a request, and then copies after 25 % and 55 % of the response time. It finds a service
+/// that wrongly unlocks the key when it refuses the first copy, and so runs the second.
 pub(super) const STAGGERED_START_PERCENTS: [Percent; 3] = [0, 25, 55];
 pub(super) const STAGGERED_TRIALS_MAX: usize = 3;
 
@@ -68,10 +67,12 @@ pub enum Check {
     History,
 }
 
-/// How many waits of each kind a check typically takes against a correct service, for the estimate of the time left.
+/// The steps that take time in a typical check of a correct service. The progress display estimates the time left from
+/// them.
 pub(super) struct TimeCost {
     pub(super) round_trips: u32,
-    pub(super) count_waits: u32,
+    /// How often the probe waits for the service's count of effects, which can lag behind a response.
+    pub(super) waits_for_effect_count: u32,
 }
 
 impl Check {
@@ -131,13 +132,15 @@ impl Check {
     /// An upper bound for the requests that [`Self::describe_requests`] lists.
     pub(super) const fn requests_max(self) -> usize {
         const REQUEST: usize = 1;
-        // A retry is repeated while its key is locked.
+        // One retry can take several requests, because it is resent while its key is locked.
         const RETRY: usize = LOCKED_RETRIES_MAX;
         const ROUND: usize = COPIES_PER_ROUND + RETRY;
 
         match self {
             Self::NewKey => 2 * REQUEST,
+            // These checks send each request once, and do not wait for a locked key.
             Self::ChangedBody | Self::MissingKey => 3 * REQUEST,
+            // These checks do wait, so the request that reuses the key costs as much as a retry.
             Self::UserScope | Self::RouteScope => REQUEST + RETRY + REQUEST,
             Self::VolatileHeaders | Self::AfterError | Self::Retention | Self::Restart | Self::ReorderedJson => {
                 REQUEST + RETRY
@@ -153,13 +156,15 @@ impl Check {
 
     pub(super) const fn typical_cost(self) -> TimeCost {
         match self {
-            Self::Concurrent => TimeCost { round_trips: 10, count_waits: 12 },
-            Self::Disconnect => TimeCost { round_trips: 32, count_waits: 18 },
-            Self::History => TimeCost { round_trips: 9, count_waits: 2 },
-            Self::SecondInstance => TimeCost { round_trips: 6, count_waits: 6 },
-            Self::UserScope | Self::RouteScope => TimeCost { round_trips: 3, count_waits: 3 },
-            Self::NewKey | Self::ChangedBody | Self::AfterError => TimeCost { round_trips: 2, count_waits: 2 },
-            _ => TimeCost { round_trips: 1, count_waits: 1 },
+            Self::Concurrent => TimeCost { round_trips: 10, waits_for_effect_count: 12 },
+            Self::Disconnect => TimeCost { round_trips: 32, waits_for_effect_count: 18 },
+            Self::History => TimeCost { round_trips: 9, waits_for_effect_count: 2 },
+            Self::SecondInstance => TimeCost { round_trips: 6, waits_for_effect_count: 6 },
+            Self::UserScope | Self::RouteScope => TimeCost { round_trips: 3, waits_for_effect_count: 3 },
+            Self::NewKey | Self::ChangedBody | Self::AfterError => {
+                TimeCost { round_trips: 2, waits_for_effect_count: 2 }
+            }
+            _ => TimeCost { round_trips: 1, waits_for_effect_count: 1 },
         }
     }
 }

@@ -93,5 +93,5 @@ fn estimated_time(check: Check, target: &Target, pace: Pace) -> Duration {
         Some(retention) if check == Check::Retention => std_duration(retention),
         _ => Duration::ZERO,
     };
-    pace.response_time * cost.round_trips + pace.counting_time * cost.count_waits + wait
+    pace.response_time * cost.round_trips + pace.counting_time * cost.waits_for_effect_count + wait
 }

@@ -126,7 +126,8 @@ fn build_trace(check: Check, finding: &Finding, trial: &Trial, observations: &Ob
     let succeeded = trial.successes().next().is_some();
     let report = if succeeded { trace::Report::Completed } else { trace::Report::UnknownEscalate };
     builder.record(EventKind::Reported(report));
-    builder.record(EventKind::Ended { never_landed: 0 });
+    let messages_still_in_flight = 0;
+    builder.record(EventKind::Ended { never_landed: messages_still_in_flight });
 
     // In a wrong replay, one task got the response of another, and so had no effect.
     let tasks_missing = usize::from(finding.defect == Some(Defect::WrongReplay));
@@ -184,7 +185,7 @@ impl<'a> Builder<'a> {
         match phase {
             Phase::Send => {
                 let is_changed = task_of(exchange).is_other_scope || exchange.body != self.trial.first().body;
-                // The default id means the first request's arguments.
+                // `learn_args` stores arguments, and returns their id. The default id means those of the first request.
                 let args = if is_changed { self.trace.learn_args(args(exchange)) } else { ArgsId::default() };
                 self.record(EventKind::AttemptStarted { attempt, key, times_out_at: None });
                 let payload = Payload::Request { attempt, call: attempt, copy_of: None, key, args };

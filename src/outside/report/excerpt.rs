@@ -8,7 +8,7 @@
 //! ```text
 //! 00:00  Attempt 1 starts with no idempotency key and a 30 s timeout.       the start
 //! 00:02  The service charges acme $49.00 for request 1: ch_1. …             Proof
-//! 00:30  Attempt 1 times out. …                                             Timeout, dropped first
+//! 00:30  Attempt 1 times out. …                                             Timeout, the first to go if shortened
 //! 00:31  Attempt 2 starts with no idempotency key and a 30 s timeout.       Attempt
 //! 00:33  The service charges acme $49.00 for request 2: ch_2. …             Proof
 //! 00:35  The agent reports: completed.                                      LastReport
@@ -76,7 +76,8 @@ pub(super) fn add_run(report: &mut Outline, run: &Trace, harm: OutcomeKind) {
 /// - With an effect that has the wrong arguments: that effect alone.
 fn proof(run: &Trace, harm: OutcomeKind) -> Vec<&Event> {
     let events = run.events();
-    let Some((agent, _)) = run.agents().zip(run.kinds()).find(|(_, kind)| *kind == harm) else {
+    let outcomes = run.kinds();
+    let Some((agent, _)) = run.agents().zip(outcomes).find(|(_, outcome)| *outcome == harm) else {
         // No agent has this outcome by its count of effects, so the harm is an effect with the wrong arguments.
         let wrong_charge = caveat::charge_with_unintended_arguments(run);
         return events

@@ -65,6 +65,7 @@ pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, lengt
 
     report.add_blank_line();
     add_bounds(&mut report, search);
+    // The full report is the one that `--details` prints.
     report.add_to_full_report_only(plans_per_outcome(search));
     add_extra_runs(&mut report, search, verdict.failure().is_some());
     report.add_to_full_report_only([String::new()]);
@@ -140,6 +141,7 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, ve
 /// Returns whether the client needs a fix, which decides what the report's footer suggests.
 fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: &Failure) -> ClientFix {
     excerpt::add_example(report, failure);
+    // The user may have forbidden an outcome in which the client did nothing wrong, such as a truthful "unknown".
     if failure_kind(failure) == FailureKind::ForbiddenButHonest {
         return ClientFix::NotNeeded;
     }

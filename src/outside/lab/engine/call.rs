@@ -34,7 +34,7 @@ use crate::http::key::truncate_key;
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     /// What the trace shows as the key: the idempotency key, or else the operation ID.
-    /// A mock deduplicates by this value, so it removes an operation ID before it submits the call.
+    /// A mock deduplicates by this value. An operation ID must not act as a key, so the mock removes it first.
     pub key_or_operation_id: Option<String>,
     pub key_kind: ShownKeyKind,
     /// The arguments, as the trace shows them.
@@ -140,7 +140,7 @@ fn identify(route: &str, request: KeySources<'_>, sent_key: Option<&str>, operat
     // A timestamp changes with each attempt. `Identity` needs the current time to recognise one in the payload.
     let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
     Identity::new_at(&normalized_route(route, sent_key), request.payload, now_unix_s)
-        // `Identity` finds the other protocols' procedures in the payload by itself.
+        // Only AWS and SOAP need this. For other protocols, `Identity` finds the procedure in the payload.
         .with_action(procedure::aws_or_soap_action(request))
         .with_caller(evidence::caller(header_pairs(request.headers)))
         .with_key(sent_key)

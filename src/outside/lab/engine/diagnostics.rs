@@ -18,7 +18,8 @@ pub(super) struct Diagnostics {
     connection_error: Option<String>,
     /// Why `--count`, the query that counts the service's effects, has failed. Cleared once it succeeds again.
     count_error: Option<String>,
-    /// A response has to wait for `--count`. This is the first such wait that made a client give up.
+    /// The lab holds back a response while it counts. This is the length of the first such wait that made a client give
+    /// up.
     pub harmful_count_delay: Option<Duration>,
 }
 
@@ -40,7 +41,7 @@ impl Engine {
         self.lock().record_error(error);
     }
 
-    /// Records an error that also makes the verdict unknown. It does not end the run.
+    /// Records an error that is fatal to the verdict, which becomes unknown. The run itself continues.
     pub fn record_fatal_error(&self, error: String) {
         self.lock().record_fatal_error(error);
     }
@@ -104,7 +105,7 @@ impl EngineState {
         self.simulator.mark_unknown();
     }
 
-    /// Turns the problems that have not cleared into errors.
+    /// Call this when the run ends. If the upstream or its count is still failing, that becomes an error of the run.
     pub(super) fn record_connection_and_count_errors(&mut self) {
         if let Some(error) = self.current_run.diagnostics.connection_error.take() {
             self.record_error(error);

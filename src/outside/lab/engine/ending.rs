@@ -28,17 +28,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(2);
 /// How the lab passes the time until a delayed request is due.
 #[derive(Clone, Copy)]
 enum DelayHandling {
-    /// The `lab` command does this in front of a real service.
+    /// Sleep until then. The `lab` command does this in front of a real service.
     WaitInRealTime,
-    /// For a mock, or if a library's caller has left `Options::real_time` unset.
+    /// Move the simulator's clock forward. This is for a mock, or if `Options::real_time` is off.
     SkipAhead,
-}
-
-#[derive(PartialEq, Eq)]
-enum Countdown {
-    /// The lab still has to wait for a delayed request.
-    Running,
-    Over,
 }
 
 /// A reset has replaced the run that the lab was waiting for.
@@ -74,7 +67,7 @@ impl Engine {
     /// The time left until a delayed request arrives, while the end of the run is waiting for one.
     pub fn countdown(&self) -> Option<SimDuration> {
         let state = self.lock();
-        state.current_run.countdown_target.map(|at| at.since(state.now()))
+        state.current_run.awaited_arrival.map(|at| at.since(state.now()))
     }
 
     /// Delivers the delayed requests, waits for the responses, and counts the effects.
@@ -94,9 +87,12 @@ impl Engine {
         loop {
             self.deliver_delayed_requests(run_number, deadline, delay_handling).ok()?;
             let has_responded = self.await_responses(run_number);
-            // Some faults redeliver a request if the service is slow to respond. So there may be a new delayed request
-            // now, even after skipping ahead.
-            if !has_responded || self.update_countdown(run_number, deadline).ok()? == Countdown::Over {
+            if !has_responded {
+                break;
+            }
+            // Some faults redeliver a request if the service is slow to respond, which makes a new delayed request.
+            let has_new_delayed_request = self.advance_and_check_for_delayed_request(run_number, deadline).ok()?;
+            if !has_new_delayed_request {
                 break;
             }
         }
@@ -104,10 +100,12 @@ impl Engine {
 
         self.update_if_current_run(run_number, |state| {
             state.record_connection_and_count_errors();
-            // With a mock, as in a simulated run, the verdict covers only the time up to the horizon.
+            // A real service must get every request. A mock need not, because its verdict only covers the time up to
+            // the horizon.
             if state.upstream.is_some() {
                 state.mark_unknown_if_undelivered(deadline);
             }
+            // In real time, the run ends now. After skipping ahead, it lasts at least until the deadline.
             match delay_handling {
                 DelayHandling::WaitInRealTime => state.simulator.now(),
                 DelayHandling::SkipAhead => deadline.max(state.simulator.now()),
@@ -123,8 +121,7 @@ impl Engine {
     ) -> Result<(), AnotherRunStarted> {
         match delay_handling {
             DelayHandling::WaitInRealTime => {
-                // Every update advances the simulator to the present, which delivers the requests that are due.
-                while self.update_countdown(run_number, deadline)? == Countdown::Running {
+                while self.advance_and_check_for_delayed_request(run_number, deadline)? {
                     std::thread::sleep(POLL_INTERVAL);
                 }
                 Ok(())
@@ -135,15 +132,17 @@ impl Engine {
         }
     }
 
-    fn update_countdown(&self, run_number: u32, deadline: Time) -> Result<Countdown, AnotherRunStarted> {
+    /// Delivers the requests that are due by now, and returns whether the lab should wait for another delayed request.
+    fn advance_and_check_for_delayed_request(
+        &self,
+        run_number: u32,
+        deadline: Time,
+    ) -> Result<bool, AnotherRunStarted> {
+        // `update_if_current_run` does the delivering, because it always advances the simulator to the present.
         self.update_if_current_run(run_number, |state| {
-            if state.should_wait_for_delayed_request(deadline) {
-                state.current_run.countdown_target = state.simulator.last_request_due();
-                Countdown::Running
-            } else {
-                state.current_run.countdown_target = None;
-                Countdown::Over
-            }
+            let should_wait = state.should_wait_for_delayed_request(deadline);
+            state.current_run.awaited_arrival = if should_wait { state.simulator.last_request_due() } else { None };
+            should_wait
         })
         .ok_or(AnotherRunStarted)
     }
@@ -165,8 +164,8 @@ impl Engine {
         has_responded
     }
 
-    /// Returns whether the condition became true in time. `limit` is a closure because the timeout of the final count
-    /// can grow during the wait.
+    /// Returns whether the condition became true in time. `limit` is read again at each poll, so that a caller can
+    /// extend it during the wait.
     fn wait_until(&self, limit: impl Fn() -> Duration, condition: impl Fn() -> bool) -> bool {
         let started = Instant::now();
         while !condition() {
@@ -184,9 +183,8 @@ impl Engine {
 impl EngineState {
     /// Whether the simulator still holds a delayed request, and has an event that is due by the deadline.
     ///
-    /// The time of the last request cannot decide this. Suppose that requests are due at 10 s and 900 s, and the
-    /// deadline is at 600 s. The lab must still wait for the first request. It stops once the next event is the one at
-    /// 900 s.
+    /// Suppose that requests are due at 10 s and 900 s, and the deadline is at 600 s. The lab waits for the first
+    /// request, and stops once the next event is the one at 900 s.
     fn should_wait_for_delayed_request(&self, deadline: Time) -> bool {
         if self.is_interrupted {
             return false;

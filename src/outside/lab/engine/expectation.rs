@@ -12,7 +12,7 @@ use std::num::NonZeroU32;
 
 use super::Engine;
 use super::state::EngineState;
-use crate::evidence::{Counting, Expectation, Ledger};
+use crate::evidence::{Counting, Expectation};
 
 impl Engine {
     /// States how many effects the client intends in the current run. Call this before the run's first request. With
@@ -25,7 +25,7 @@ impl Engine {
         }
     }
 
-    /// Expects what a run without a fault has shown, unless the user has passed `--expect`.
+    /// Takes the expected number from a run without a fault, unless the user has passed `--expect`.
     pub(in crate::lab) fn expect_unless_stated(&self, expectation: Expectation) {
         if self.options().expect.is_none() {
             self.lock().set_expectation(Some(expectation));
@@ -49,11 +49,13 @@ impl EngineState {
     /// Recomputes the task limit, which also depends on the effects so far. Call this before each write request.
     pub(super) fn refresh_task_limit(&mut self) {
         let Some(ledger_state) = &mut self.ledger_state else { return };
+        // A mock's effects happen in the simulator, so bring the ledger up to date first.
         ledger_state.copy_mock_effects_to_ledger(&self.simulator);
         self.simulator.limit_tasks(self.task_limit());
     }
 
-    /// The expected number of effects, or `None` if a limit could make the trace mark a correct effect as a duplicate.
+    /// Each task should have one effect, so the limit is the expected number of effects. Returns `None`, for no limit,
+    /// if a limit could make the trace mark a correct effect as a duplicate.
     fn task_limit(&self) -> Option<usize> {
         let ledger = &self.ledger_state.as_ref()?.ledger;
         let limit = match ledger.expectation()? {
@@ -62,7 +64,7 @@ impl EngineState {
             Expectation::FromFailedFaultFreeRun(_) => return None,
         };
 
-        if !self.knows_number_of_effects() {
+        if !self.can_count_actual_effects() {
             return None;
         }
 
@@ -71,10 +73,15 @@ impl EngineState {
             return Some(limit);
         }
 
-        if is_limit_used_by_duplicate(ledger) { None } else { Some(limit) }
+        // Lift the limit after a changed retry has made a duplicate. Suppose that a client charges March, April and May
+        // under `--expect 3`. If March counts as two tasks, the correct charge for May would be task 4 of 3.
+        //
+        // Only the latest changed retry is checked, so a harmless one for April brings the limit back. The trace then
+        // marks the wrong charge, but the verdict is "duplicate" either way.
+        if ledger.did_last_changed_retry_duplicate() { None } else { Some(limit) }
     }
 
-    fn knows_number_of_effects(&self) -> bool {
+    fn can_count_actual_effects(&self) -> bool {
         match &self.upstream {
             // A mock reports each of its effects.
             None => true,
@@ -82,22 +89,4 @@ impl EngineState {
             Some(upstream) => upstream.counting == Counting::Total,
         }
     }
-}
-
-/// Whether a duplicate has probably been counted as a task, so that a correct task would exceed the limit.
-///
-/// If a new task follows a failed one, the ledger guesses that it is a *changed retry*. It has *duplicated* if both
-/// took effect. With `--expect 3`:
-///
-/// | Request | Effects so far | The last changed retry | Limit for the next request |
-/// |---|---|---|---|
-/// | March, whose response is lost | 1 | None | 3 |
-/// | March, changed | 2 | March's, which duplicated | None |
-/// | April, which never arrives | 2 | Still March's | None |
-/// | April, changed | 3 | April's, which was harmless | 3 |
-///
-/// The last row shows a weakness: only the last changed retry is checked. So the limit returns, and the trace would
-/// mark a correct charge for May as the duplicate. The ledger's verdict is "duplicate" either way.
-fn is_limit_used_by_duplicate(ledger: &Ledger) -> bool {
-    ledger.did_last_changed_retry_duplicate()
 }

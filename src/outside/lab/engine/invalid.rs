@@ -1,7 +1,8 @@
 //! Counts *invalid* requests: those that the lab refuses itself, for example because they are malformed or too large.
 //!
-//! If such a request was a write, one of the client's tasks may now be missing. So the write is also noted in the
-//! `Ledger`, the lab's own record of requests and effects, from which the verdict is decided.
+//! The lab may refuse a write that a real service would accept, such as a very large upload. A task is then missing
+//! through no fault of the client. So the `Ledger`, which decides the verdict, is told of each *possibly valid write*.
+//! After such a write, the run can pass only if `--expect` states the number of effects.
 
 use hyper::StatusCode;
 use retryscope_core::model::Text;
@@ -42,9 +43,11 @@ impl InvalidRequests {
     }
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum InvalidRequestKind {
-    WriteOverLimit,
+    /// The lab could not read the whole write, for example because of its own size limits. The write may be valid.
+    UnreadWrite,
+    /// The lab found a mistake in the write.
     MalformedWrite,
     OtherRequest,
 }
@@ -60,16 +63,16 @@ impl Engine {
         self.record_invalid(InvalidRequestKind::OtherRequest, why);
     }
 
-    /// For a write whose body the lab could not buffer.
+    /// For a write whose body was too large, too slow or cut short, or did not fit in the lab's buffer.
     pub(crate) fn record_unreadable_write(&self, why: &str) {
-        self.record_invalid(InvalidRequestKind::WriteOverLimit, why);
+        self.record_invalid(InvalidRequestKind::UnreadWrite, why);
     }
 
     /// For any other write that the lab answers with an `error` of its own.
     pub(crate) fn record_invalid_write(&self, error: &ApiError) {
         let kind = match error.status {
             StatusCode::PAYLOAD_TOO_LARGE | StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE => {
-                InvalidRequestKind::WriteOverLimit
+                InvalidRequestKind::UnreadWrite
             }
             _ => InvalidRequestKind::MalformedWrite,
         };
@@ -80,19 +83,16 @@ impl Engine {
         let mut state = self.lock();
         state.current_run.invalid_requests.add(1, &mask_text(why));
 
-        let is_proxy = state.upstream.is_some();
+        // In front of a real service, the lab cannot know which requests that service would accept.
+        let has_real_service = state.upstream.is_some();
+        let is_possibly_valid_write = has_real_service || kind == InvalidRequestKind::UnreadWrite;
+
         let Some(ledger) = state.ledger() else { return };
-        // After a refused write, the run can pass only if `--expect` states the number of effects.
-        if is_proxy {
-            // Any invalid request may be a write that the real service would have accepted.
-            return ledger.record_refused_write();
-        }
-        match kind {
-            // The size limits are the lab's own, so a write beyond them may be correct.
-            InvalidRequestKind::WriteOverLimit => ledger.record_refused_write(),
-            // The ledger forgets this at the next write, which may be the client's correction.
-            InvalidRequestKind::MalformedWrite => ledger.record_malformed_write(),
-            InvalidRequestKind::OtherRequest => {}
+        if is_possibly_valid_write {
+            ledger.record_refused_write();
+        } else if kind == InvalidRequestKind::MalformedWrite {
+            // The client may correct its mistake, so the ledger keeps this note only until the next write.
+            ledger.record_malformed_write();
         }
     }
 }

@@ -68,7 +68,8 @@ impl KeyRule {
     /// The rule for a lab's HTTP requests.
     ///
     /// The option `--key` names the header or field by which the lab tells tasks apart. That may be an idempotency key
-    /// (`--key Idempotency-Key`) or business data (`--key order_id`), so the lab has to judge by the name.
+    /// (`--key Idempotency-Key`) or business data (`--key order_id`), so the lab has to judge by the name. An unknown
+    /// name, such as `meta.ref`, counts as a key only for the mock of `--any-path`.
     pub(crate) fn for_lab(options: &Options, contract: &Contract) -> Cow<'static, Self> {
         // A vendor's contract says where the key is, whatever `--key` names.
         if let Some(vendor) = VendorRule::for_contract(contract) {

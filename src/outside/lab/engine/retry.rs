@@ -39,12 +39,11 @@ pub(super) enum RetryComparison {
     Unrelated,
     /// A retry that differs at most in its multipart boundary, compression, order of fields and idempotency key.
     Same,
-    /// A retry with other values, such as `{"to": "ann", "note": "hello"}`. The list names a few of their fields, and
-    /// is empty if the body has no fields.
+    /// A retry with other values, such as `{"to": "ann", "note": "hello"}`. The list names a few of the changed fields,
+    /// and is empty if the body has no fields.
     Changed(Vec<String>),
-    /// A request that lacks something. It is either a defective retry or another task, so its certainty of being a
-    /// retry is rated: `Possible` for `{"to": "bob"}`, and `AlmostCertain` for `{"to": "ann"}`. With the failed
-    /// request's key, both would be `Certain`.
+    /// A request that lacks something. It is either a defective retry or another task. The certainty that it is a retry
+    /// is `Possible` for `{"to": "bob"}`, and `AlmostCertain` for `{"to": "ann"}`.
     Incomplete(RetryDefect, RetryCertainty),
 }
 
@@ -107,7 +106,8 @@ impl SentRequest {
         is_only_task || (!both_have_keys && first.resembles(&retry))
     }
 
-    /// The defect of `later` that explains any others. For example, an empty body also lacks the key that was in it.
+    /// The most basic defect of `later`. For example, if its body is empty, the key that was in the body is missing
+    /// too, but the empty body is reported.
     fn main_defect(
         &self,
         later: &Self,
@@ -138,7 +138,7 @@ impl SentRequest {
         defects.into_iter().flatten().min()
     }
 
-    /// Whether a request whose body broke off may be a retry of this one, judging by its method, path and headers.
+    /// Whether `later`, whose body broke off, may be a retry of this request, judging by its method, path and headers.
     pub(super) fn may_be_retried_on_same_route(&self, later: &Self) -> bool {
         self.method() == later.method() && self.path() == later.path() && !self.is_resumed_by_range_header(later)
     }

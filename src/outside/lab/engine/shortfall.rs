@@ -78,7 +78,7 @@ impl EngineState {
     /// `assessment` holds the verdict, and the facts behind it.
     ///
     /// `None` does not mean a pass. A run also gets `None` if it has a plainer problem, such as a client that sent
-    /// nothing. And in the deprecated mode without a ledger, the checks that need one are skipped.
+    /// nothing.
     pub(super) fn shortfall(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
         self.client_shortfall(assessment, options).or_else(|| self.fault_shortfall(assessment))
     }
@@ -88,35 +88,39 @@ impl EngineState {
         if !self.has_client_failed() {
             return None;
         }
-        // A request that `--match` leaves out is not a call, but under `--any-path` it gets a made-up response too.
+        // Under `--any-path`, any request counts here. Even a login that `--match` leaves out gets a made-up response,
+        // which can break the client.
         let has_sent_request = self.simulator.calls() > 0 || (self.is_any_path && self.has_unmatched_request());
         if !has_sent_request {
             return None;
         }
 
-        let is_exactly_once = assessment.verdict == Some(Verdict::ExactlyOnce);
         match self.failure_cause() {
+            // The mock's made-up responses may have broken the client, so report this whatever the verdict is.
+            FailureCause::Client if self.is_any_path => Some(TestShortfall::FailsWithoutFault),
             FailureCause::Client => {
-                // A failed client could pass if its login was counted as the one effect, or if `--at-most-once` allows
-                // it to have no effect.
-                let could_pass = is_exactly_once || options.at_most_once;
-                // Under `--any-path`, report this for a failing run too, because the mock may be to blame.
-                if could_pass || self.is_any_path { Some(TestShortfall::FailsWithoutFault) } else { None }
+                // A broken client must not get a pass from the lab. It could get one if its login was counted as the
+                // one effect, or if `--at-most-once` allows it to have no effect.
+                let could_lab_pass_run = assessment.verdict == Some(Verdict::ExactlyOnce) || options.at_most_once;
+                could_lab_pass_run.then_some(TestShortfall::FailsWithoutFault)
             }
-            // No baseline shows whether the client can use the made-up responses.
-            FailureCause::Unknown if self.is_any_path => {
-                let ledger = &self.ledger_state.as_ref()?.ledger;
-                if ledger.has_success_for_every_task() {
-                    Some(TestShortfall::FailsAfterSuccess)
-                } else if is_exactly_once && !options.has_any_path_with_match() {
-                    // The one effect that the mock counted may be a login.
-                    Some(TestShortfall::WriteNotIdentified)
-                } else {
-                    None
-                }
-            }
+            FailureCause::Unknown if self.is_any_path => self.any_path_shortfall(assessment, options),
+            // Nothing suggests that the client is broken. It may simply have given up because of the fault.
             FailureCause::Unknown | FailureCause::Fault => None,
         }
+    }
+
+    /// The client failed under `--any-path`, and no baseline shows whether it can use the mock's responses.
+    fn any_path_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
+        // Only the deprecated API runs without a ledger.
+        let ledger = &self.ledger_state.as_ref()?.ledger;
+        if ledger.has_success_for_every_task() {
+            return Some(TestShortfall::FailsAfterSuccess);
+        }
+        // The one effect may be a login, unless the user has selected the write with `--match`.
+        let may_effect_be_login =
+            assessment.verdict == Some(Verdict::ExactlyOnce) && !options.has_any_path_with_match();
+        may_effect_be_login.then_some(TestShortfall::WriteNotIdentified)
     }
 
     fn failure_cause(&self) -> FailureCause {
@@ -143,6 +147,7 @@ impl EngineState {
         self.longest_outlasted_delay(ledger).map(TestShortfall::ClientOutlastedDelay)
     }
 
+    /// No call got a fault. That is a shortfall if a fault was planned, and no lookup got it either.
     fn shortfall_without_faulted_call(&self) -> Option<TestShortfall> {
         let plan = &self.setup.scenario.fault.plan;
         // The fault may be meant for a lookup. A fault for lookup 2 has hit if the client sent two or more.

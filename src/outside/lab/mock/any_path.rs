@@ -93,7 +93,7 @@ impl AnyPathMock {
 
     fn is_write(&self, head: &Parts, body: &Bytes) -> bool {
         let patterns = &self.engine.options().any_path_writes;
-        if patterns.is_empty() {
+        if !self.engine.options().has_any_path_with_match() {
             // Repeating a PUT or a DELETE is harmless by definition (RFC 9110, section 9.2.2).
             return matches!(head.method, Method::POST | Method::PATCH);
         }

@@ -20,8 +20,6 @@ use crate::lab::engine::call::Call;
 
 /// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
-/// [`Identity`] knows this name, and allows its value to change under the same key, as a single-use token does.
-const FIELD_THAT_A_RETRY_MAY_CHANGE: &str = "card_token";
 
 /// The call to submit to the engine for a charge.
 pub(super) fn charge_call(
@@ -37,6 +35,7 @@ pub(super) fn charge_call(
     let stable_name = if let Payer::Customer { stable_name } = payer { Some(stable_name.as_str()) } else { None };
     let identity = Identity::new("charge", &comparable_payload(&args, payer))
         .with_key(idempotency_key.as_deref())
+        // `Identity` calls the operation ID the "name" of the task.
         .with_name(operation_id.as_deref())
         .with_customer(stable_name);
     Call::mock_charge(idempotency_key, args, identity)
@@ -76,19 +75,20 @@ fn comparable_payload(args: &Args, payer: &Payer) -> Value {
     // A payment intent is Stripe's object for one checkout. A retry may create a new one, so its ID is never compared.
     payload.remove("payment_intent");
 
-    // A retry may change the payer's ID. If a customer has no email address, charges for `cus_1` and `cus_2` are one
-    // task under the same idempotency key, and otherwise two.
+    // A retry may change the payer's ID, as from `cus_1` to `cus_2`. Those two charges should be one task if they have
+    // the same idempotency key, and otherwise two. `Identity` has exactly that rule for single-use tokens, which it
+    // recognises by their field names. So store the ID under such a name, even if it is not a card's.
     let payer_id = take_payer_id(&mut payload, payer);
-    payload.insert(FIELD_THAT_A_RETRY_MAY_CHANGE.to_owned(), payer_id);
+    payload.insert("card_token".to_owned(), payer_id);
     payload.into()
 }
 
-/// Removes both the customer and the card, and returns the one that identifies the payer.
+/// Removes the customer and the card from the payload. Returns the customer's ID, or the card if there is no customer.
 fn take_payer_id(payload: &mut Map<String, Value>, payer: &Payer) -> Value {
     let customer_id = payload.remove("customer").unwrap_or_default();
     let card: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
     match payer {
-        // A customer may retry with another card.
+        // The card is ignored, because a customer may retry with another one.
         Payer::Customer { .. } | Payer::CustomerWithoutEmail => customer_id,
         Payer::NoCustomer => card,
     }
@@ -102,7 +102,8 @@ fn find_operation_id(
     args: &Args,
 ) -> Option<String> {
     // With `--key Idempotency-Key`, the idempotency key also serves as the operation ID.
-    if fields::is_key(task_field) && idempotency_key.is_some() {
+    let is_task_field_the_key = fields::is_key(task_field);
+    if is_task_field_the_key && idempotency_key.is_some() {
         return idempotency_key.map(str::to_owned);
     }
     let header = headers.get(task_field).map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());

@@ -163,8 +163,8 @@ impl Problem {
                 "This API has no idempotency keys, so every retry may repeat the write.",
                 Fix::client(&[NEVER_RESEND, REPORT_UNKNOWN, &context.at_most_once_hint()]),
             ),
-            // `--any-path` mocks any API. `--at-most-once` is for APIs without keys, so by default that mock then
-            // ignores keys.
+            // `--any-path` mocks any API, and `--at-most-once` is for APIs without keys. With both options, the mock
+            // ignores keys by default.
             Self::KeysTurnedOff => (
                 "The client resent under the same key, but with --at-most-once the mock of --any-path ignores keys.",
                 Fix::other(&[

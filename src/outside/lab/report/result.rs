@@ -1,8 +1,9 @@
 //! The result of one run of the lab: its counts, its verdict and its warnings.
 //!
-//! It is read from the simulator, and from the `Judgement`, whose `assessment` has the tasks and the verdict.
+//! It has two sources. The simulator has recorded the client's calls and their effects. The `Judgement` is the lab's
+//! conclusion from them, and its `assessment` has the tasks and the verdict.
 //!
-//! Every run has a judgement, unless a library user has called the deprecated `Engine::work_elsewhere`.
+//! Only a run through the deprecated API lacks a judgement. The simulator then supplies everything.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -73,7 +74,7 @@ pub enum KeyUse {
 }
 
 impl KeyUse {
-    /// A client that reuses its keys has at most one per task.
+    /// The use is `Same` if there is at most one key per task, as with 2 keys in 4 calls for 2 tasks.
     fn of(simulator: &Live, tasks: usize) -> Self {
         let calls_with_key = simulator.calls_keyed();
         let distinct_keys = simulator.keys();
@@ -213,19 +214,20 @@ impl LabResult {
     }
 }
 
-/// The number of tasks to report.
+/// The number of tasks to report. Only the assessment is trusted to show several tasks, because the simulator may take
+/// a reworded retry for a second task.
 fn task_count(simulator: &Live, judgement: Option<&Judgement>) -> usize {
     let charges_per_task = simulator.charged_each();
-    let apparent_tasks = charges_per_task.len();
-    let Some(Judgement { assessment, .. }) = judgement else { return apparent_tasks };
+    let Some(Judgement { assessment, .. }) = judgement else { return charges_per_task.len() };
 
     let Assessment { effective: tasks_with_effect, missing: tasks_without_effect, .. } = assessment;
-    let known_tasks = tasks_with_effect + tasks_without_effect;
-    if known_tasks >= 2 {
-        return known_tasks;
+    let assessed_tasks = tasks_with_effect + tasks_without_effect;
+    if assessed_tasks > 1 {
+        return assessed_tasks;
     }
-    // The assessment knows of no second task. If the simulator shows one, it may only be a reworded retry.
-    apparent_tasks.min(1)
+    // The answer is 0 or 1. The assessment omits a task whose effect is unknown, so ask the simulator if there is one.
+    let has_any_task = !charges_per_task.is_empty();
+    usize::from(has_any_task)
 }
 
 fn verdict(simulator: &Live, judgement: Option<&Judgement>) -> Option<Verdict> {
@@ -234,7 +236,7 @@ fn verdict(simulator: &Live, judgement: Option<&Judgement>) -> Option<Verdict> {
         // The task with the worst verdict decides.
         None => simulator.charged_each().iter().copied().map(Verdict::of).max().unwrap_or(Verdict::Missing),
     };
-    // Effects that the lab has missed could change any verdict but a duplicate.
+    // If the lab may have missed an effect, the verdict is unknown. Only a duplicate is certain even then.
     let has_seen_every_effect = simulator.trace().knows_ledger();
     if has_seen_every_effect || verdict == Verdict::Duplicate { Some(verdict) } else { None }
 }

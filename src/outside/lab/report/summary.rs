@@ -78,13 +78,13 @@ pub struct RunSummary {
     #[serde(skip)]
     baseline: Baseline,
     #[serde(skip)]
-    unchecked_completion: Option<UncheckedCompletion>,
+    provisional_pass: Option<ProvisionalPass>,
 }
 
 /// Marks a run that passes although the client did not report "completed". A fault-free run has yet to show that the
 /// client can complete at all.
 #[derive(Clone, Debug)]
-struct UncheckedCompletion {
+struct ProvisionalPass {
     /// The advice to give if the fault-free run fails, and has no advice of its own.
     fallback_advice: Advice,
 }

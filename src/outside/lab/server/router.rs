@@ -69,10 +69,10 @@ impl Router {
         settings.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT).max_buf_size(HEAD_BYTES_MAX);
         settings.half_close(true).preserve_header_case(self.proxy.is_some());
         let mut http = settings.serve_connection(TokioIo::new(socket.clone()), service);
+        let serving = poll_fn(|context| http.poll_without_shutdown(context));
         // `run_until_disconnect` returns `None` if the client disconnects first. The early return drops the pending
         // request, so the engine learns that the client gave up.
-        let Some(ended) = socket.run_until_disconnect(poll_fn(|context| http.poll_without_shutdown(context))).await
-        else {
+        let Some(ended) = socket.run_until_disconnect(serving).await else {
             return;
         };
         if let Err(error) = ended {
@@ -142,6 +142,7 @@ impl Router {
         if error.is_user() && !is_early_close(error) {
             socket.reset_on_close();
         } else if error.is_parse_too_large() {
+            // This call only records the refusal.
             _ = self.refuse_long_head();
         } else if error.is_parse() {
             self.engine.record_invalid_request(&format!("invalid request ({error}); expected HTTP/1.1 without TLS"));

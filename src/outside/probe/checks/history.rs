@@ -23,8 +23,8 @@ use crate::probe::template::{OperationValues, Template};
 use crate::probe::transport::SendMode;
 use crate::probe::trial::{Exchange, Role};
 
-/// Timers are no more precise than this, so a faster handler is treated as taking this long.
-const HANDLER_TIME_MIN: Duration = Duration::from_millis(4);
+/// Timers are no more precise than this, so a faster response is treated as taking this long.
+const RESPONSE_TIME_MIN: Duration = Duration::from_millis(4);
 
 impl<'a> Runner<'a> {
     pub(super) async fn history(&mut self) {
@@ -52,30 +52,31 @@ impl<'a> Runner<'a> {
     /// Sends each step at its time, and then retries each operation to see that its key is not stuck.
     async fn run_history(&mut self, steps: &[Step]) {
         let original = &self.target.template;
+        // Without a template for the other body, no step sends that body, so the fallback is unused.
         let other_body = self.other_body_template().unwrap_or(original);
         let operations: [_; OPERATION_COUNT] = std::array::from_fn(|_| original.new_operation());
-        let handler_time = self.observations.shortest_response_time.max(HANDLER_TIME_MIN);
+        let response_time = self.observations.shortest_response_time.max(RESPONSE_TIME_MIN);
 
         // A plan starts at a random time, such as 40 %. There is no need to wait that long for its first step.
         let start: Percent = steps.first().map_or(0, |step| step.at);
         let batch = steps.iter().map(|step| {
             let (role, template, send_mode) = match step.action {
-                // `assign_roles` corrects this role afterwards.
+                // Only the timing will show whether this is a retry, so `assign_roles` corrects the role afterwards.
                 Action::Send => (Role::Retry, original, SendMode::AwaitResponse),
                 Action::HangUp { after } => {
-                    (Role::Abandoned, original, SendMode::HangUpAfterRequest(percent_of(handler_time, after)))
+                    (Role::Abandoned, original, SendMode::HangUpAfterRequest(percent_of(response_time, after)))
                 }
                 Action::SendOtherBody => (Role::OtherBody, other_body, SendMode::AwaitResponse),
             };
             let request = template.request(&operations[step.operation]);
-            ScheduledRequest { role, request, send_mode, delay: percent_of(handler_time, step.at - start) }
+            ScheduledRequest { role, request, send_mode, delay: percent_of(response_time, step.at - start) }
         });
         self.send_batch(batch.collect()).await;
         assign_roles(&mut self.current_trial.exchanges);
 
         // The service may still be handling a request on which the probe hung up. Wait for it, and count the effects so
         // far. Otherwise they would be credited to the retries below.
-        sleep(handler_time).await;
+        sleep(response_time).await;
         self.count_now().await;
 
         let used_operations = history::operations(steps);
@@ -87,6 +88,7 @@ impl<'a> Runner<'a> {
                 return self.store_trial_when_count_is_steady(Check::History).await;
             }
         }
+        // Wait for one effect per operation, and then store the trial.
         let effects_to_await = used_operations.len() as u64;
         self.finish_trial(Check::History, effects_to_await).await;
     }

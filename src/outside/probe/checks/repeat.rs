@@ -52,7 +52,8 @@ impl Runner<'_> {
         self.retry_until(&request, |retry| got_result(retry, original)).await;
         self.count_now().await;
 
-        // A service may recognise one retry and then forget the key. Retry a few more times, while all goes well.
+        // A service may recognise one retry and then forget the key, so retry a few more times. The lock has had time
+        // to end by now, so a refusal such as "409, already done" also counts as an answer.
         for _ in 1..REPLAY_RETRIES {
             let has_duplicate = self.current_trial_effects().is_some_and(|effects| effects > 1);
             if has_duplicate || !got_result_or_lasting_refusal(self.current_trial.last(), original) {
@@ -112,8 +113,8 @@ impl Runner<'_> {
     /// took at most 40 ms, use 40 ms. Go by the slowest copy, because the others may have been mere replays.
     fn update_shortest_response_time(&mut self) {
         let successes = self.current_trial.exchanges.iter().filter(|copy| copy.success().is_some());
-        if let Some(slowest) = successes.map(Exchange::duration).max() {
-            self.observations.shortest_response_time = self.observations.shortest_response_time.min(slowest);
+        if let Some(handler_time) = successes.map(Exchange::duration).max() {
+            self.observations.shortest_response_time = self.observations.shortest_response_time.min(handler_time);
         }
     }
 

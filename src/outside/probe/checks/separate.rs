@@ -21,7 +21,7 @@ impl Runner<'_> {
         let request = template.new_request();
         self.send_first_and_await_effect(&request).await;
         if self.current_trial.first_request_succeeded() {
-            // The service may have been warming up when an earlier check measured its response time.
+            // Keep the shorter response time, because the service may have been warming up during an earlier check.
             self.observations.shortest_response_time =
                 self.observations.shortest_response_time.min(self.current_trial.first().duration());
             let under_new_key = template.new_operation_with_payload_of(&request.operation);
@@ -63,12 +63,14 @@ impl Runner<'_> {
         }
         sleep(TIME_TO_STORE_RESPONSE).await;
 
-        // A service may show each user only their own orders, so Bob's orders are counted with his credentials.
+        // A service may show each user only their own orders. So count Bob's orders with his credentials now, as the
+        // *baseline* from which a later rise is measured.
         if role == Role::OtherUser {
             self.reset_other_users_baseline().await;
         }
 
         self.send_under_used_key(role, &variant.request(&request.operation)).await;
+        // Each success should have an effect, unless a header such as `Idempotent-Replayed` marks it as a replay.
         let effects_to_await = self.current_trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
         self.finish_variant_trial(check, role, effects_to_await).await;
 
@@ -80,13 +82,13 @@ impl Runner<'_> {
 
     /// Resends while the service says "come back later", to see how it handles the request in the end.
     async fn send_under_used_key(&mut self, role: Role, request: &Request) {
-        let should_stop = |exchange: &Exchange| match role {
+        let also_stops_on = |exchange: &Exchange| match role {
             // The service should refuse another body, so there is no better response to wait for.
             Role::OtherBody => true,
             _ => !exchange.is_retry_later_error(),
         };
-        // A *final answer* is a result, or the service's usual "409, already done".
-        self.retry_until_final_answer_or(role, request, self.lock_wait(), should_stop).await;
+        // Stop at a result, at the service's usual "409, already done", or when `also_stops_on` returns true.
+        self.retry_until_final_answer_or(role, request, self.lock_wait(), also_stops_on).await;
     }
 
     /// The requests are separate operations, so each success should have an effect of its own.
@@ -95,9 +97,9 @@ impl Runner<'_> {
         self.finish_trial(check, effects_to_await).await;
     }
 
-    /// Finishes a trial of `reuse_key`. If the variant has another user, this also counts as that user.
+    /// Finishes a trial of `reuse_key`. If Bob sent the variant, this also takes a count with his credentials.
     async fn finish_variant_trial(&mut self, check: Check, role: Role, effects_to_await: u64) {
-        // This is Ann's count. If she cannot see Bob's order, the wait times out, and only his own count shows it.
+        // The main count uses Ann's credentials. If she cannot see Bob's order, this wait simply times out.
         self.count_until_effects_reach(effects_to_await).await;
         if role == Role::OtherUser {
             self.current_trial.other_users_count_increase = self.other_users_increase_since_baseline().await;

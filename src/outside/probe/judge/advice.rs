@@ -1,4 +1,6 @@
-//! Defects, their usual causes and their fixes.
+//! The defects that `retryscope probe` finds in a service, with their usual causes and their fixes.
+//!
+//! For example, the `concurrent` check may find the defect `Duplicate`, with the cause `ClaimNotAtomic`.
 
 use crate::probe::Check;
 

@@ -122,8 +122,8 @@ fn seems_to_be_handler_error(first: &Exchange, retry: &Exchange) -> bool {
     {
         return true;
     }
-    // A locked key or a timeout is not the handler's error. A lock shows as a new request to come back later, such as
-    // "in progress" or `Retry-After`. A bare 409 does not show one.
+    // A locked key or a timeout is not the handler's error. A lock shows as "in progress" or `Retry-After`, which the
+    // first response lacked. A bare 409 does not show one.
     if retry.found_key_locked_after(first) || matches!(retry.result, ExchangeResult::TimedOut) {
         return false;
     }

@@ -7,10 +7,17 @@
 //! |---|---|---|---|
 //! | 2 | any | any | A duplicate |
 //! | 1 | `{"id": 7}` | `{"id": 8}` | No duplicate, but the id has changed |
-//! | 1 | "Created order 7" | "Created order 8" | The id has changed, if ordinary retries keep the number. |
 //! | No count | `{"id": 7}` | `{"id": 8}` | A duplicate |
 //! | No count | "Created order 7" | "Created order 8" | A duplicate |
 //! | No count | `{"id": 7}` | `{"id": 7}` | No duplicate |
+//!
+//! A number in a response need not be an order number. The probe learns which values identify an order from its first
+//! checks: such a value differs between orders, and stays the same on the retries of the `replay` check. Two results
+//! then have one of three relations:
+//!
+//! - `ProbablySame`: such a value agrees, as in "Created order 7" and "Created order 7".
+//! - `Different`: such a value differs, as in "Created order 7" and "Created order 8".
+//! - `Unclear`: no such value decides, as in `{"ok": true}` and `{"ok": true}`.
 
 use super::{Defect, Judge, RuleResult, fail};
 use crate::evidence;
@@ -29,7 +36,7 @@ impl Judge<'_> {
             Some(0 | 1) if self.any_two_results(|one, other| self.is_id_changed(one, other)) => {
                 Err(fail(Defect::OtherResult, "requests with one key got different ids"))
             }
-            None if self.has_clearly_different_results() || self.unclear_results_show_two_effects() => {
+            None if self.has_clearly_different_results() || self.changing_numbers_suggest_duplicate() => {
                 Err(fail(Defect::Duplicate, format!("{requests} requests with one key got different results")))
             }
             Some(0 | 1) | None => Ok(()),
@@ -37,26 +44,27 @@ impl Judge<'_> {
     }
 
     /// Whether two results differ in a value that identifies the order.
-    ///
-    /// The probe has learned those values from ordinary retries. If such retries keep the number in "Created order 7",
-    /// then "Created order 8" is `Different`. If they change it, its meaning is unknown, and the pair is `Unclear`.
     pub(super) fn has_clearly_different_results(&self) -> bool {
         self.any_two_results(|one, other| self.comparison.compare_results(one, other) == ResultRelation::Different)
     }
 
-    /// Catches a service that makes a new order even for an ordinary retry, so that its order numbers are `Unclear`.
+    /// Catches a service that ignores keys, and answers "Created order 7", "Created order 8" and so on. Its number
+    /// never stays the same on a retry, so the probe cannot learn that it identifies an order, and the results are
+    /// `Unclear`.
     ///
-    /// Recognised timestamps and trace ids are ignored. Any other changing number can be mistaken for an order number.
-    fn unclear_results_show_two_effects(&self) -> bool {
-        // The results must prove two effects. `estimate` counts one for the first success, and one for each further id
-        // or number. It adds none for a later result with `Idempotent-Replayed: true`, even if that has a new number.
+    /// This function therefore assumes that a changing number is an order number, unless it is a recognised timestamp
+    /// or trace id.
+    fn changing_numbers_suggest_duplicate(&self) -> bool {
+        // `estimate` counts one effect for each different id or number, but none for a later result that is marked with
+        // `Idempotent-Replayed: true`.
         let responses = self.observations.final_successes(self.trial).map(|reply| &reply.evidence);
         let fewest_effects = evidence::estimate(responses).min;
         if fewest_effects < 2 {
             return false;
         }
 
-        // Require `Unclear`, because a new number is harmless if other fields show that the order is `ProbablySame`.
+        // The estimate does not say which results differ. Find such a pair, and check that it is `Unclear`. In a pair
+        // that is `ProbablySame`, another value shows that there is only one order, so the new number is harmless.
         self.any_two_results(|one, other| {
             self.comparison.compare_results(one, other) == ResultRelation::Unclear
                 && one.differs_in_id_or_only_in_numbers(other)

@@ -19,6 +19,7 @@ impl Judge<'_> {
 
     /// Guesses which mistake made the duplicate. The *handler* is the service's code that creates the order.
     fn cause_shown_by_retries(&self) -> Option<Cause> {
+        // The first exchange is the original order.
         let retries = &self.trial.exchanges[1..];
         let first_retry = retries.first()?;
         // A header such as `Idempotent-Replayed`, or a refusal, shows that the service recognised a retry. If it
@@ -30,8 +31,8 @@ impl Judge<'_> {
             return Some(Cause::HandlerRunsOnRefusal);
         }
 
-        // Any failure of the first retry is taken for a lock on the key, as when the retries got a 409 and then
-        // order 8. When the lock expired, the service had no stored response to replay, and ran the handler again.
+        // The retries got a 409 and then order 8. So the key was locked for a while, but no response was stored. Any
+        // failure of the first retry is read this way.
         let Some(reply) = first_retry.success() else { return Some(Cause::ResponseNeverStored) };
 
         if self.looks_like_replay(first_retry) {
@@ -44,17 +45,18 @@ impl Judge<'_> {
             });
         }
 
-        // The first retry has neither a replay mark nor the first id, as in `{"ok": true}`. If it had no effect, it was
-        // still a replay, and a later retry made the duplicate. A new id would reveal an effect that the count does not
-        // show yet.
+        // A response such as `{"ok": true}` does not show whether it is a replay, so go by the count. The count can
+        // lag, so the response must also have no new id.
         let original = self.trial.first().success()?;
-        let had_no_effect = self.counted_effects.is_some() && first_retry.count_increase == Some(0);
-        if had_no_effect && !reply.has_different_object_id(original) {
-            return Some(Cause::ReplayDeletesKey);
-        }
-        None
+        let first_retry_had_no_effect = self.counted_effects.is_some()
+            && first_retry.count_increase == Some(0)
+            && !reply.has_different_object_id(original);
+
+        // If the first retry had no effect, it was a replay, and a later retry made the duplicate.
+        first_retry_had_no_effect.then_some(Cause::ReplayDeletesKey)
     }
 
+    /// Whether a header marks the response as a replay, or it has the same ids as the first response.
     fn looks_like_replay(&self, retry: &Exchange) -> bool {
         let results = retry.success().zip(self.trial.first().success());
         retry.is_marked_replay() || results.is_some_and(|(reply, original)| reply.agrees_on_all_ids(original))

@@ -37,7 +37,8 @@ impl Judge<'_> {
 
     /// Warns about harmless differences between a replay and the original response.
     pub(super) fn ensure_same_response(&self, reply: &Reply, original: &Reply) -> RuleResult {
-        // Compare the fingerprints of the `Location` headers, because masking could make their texts look equal.
+        // Compare the fingerprints of the `Location` headers, because the masking of secrets could make their texts
+        // equal.
         let deviation =
             if original.location_fingerprint.is_some() && reply.location_fingerprint != original.location_fingerprint {
                 "lost the original Location header".to_owned()

@@ -30,8 +30,7 @@ impl Judge<'_> {
         if second.is_refused() {
             return Ok(warn(format!("the same payload under a new key was refused with {}", second.describe_status())));
         }
-        // Each request has a key of its own, so both must succeed. An effect is not required yet, because even
-        // the first request may have been replayed, if an earlier check sent the same payload.
+        // Each request has a key of its own, so both must succeed.
         let original = self.trial.first().success().ok_or_else(|| self.first_request_failed_finding())?;
         let reply = second.success().ok_or_else(|| Self::finding_for_failed_operation(second))?;
 
@@ -56,9 +55,9 @@ impl Judge<'_> {
 
     /// Whether the service seems to deduplicate by payload instead of by key.
     ///
-    /// With such a service, the count rises for the very first order, and never again for the same payload. The probe
-    /// then distrusts the count (`StoppedRising`), which is why `counted_effects` is `None`. But if both keys also got
-    /// the same ids, such as order 7 with payment 1, the count was probably right.
+    /// It does if both keys got the same ids, such as order 7, and the count rose only for the probe's very first
+    /// order. The probe regards a count that has stopped rising as unreliable, so `counted_effects` is `None` in this
+    /// case.
     fn deduplicates_by_payload(&self, original: &Reply, reply: &Reply) -> bool {
         // A 202 (Accepted) only says that the work was queued, so its effect may be yet to come.
         if reply.status == Some(202) {
@@ -73,25 +72,25 @@ impl Judge<'_> {
         let original = self.ensure_first_succeeded_with_effect()?;
         let option_in_messages = "--other-data";
         let handling = self.handling_of_second(original, option_in_messages, control)?;
-        Ok(match (handling, second.success()) {
-            (Handling::Executed, _) => {
-                fail(Defect::Duplicate, "a different payload under the same key was carried out too")
-            }
-            (Handling::SeemsReplayed, Some(reply)) if self.may_be_update(original, reply) => {
+        if matches!(handling, Handling::Executed) {
+            return Ok(fail(Defect::Duplicate, "a different payload under the same key was carried out too"));
+        }
+        if matches!(handling, Handling::SeemsReplayed)
+            && let Some(reply) = second.success()
+        {
+            return Ok(if self.may_be_update(original, reply) {
                 warn("a different payload to the same path was accepted, and may have updated the resource")
-            }
-            (Handling::SeemsReplayed, Some(_)) => {
+            } else {
                 fail(Defect::WrongReplay, "a different payload got a success response, but was not carried out")
-            }
-            // A replay without a success is an error that quotes the original, such as a 409 with the stored order.
-            (Handling::SeemsReplayed, None) | (Handling::Refused | Handling::Failed, _) => {
-                let status = second.describe_status();
-                if second.is_refused_with(422) {
-                    pass(format!("a different payload under the same key is refused with {status}"))
-                } else {
-                    warn(format!("a different payload under the same key got {status} instead of 422"))
-                }
-            }
+            });
+        }
+
+        // The second request got an error, so only its status is left to judge.
+        let status = second.describe_status();
+        Ok(if second.is_refused_with(422) {
+            pass(format!("a different payload under the same key is refused with {status}"))
+        } else {
+            warn(format!("a different payload under the same key got {status} instead of 422"))
         })
     }
 
@@ -130,10 +129,10 @@ impl Judge<'_> {
 
     /// Whether `reply` shows the original's id, as a 409 does that quotes the first user's order `{"id": 1}`.
     fn reveals_id_of(&self, original: &Reply, reply: &Reply) -> bool {
-        // An equal id is not enough, because it may be one that all orders share, such as `{"shop_id": 5}`.
+        // The reply must be about the same order. An id that all orders share, such as `{"shop_id": 5}`, reveals
+        // nothing.
         let is_about_same_order = self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame;
-        // A response can be about the same order without showing its id, for example if only an invoice number agrees.
-        // An equal body shows the id even without an id field, as in the text "Created order 1".
+        // It must also show the id, either in a field or by repeating a whole text such as "Created order 1".
         let shows_id = reply.has_same_object_id(original) || reply.has_same_content(original);
         is_about_same_order && shows_id
     }

@@ -5,8 +5,8 @@
 //! *suspicion*, with the certainty that the request is a retry: `Possible`, `Likely`, `AlmostCertain` or `Certain`.
 //!
 //! Two events can then change the suspicion: the suspected request gets its response, or the client resends the order
-//! in full. If a suspicion remains, and is at least `AlmostCertain`, it is *strong*, and fails the run. A *weak* one,
-//! as of a request for another item, fails the run only if the effects suggest harm.
+//! in full. A remaining suspicion is *strong* if it is at least `AlmostCertain`, and then it always fails the run. A
+//! *weak* suspicion fails the run only if the effects fit the defect, as a duplicate fits a lost key.
 
 use std::collections::HashSet;
 
@@ -18,10 +18,12 @@ use crate::lab::engine::retry::{DefectKind, RetryCertainty, RetryDefect};
 
 const SUSPICIONS_MAX: usize = 256;
 
+/// There are two separate numberings here. An HTTP request gets a request ID when it arrives. It also gets a call index
+/// if the lab then accepts it as a write.
 pub(super) struct DefectSuspicion {
     pub failed_request_id: u64,
     pub retry_request_id: u64,
-    /// The index of the suspected retry among the run's calls, if the engine has accepted it as a write.
+    /// The call index of the suspected retry, if it has one.
     pub retry_call: Option<usize>,
     pub defect: RetryDefect,
     pub certainty: RetryCertainty,
@@ -44,10 +46,17 @@ impl DefectSuspicions {
     }
 
     /// Revises the suspicions about a request by the response that it got.
+    ///
+    /// Some clients send a request without credentials, and often without a body, only to get an authentication
+    /// *challenge* (401 or 407). Their real retry comes afterwards.
+    ///
+    /// | The suspected request | Its response | So it is | The suspicion |
+    /// |---|---|---|---|
+    /// | Has a blank body | A challenge | Not the real retry | Is removed |
+    /// | Any | A challenge | Perhaps not the real retry | Falls from `Certain` to `AlmostCertain` |
+    /// | Lacks credentials | No success | Perhaps not the real retry | Falls from `Certain` to `AlmostCertain` |
+    /// | Any | A refusal | Hardly a correct request for another task | Rises from `Likely` to `AlmostCertain` |
     pub(super) fn revise_after_response(&mut self, request_id: u64, ending: AttemptEnding) {
-        // A request without a body is no longer suspected if the service responds by asking for credentials.
-        // Some clients first send each request without credentials, and often without its body, only to fetch the
-        // authentication challenge in a 401 or 407. The real retry comes afterwards.
         let got_challenge = ending == AttemptEnding::NeedsCredentials;
         self.0.retain(|suspicion| {
             let is_cleared = suspicion.retry_request_id == request_id && got_challenge && suspicion.has_blank_body;
@@ -56,11 +65,9 @@ impl DefectSuspicions {
 
         for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_request_id == request_id) {
             let failed_without_credentials = suspicion.lacks_credentials && ending != AttemptEnding::Succeeded;
+            let may_precede_real_retry = got_challenge || failed_without_credentials;
             suspicion.certainty = match suspicion.certainty {
-                // The real retry may still follow, with its credentials. Lower the certainty, so that
-                // `clear_unless_certain` can then clear this suspicion. If no such retry follows, the run still fails.
-                RetryCertainty::Certain if got_challenge || failed_without_credentials => RetryCertainty::AlmostCertain,
-                // A correct request for another task would probably have been accepted, so raise the certainty.
+                RetryCertainty::Certain if may_precede_real_retry => RetryCertainty::AlmostCertain,
                 RetryCertainty::Likely if ending == AttemptEnding::Refused => RetryCertainty::AlmostCertain,
                 unchanged => unchanged,
             };
@@ -122,6 +129,7 @@ impl DefectSuspicion {
         if self.is_strong() {
             return true;
         }
+        // A weak suspicion needs effects that fit the defect.
         match effects.verdict {
             // The count can be right although the write is lost: the request with the 503 stored nothing, and its retry
             // stored an order without an address.
@@ -133,8 +141,8 @@ impl DefectSuspicion {
         }
     }
 
-    /// Guesses whether the failed request had no effect. A suspicion does not record which call that request was, so
-    /// the guess rests on the run as a whole.
+    /// Guesses whether the failed request had no effect. Effects are recorded by call, and the suspicion has only the
+    /// ID of the failed request. So the guess rests on the run as a whole.
     fn run_suggests_lost_write(&self, effects: RunEffects<'_>) -> bool {
         // The lab injected no fault, so the failure came from the service itself. Assume that the service stored
         // nothing.

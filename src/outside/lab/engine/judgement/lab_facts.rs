@@ -20,7 +20,7 @@ impl EngineState {
         let protocol = if run.has_tool_call { Protocol::Mcp } else { Protocol::Http };
 
         // A retry is defective if it has lost, garbled or repeated a part of its first attempt, such as a field or the
-        // key. A weak suspicion, as of a request for another item, counts only if the run's effects suggest harm.
+        // key. A request that may be for another task counts as defective only if the run's effects suggest harm.
         let effects = ledger.run_effects(&self.simulator);
         let retry_difference = run.http_requests.retry_difference(effects);
         let has_defective_retry = matches!(retry_difference, Some(RetryDifference::Defective(_)));

@@ -41,6 +41,7 @@ pub(super) fn compare_bodies(first: &SentRequest, retry: &SentRequest) -> BodyCo
             return DefectDetail::lost_body(AttemptSizes::of(&first.body, &retry.body)).into();
         }
         Err(DecodeError::Corrupt) => return DefectDetail::BodyContradictsHeader(CONTENT_ENCODING.to_string()).into(),
+        // These are limits of the lab, and not defects, so compare the raw bytes.
         Err(DecodeError::UnknownCoding | DecodeError::TooLarge) => retry.body.clone(),
     };
 
@@ -84,16 +85,14 @@ fn whole_body_defect(
     let has_lost_closing_boundary = Multipart::read(first.headers(), first_decoded)
         .is_some_and(|multipart| multipart.is_complete)
         && Multipart::read(retry.headers(), retry_decoded).is_some_and(|multipart| !multipart.is_complete);
-    let has_same_bytes = retry_decoded == first_decoded;
-    if has_lost_closing_boundary && !has_same_bytes {
-        return Some(lost_body);
+    if retry_decoded != first_decoded {
+        return has_lost_closing_boundary.then_some(lost_body);
     }
 
-    // If the bytes are the same, only the header can be wrong.
-    let names_other_boundary = has_same_bytes && has_lost_closing_boundary;
-    let names_other_type =
-        has_same_bytes && first.media_type().zip(retry.media_type()).is_some_and(|(first, retry)| first != retry);
-    (names_other_boundary || names_other_type).then(|| DefectDetail::BodyContradictsHeader(CONTENT_TYPE.to_string()))
+    // The bytes are the same, so only the header can be wrong. It may name another boundary or another type.
+    let names_other_type = first.media_type().zip(retry.media_type()).is_some_and(|(first, retry)| first != retry);
+    (has_lost_closing_boundary || names_other_type)
+        .then(|| DefectDetail::BodyContradictsHeader(CONTENT_TYPE.to_string()))
 }
 
 /// Compares the decompressed bodies. If the first attempt sent `{"to":"ann","n":1}`, and the media type is the same:
@@ -153,7 +152,8 @@ fn compare_contents(
     BodyComparison { defect: defect_in_fields(&differences, sizes), differences }
 }
 
-/// Not every cut does damage. A retry that only lacks the line break after its JSON has the same fields.
+/// Whether the fields differ in a way that cutting the body short could cause. A retry that only lacks the line break
+/// after its JSON has no such damage.
 fn has_damage_that_cut_explains(differences: &FieldDifferences) -> bool {
     match &differences.defective_field {
         // A cut can empty or shorten a field, but does not encode it.

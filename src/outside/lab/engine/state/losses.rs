@@ -26,7 +26,7 @@ const UPSTREAM_BROKE_OFF_WARNING: &str =
 pub(super) enum OnConnectionBreak {
     /// A connection reset, without any response.
     Reset,
-    /// This response, until the waiter's `body_cutter` cuts it short.
+    /// The beginning of this response, which is cut off within its body.
     SendUntilCut(Response),
     /// The bytes that a real service sent to the lab's proxy before it broke off its own response.
     RelayUpstreamBytes,
@@ -43,7 +43,8 @@ impl EngineState {
 
     /// Call this when a fault has lost the response to `call`.
     pub(super) fn show_loss_to_client(&mut self, call: u32) {
-        // A real service may also have broken off this response. The fault then loses even the part that arrived.
+        // Start from a plain reset. This undoes any `RelayUpstreamBytes`, because the fault also loses the part of a
+        // response that a real service did send.
         if let Some(waiter) = self.current_run.waiters.get_mut(&call) {
             waiter.on_connection_break = OnConnectionBreak::Reset;
         }
@@ -73,8 +74,8 @@ impl EngineState {
     fn prepare_partial_response(&mut self, call: u32) {
         let Some(waiter) = self.current_run.waiters.get_mut(&call) else { return };
 
-        // An event stream that has already begun has no cutter, and needs none: its client already has a part of the
-        // response.
+        // The cutter makes the server stop within the body. An MCP event stream that has already begun needs none,
+        // because its client already has a part of the response.
         let Some(body_cutter) = &waiter.body_cutter else { return };
         body_cutter.cut_when_sent();
 

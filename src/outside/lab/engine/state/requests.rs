@@ -34,8 +34,8 @@ impl EngineState {
         hooks: CallHooks,
         responder: Responder,
     ) -> Result<Ticket, Full> {
-        // Some faults replace a lost response, for example with a 502 page. The waiter uses this substitute only if its
-        // response is lost. Look it up now, because step 4 may use the fault up.
+        // Prepare the waiter first, because step 4 may use the fault up. The waiter needs to know whether that fault
+        // replaces a lost response, for example with a 502 page.
         let substitute_response = self.next_substitute_response();
         let waiter = Waiter::new(responder, hooks, self.simulator.now(), substitute_response);
 
@@ -52,6 +52,7 @@ impl EngineState {
         Ok(self.store_waiter(number, waiter))
     }
 
+    /// Step 1.
     fn mask_and_check_limits(&mut self, call: &mut Call) -> Result<(), Full> {
         if self.current_run.is_closed {
             return Err(Full);
@@ -140,6 +141,7 @@ impl EngineState {
         Ok(number)
     }
 
+    /// Step 5.
     fn store_waiter(&mut self, number: u32, mut waiter: Waiter) -> Ticket {
         let ticket = Ticket { run: self.run_number, call: number };
         // The mock or proxy reads this ID, in order to cancel or resume the call.

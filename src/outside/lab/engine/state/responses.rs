@@ -33,7 +33,7 @@ impl EngineState {
                     let Some(client) = self.current_run.lookup_responders.remove(&lookup) else { continue };
                     // `found` is `None` if the mock answered with an error.
                     let response = found.map(|matches| {
-                        // The simulator holds only masked arguments, but the client needs the real values.
+                        // The simulator holds the arguments with secrets masked, but the client needs the real values.
                         let first_page = matches.first.into_iter().filter_map(|id| self.unmasked_charge(id)).collect();
                         let total_matches = matches.count;
                         (total_matches, first_page)
@@ -114,7 +114,7 @@ impl EngineState {
     fn record_seen_by_client(&mut self, call: u32, simulated: Response, sent_at: Time) {
         match simulated {
             // By default, the fault hits the client's first POST, which may be only a login. After a success, the
-            // client has got past that login, so the lab may aim the fault at the order that follows.
+            // client has got past that login, so `fault_aim` may choose the order that follows for the fault.
             Response::Success { .. } => self.current_run.fault_aim.record_success(),
             // A refused idempotency key may explain a failed run.
             Response::Refused(

@@ -29,7 +29,7 @@ pub(in crate::lab::engine) struct RunState {
     /// Whether the run is ending, and refuses new calls.
     pub is_closed: bool,
     /// The arrival time of the delayed request that the end of the run is waiting for.
-    pub countdown_target: Option<Time>,
+    pub awaited_arrival: Option<Time>,
 
     // For passing requests and responses along.
     /// The clients that wait for a response, by call.

@@ -98,8 +98,8 @@ fn parse_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Sess
     Ok((session, message))
 }
 
-/// A stateless request must declare its revision both in its body and in the version header. A notification may use
-/// either. The first matching row applies:
+/// A stateless JSON-RPC request must declare its revision both in its body and in the version header. A JSON-RPC
+/// notification may use either. The first matching row applies:
 ///
 /// | The message | Its session |
 /// |---|---|
@@ -110,7 +110,7 @@ fn parse_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Sess
 /// | Is anything else | The one that its session id names |
 fn session_for(server: &McpServer, message: &ValidatedMessage, headers: &HeaderMap) -> Result<Arc<Session>, Rejection> {
     if stateless::is_declared_in_body(message) {
-        return single_use_session(message, headers);
+        return validated_single_use_session(message, headers);
     }
 
     refuse_unknown_version(message, headers)?;
@@ -121,13 +121,13 @@ fn session_for(server: &McpServer, message: &ValidatedMessage, headers: &HeaderM
         return Ok(Session::with_random_id());
     }
     if has_stateless_version_header(headers) {
-        return single_use_session(message, headers);
+        return validated_single_use_session(message, headers);
     }
     find_session(server, headers)
 }
 
 /// Validates a stateless message. The server handles every message in a [`Session`], so this returns a temporary one.
-fn single_use_session(message: &ValidatedMessage, headers: &HeaderMap) -> Result<Arc<Session>, Rejection> {
+fn validated_single_use_session(message: &ValidatedMessage, headers: &HeaderMap) -> Result<Arc<Session>, Rejection> {
     stateless::validate_http(headers, message).map_err(Rejection::bad_request)?;
     Ok(Arc::default())
 }

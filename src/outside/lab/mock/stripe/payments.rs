@@ -98,7 +98,7 @@ impl Account {
 
         // An unknown id fails here. The errors below include this JSON.
         let intent_json = self.render_current_intent(id)?;
-        // No confirmation paid such an intent, so this request cannot be a retry that needs a replay.
+        // An intent that was paid on creation had no confirmation, so this request cannot be a retry of one.
         if self.was_paid_on_creation(id) {
             return Err(StripeError::unexpected_state("confirm", intent_json));
         }

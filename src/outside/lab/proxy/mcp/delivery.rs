@@ -27,7 +27,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long to wait for the response to a cancelled call, unless the run ends first. Many servers finish such a call
 /// anyway, and their response is evidence of its effect.
 const CANCELLED_WAIT: Duration = Duration::from_secs(9);
-/// The time that a cancelled call always gets after that wait, even if the run is ending.
+/// A cancelled call always gets this much more time. So it has 10 s in all, or 1 s if the run is already ending.
 const CANCELLED_GRACE: Duration = Duration::from_secs(1);
 /// The longest that a cancellation waits for the call to be sent.
 const UNSENT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -83,10 +83,11 @@ impl TrackedCall {
 
 pub(super) struct Delivery {
     call: Arc<TrackedCall>,
-    /// True for the first delivery, unless the client had cancelled before it began.
+    /// Whether a cancellation applies to this delivery. It applies only to the first, and only if that began before the
+    /// client cancelled.
     is_cancellable: bool,
-    /// Makes a cancellation wait. `None` if a cancellation has already asked for the lock, and so came before this
-    /// delivery.
+    /// Holds back a cancellation until this delivery is sent. `None` if a cancellation was already waiting for the
+    /// lock.
     unsent_guard: Option<OwnedRwLockReadGuard<()>>,
 }
 

@@ -163,6 +163,7 @@ impl LegacyStream {
         let response = match result {
             Interception::Response(response) => Ok(response),
             Interception::Error(error) => Ok(call.error_response(&error).to_string()),
+            // All responses share one stream, so a loss resets that whole stream.
             Interception::Lost => Err(connection_reset_error()),
             Interception::Abandoned => return,
         };

@@ -77,7 +77,7 @@ pub(in crate::lab) struct StdioProxy {
     tool_patterns: Vec<String>,
     /// `None` once the server's input is closed.
     server_input: Mutex<Option<LineSender>>,
-    /// `None` once the client has gone.
+    /// Sends lines to the client, and is `None` once the client has gone. Calls watch it to learn of that disconnect.
     client: watch::Sender<Option<LineSender>>,
     pending: PendingRequests,
     /// The protocol version and capabilities of the client's latest call, which `--count-tool` calls repeat.

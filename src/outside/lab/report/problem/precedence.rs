@@ -35,6 +35,7 @@ impl Problem {
             .or_else(|| Self::of_outcome(summary, judgement, simulator, options))
     }
 
+    /// In front of a real service, the lab is a proxy, and can itself disturb the run.
     fn of_interference_by_proxy(summary: &RunSummary, judgement: &Judgement) -> Option<Self> {
         // The proxy holds up each write while it counts the effects, which can cause a timeout.
         if judgement.harmful_count_delay.is_some() {
@@ -82,12 +83,13 @@ impl Problem {
     fn of_refusal_that_prevented_test(summary: &RunSummary) -> Option<Self> {
         let result = &summary.result;
         let has_refused_every_write = has_lab_refused_a_request(result) && result.attempts == 0;
-        // If the lab accepted other writes, it doubts whether a task is missing, unless `--expect` settles that.
+        // The refused request may have been a task of its own, which can leave the run without a verdict.
         let has_refusal_left_verdict_open = result.verdict.is_none() && summary.doubts.contains(&Doubt::Refused);
         (has_refused_every_write || has_refusal_left_verdict_open).then_some(Self::RefusedByLab)
     }
 
-    /// Such a client always gets its problem here. The lab and its setup are suspected first, and the client last.
+    /// Explains why a client fails even without the fault. The lab and its setup are suspected first, and the client
+    /// last.
     fn of_client_failing_regardless_of_fault(
         summary: &RunSummary,
         judgement: &Judgement,
@@ -97,6 +99,7 @@ impl Problem {
             return None;
         }
 
+        let uses_generic_mock = options.any_path.is_some();
         if has_lab_refused_a_request(&summary.result) {
             Some(Self::RefusedByLab)
         } else if let Some(refusal) = judgement.key_refusal {
@@ -104,9 +107,10 @@ impl Problem {
         } else if is_caused_by_stuck_count(summary, judgement) {
             Some(Self::CountStuckAtPageSize)
         } else if judgement.has_skipped_write {
+            // The client sent a write in an earlier run, and left it out in this one.
             Some(Self::WriteSkipped)
-        } else if options.any_path.is_some() {
-            // This mock does not know the real API, so its response may lack a field that the client needs.
+        } else if uses_generic_mock {
+            // The mock of `--any-path` makes up its responses, so they may lack a field that the client needs.
             Some(Self::UnusableMockResponse)
         } else if summary.result.attempts == 0 {
             Some(Self::NoWrite)
@@ -133,11 +137,11 @@ impl Problem {
             return Some(Self::WriteSkipped);
         }
         if summary.result.attempts == 0 {
-            return Some(match options.any_path {
-                None => Self::NoWrite,
-                Some(_) if judgement.has_unmatched_request => Self::NoMatchingRequest,
-                Some(_) => Self::NoRequest,
-            });
+            let uses_generic_mock = options.any_path.is_some();
+            if !uses_generic_mock {
+                return Some(Self::NoWrite);
+            }
+            return Some(if judgement.has_unmatched_request { Self::NoMatchingRequest } else { Self::NoRequest });
         }
         if has_fault_missed_write(judgement) { judgement.shortfall.map(Self::Shortfall) } else { None }
     }
@@ -166,6 +170,7 @@ impl Problem {
             return Some(Self::UntestedTask);
         }
 
+        // In a false failure, the task took effect, but the client reported a failure.
         match summary.result.outcome? {
             OutcomeKind::FalseFailure if has_ended_with_success => Some(Self::SuccessIgnored),
             OutcomeKind::FalseFailure if has_stored_error(simulator) => Some(Self::StoredError),
@@ -189,8 +194,8 @@ const fn has_lab_refused_a_request(result: &LabResult) -> bool {
     result.refused.requests > 0
 }
 
-/// A count may read only one page of a list, and so stay at 100, say, despite the write. That can explain a missing
-/// effect or a doubt about the count, but no other doubt.
+/// Whether the run went wrong because `--count` reads only the first page of a list. With 100 orders on a page, the
+/// count stays at 100 despite a write. The effect then seems to be missing or uncounted.
 fn is_caused_by_stuck_count(summary: &RunSummary, judgement: &Judgement) -> bool {
     let are_all_doubts_about_count =
         summary.doubts.iter().all(|doubt| matches!(doubt, Doubt::CountIncomplete | Doubt::UncountedWrite));

@@ -30,15 +30,15 @@ impl RunSummary {
                 summary.advice = problem.map(|problem| problem.advice(&context));
             }
 
-            // A client that reports "unknown" after a lost request can pass `--at-most-once`, but it may always report
-            // that. Without a *baseline*, an earlier run with no fault, the pass gets a note and may be revoked later.
+            // A broken client that reports "unknown" on every run would pass `--at-most-once`. So a pass is provisional
+            // until the client has completed in a *baseline*, which is a run without a fault.
             if judgement.has_client_failed_without_baseline {
                 summary.mark_pass_as_provisional(engine, &context);
             }
             summary.baseline = judgement.baseline_for_later_runs;
         }
 
-        // If the client is a test suite, the result of the whole suite overrides that of this run, so it comes last.
+        // If the client is a test suite, add the result of all its tests. That needs this run's finished summary.
         Self { suite: SuiteResult::of(engine, &summary), ..summary }
     }
 
@@ -61,13 +61,13 @@ impl RunSummary {
             at_most_once_violation: None,
             has_possible_retry: false,
             baseline: Baseline::default(),
-            unchecked_completion: None,
+            provisional_pass: None,
         }
     }
 
     fn add_evidence(&mut self, judgement: &Judgement, options: &Options) {
         let Judgement { assessment, shortfall, .. } = judgement;
-        // The identity of the tasks and the number of effects are each either `Observed` or `Inferred`.
+        // Record whether the lab observed the tasks and the effects, or had to infer them.
         self.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
         self.doubts = assessment.doubts.iter().copied().collect();
         self.untested_tasks.clone_from(&judgement.untested_tasks);
@@ -85,14 +85,14 @@ impl RunSummary {
     fn needs_advice(&self) -> bool {
         // An error in the lab or the real service has its own message.
         let has_lab_error = self.result.trouble.is_some();
-        // Every other failure gets advice. That includes a duplicate that the scenario file expects, because `--faults`
-        // ignores such an expectation.
+        // Every other failure gets advice. Even a duplicate that the scenario file expects needs advice, because it
+        // still fails under `--faults`, which does not use that expectation.
         !has_lab_error && self.failure_ignoring_scenario_expect().is_some()
     }
 }
 
-/// The client's report, which `result` has only as text. A report that came after `result` was made is ignored, so that
-/// the summary agrees with `result`.
+/// The client's report as an enum, because `result` has only its text. Returns `None` if `result` has no report, even
+/// if the client has reported since.
 fn typed_client_report(engine: &Engine, result: &LabResult) -> Option<Report> {
     let (_time, report) = engine.inspect(|simulator, _now| simulator.report_so_far())?;
     result.report.is_some().then_some(report)

@@ -5,11 +5,12 @@
 //!
 //! - `--at-most-once` lets a task stay undone. For example, a request is lost, and the client reports "unknown" without
 //!   resending. That fails by default, and passes with this option.
-//! - `--strict` adds the three rules of `strict_failure`.
+//! - `--strict` also fails some doubtful runs, such as one with a task that no fault touched.
 //! - A scenario file can expect another outcome, even a duplicate. The parameter `scenario_expect` holds that outcome.
 //!
 //! A *shortfall* is a reason why the run tested too little, as when the fault only hit a login. The mildest is a delay
-//! that reached the write, but was too short to provoke a retry. That passes by default, and fails under either option.
+//! that reached the write, but was too short to provoke a retry. That passes by default, and fails under `--strict` or
+//! `--at-most-once`.
 
 use retryscope_core::model::number::counted;
 use retryscope_core::model::scenario::Expect;
@@ -20,6 +21,30 @@ use crate::lab::config::options::Options;
 use crate::lab::report::result::LabResult;
 
 impl RunSummary {
+    /// Sets `passes_at_most_once`, which stays `None` without that option. Call this after adding all other evidence.
+    ///
+    /// The run passes if no task took effect twice, and nothing else is wrong. In particular, it must have no
+    /// *violation* of the option's own rules. Examples are a report of "failed" despite an effect, and a delay that was
+    /// too short to provoke a retry.
+    pub(super) const fn decide_at_most_once(&mut self, options: &Options) {
+        if !options.at_most_once {
+            return;
+        }
+
+        let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
+        let has_allowed_verdict = match verdict {
+            Some(Verdict::ExactlyOnce) => true,
+            // An empty ledger proves nothing if the client sent no request, or the lab refused one as invalid.
+            Some(Verdict::Missing) => *attempts > 0 && refused.requests == 0,
+            Some(Verdict::Duplicate) | None => false,
+        };
+        let has_other_problem = *was_client_stopped
+            || self.request_facts.retry_defect().is_some()
+            || self.shortfall.is_some()
+            || self.at_most_once_violation.is_some();
+        self.passes_at_most_once = Some(has_allowed_verdict && !has_other_problem);
+    }
+
     /// Why the run fails, or `None` if it passes. If the user's own test suite drives the lab through several runs,
     /// this returns the failure of the whole suite.
     pub fn failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
@@ -40,43 +65,20 @@ impl RunSummary {
 
     fn retry_failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
         let defect = self.request_facts.retry_defect()?;
-        // An unexpected duplicate is worse than the defect, so it is left for `outcome_failure`.
+        // If the run also has an unexpected duplicate, let `outcome_failure` report that, because it is worse.
         let is_unexpected_duplicate = self.is_duplicate() && scenario_expect.is_none();
         if is_unexpected_duplicate { None } else { Some(defect.reason()) }
     }
 
-    /// `--at-most-once` has rules of its own. A violation is a false report, such as "failed" despite an effect, or
-    /// weak evidence, such as uncounted effects.
     fn at_most_once_failure(&self) -> Option<String> {
         self.at_most_once_violation.map(|violation| format!("--at-most-once: {}", violation.reason()))
     }
 
     /// Checks that the run has the outcome that its scenario expects, or by default exactly one effect per task.
     fn outcome_failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
-        // `--at-most-once` relaxes only the default. An explicit expectation must always be met.
+        // `--at-most-once` excuses a missing effect, unless the scenario file expects a particular outcome.
         let is_missing_effect_excused = scenario_expect.is_none() && self.passes_at_most_once == Some(true);
         if is_missing_effect_excused { None } else { self.result.failure(scenario_expect) }
-    }
-
-    /// Sets `passes_at_most_once`, which stays `None` without that option. Call this after adding all other evidence.
-    /// The run passes if no task took effect twice, and nothing else is wrong.
-    pub(super) const fn decide_at_most_once(&mut self, options: &Options) {
-        if !options.at_most_once {
-            return;
-        }
-
-        let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
-        let has_allowed_verdict = match verdict {
-            Some(Verdict::ExactlyOnce) => true,
-            // An empty ledger proves nothing if the client sent no request, or the lab refused one as invalid.
-            Some(Verdict::Missing) => *attempts > 0 && refused.requests == 0,
-            Some(Verdict::Duplicate) | None => false,
-        };
-        let has_other_problem = *was_client_stopped
-            || self.request_facts.retry_defect().is_some()
-            || self.shortfall.is_some()
-            || self.at_most_once_violation.is_some();
-        self.passes_at_most_once = Some(has_allowed_verdict && !has_other_problem);
     }
 
     /// Every shortfall fails here, except a delay that was too short.
@@ -96,6 +98,7 @@ impl RunSummary {
         } else if !self.untested_tasks.is_empty() {
             Some(format!("--strict: no fault touched {}", counted(self.untested_tasks.len(), "task")))
         } else if self.delay_too_short {
+            // This is the one shortfall that `untested_write_failure` lets pass.
             Some("--strict: the delay was too short to provoke a retry".to_owned())
         } else if self.result.outcome == Some(OutcomeKind::FalseFailure) && scenario_expect.is_none() {
             Some("--strict: the task took effect, but the client reported a failure".to_owned())

@@ -6,7 +6,7 @@
 //! After a run with a fault, it shows that the client works at all. For example, a client that reports "unknown" after
 //! a lost request passes `--at-most-once`, but so would a client that always reports that. The steps are:
 //!
-//! 1. `mark_pass_as_provisional` lets the run pass for now, with a note, and `needs_fault_free_run` returns true.
+//! 1. `mark_pass_as_provisional` lets the run pass for now, with a note.
 //! 2. The `lab` command makes the fault-free run, and passes it to `apply_fault_free_run`.
 //! 3. The note is removed. If the client did not complete its task even then, the run with the fault fails.
 
@@ -14,15 +14,14 @@ use retryscope_core::model::Text;
 use retryscope_core::model::text::capital;
 use retryscope_core::trace::{Report, Verdict};
 
-use super::{RunSummary, UncheckedCompletion};
+use super::{ProvisionalPass, RunSummary};
 use crate::evidence::Expectation;
 use crate::lab::engine::{Engine, TestShortfall};
 use crate::lab::report::advice::AdviceContext;
 use crate::lab::report::problem::Problem;
 use crate::lab::report::result::LabResult;
 
-/// The note on a run with an [`UncheckedCompletion`].
-const COMPLETION_UNCHECKED: &str = "The client did not report completed, and it was not checked that it completes \
+const PROVISIONAL_PASS_NOTE: &str = "The client did not report completed, and it was not checked that it completes \
     without a fault. To check that, run it with --faults and include none.";
 
 impl Engine {
@@ -36,15 +35,15 @@ impl Engine {
         if fault_free.suite.is_some() {
             return;
         }
-        // The baseline says which requests write, and so aims the fault.
+        // The baseline lists the kinds of request that had an effect, so that the fault can skip a login.
         self.set_baseline(fault_free.baseline.clone());
 
         let LabResult { charges: effects, verdict, cut_off: was_stopped_by_lab, .. } = fault_free.result;
         // Even without a fault, a client may fail before it reaches its write.
         let has_passed =
             verdict == Some(Verdict::ExactlyOnce) && !was_stopped_by_lab && !fault_free.write_may_be_untested();
-        // Only the count of a run that passed shows how many effects the client intends. The count of a failed run
-        // can only raise a doubt: if the current run has another count, its pass becomes "unknown".
+        // A failed run does not show how many effects the client intends, so its count is only a cross-check. If it had
+        // 2 effects, and the current run would pass with 1, the verdict becomes "unknown".
         self.expect_unless_stated(if has_passed {
             Expectation::FaultFree(effects)
         } else {
@@ -56,7 +55,8 @@ impl Engine {
 impl RunSummary {
     /// Call this if the client has never been seen to complete its task.
     pub(super) fn mark_pass_as_provisional(&mut self, engine: &Engine, context: &AdviceContext<'_>) {
-        // The run may be judged with or without the outcome that its scenario file expects.
+        // A run that fails anyway has no pass to mark. A scenario file can expect an outcome such as a duplicate, but
+        // `--faults` ignores that expectation. So return only if the run fails both with and without it.
         let setup = engine.setup();
         let fails_either_way =
             self.failure_ignoring_scenario_expect().is_some() && self.failure(setup.scenario.expect.as_ref()).is_some();
@@ -68,23 +68,24 @@ impl RunSummary {
             return;
         }
 
-        self.result.notes.push(Text::new(COMPLETION_UNCHECKED));
+        self.result.notes.push(Text::new(PROVISIONAL_PASS_NOTE));
         // Prepare advice now, in case this run fails after all.
         let fallback_advice = Problem::Shortfall(TestShortfall::FailsWithoutFault).advice(context);
-        self.unchecked_completion = Some(UncheckedCompletion { fallback_advice });
+        self.provisional_pass = Some(ProvisionalPass { fallback_advice });
     }
 
     pub(crate) const fn needs_fault_free_run(&self) -> bool {
-        self.unchecked_completion.is_some()
+        self.provisional_pass.is_some()
     }
 
-    /// Fails a run that needs a fault-free run, unless the client completed its task in `fault_free`.
+    /// Confirms a provisional pass if the client completed its task in `fault_free`, and otherwise turns it into a
+    /// failure.
     pub(crate) fn apply_fault_free_run(&mut self, fault_free: &Self) {
-        let Some(UncheckedCompletion { fallback_advice }) = self.unchecked_completion.take() else { return };
-        self.result.notes.retain(|note| note.as_str() != COMPLETION_UNCHECKED);
+        let Some(ProvisionalPass { fallback_advice }) = self.provisional_pass.take() else { return };
+        self.result.notes.retain(|note| note.as_str() != PROVISIONAL_PASS_NOTE);
         let LabResult { charges: effects, verdict, cut_off: was_stopped_by_lab, .. } = &fault_free.result;
-        let has_effect = *effects > 0 && *verdict != Some(Verdict::Missing);
-        if has_effect && !was_stopped_by_lab && fault_free.report == Some(Report::Completed) {
+        let has_done_its_tasks = *effects > 0 && *verdict != Some(Verdict::Missing);
+        if has_done_its_tasks && !was_stopped_by_lab && fault_free.report == Some(Report::Completed) {
             return;
         }
 

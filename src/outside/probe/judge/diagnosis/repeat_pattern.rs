@@ -1,18 +1,19 @@
 //! The probe has found a duplicate. Does the service recognise the repeats of a completed request at all?
 //!
 //! The *diagnosis trial* completes a request, which makes order 1. It repeats that request as simultaneous *copies*,
-//! and then as *retries*, one after another. A repeat *runs* if the service executes its handler again.
+//! and then as *retries*, one after another. A repeat *runs* if the service executes its handler again. A star marks a
+//! repeat that ran, and so made a new order. The other numbers are replays.
 //!
 //! | Orders that the copies get | Orders that the retries get | Pattern |
 //! |---|---|---|
 //! | 1, 1 | 1, 1, 1 | `NoneRuns` |
-//! | 2, 2 | 2, 2, 2 | `KeyLostOnce` |
-//! | 1, 1 | 2, 2, 2 | `KeyLostOnce` |
-//! | 2, 1 | 1, 2, 1 | `OncePerWorker` |
-//! | 1, 1 | 2, 1, 2 | `OncePerWorker` |
-//! | 1, 1 | 2, 2, 3 | `KeyLostRepeatedly` |
-//! | 2, and a 409 | 3, 4, 5 | `AllRunUnlessLocked` |
-//! | 2, 3 | 4, 5, 6 | `AllRun` |
+//! | 2*, 2 | 2, 2, 2 | `KeyLostOnce` |
+//! | 1, 1 | 2*, 2, 2 | `KeyLostOnce` |
+//! | 2*, 1 | 1, 2, 1 | `OncePerWorker` |
+//! | 1, 1 | 2*, 1, 2 | `OncePerWorker` |
+//! | 1, 1 | 2*, 2, 3* | `KeyLostRepeatedly` |
+//! | 2*, and a 409 | 3*, 4*, 5* | `AllRunUnlessLocked` |
+//! | 2*, 3* | 4*, 5*, 6* | `AllRun` |
 
 use super::handler_runs::{are_probably_different, count_handler_runs};
 use crate::probe::comparison::{ResponseComparison, ResultRelation};
@@ -45,8 +46,8 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPatt
         return None;
     }
 
-    // Without a count, the responses must tell a run from a replay. `{"ok": true}` every time does not.
-    // `learn_comparison` finds out which fields of a response identify a result.
+    // Give up if neither a count nor the responses can tell a run from a replay, as when every response is `{"ok":
+    // true}`. `comparison` knows which fields of a response identify an order.
     let comparison = observations.learn_comparison();
     let has_count = observations.counted_effects(trial).is_some();
     let shows_which_ran =
@@ -62,17 +63,20 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPatt
         return Some(RepeatPattern::NoneRuns);
     }
 
-    // A single key store holds only the latest order. If an older order survives, there seem to be several stores.
+    // A key store holds only the latest order for a key. So if order 1 is still replayed once order 2 exists, a second
+    // worker seems to have a store of its own.
     let is_any_retry_recognised = retries_that_ran < retries_sent;
-    let older_order_survives = if retries_that_ran == 0 {
-        // Only copies ran, as in "2, 1 | 1, 2, 1". Their sequence is unknown, so any repeat with order 1 counts.
+    let shows_second_store = if retries_that_ran == 0 {
+        // A copy made order 2. The copies have no known sequence, so any repeat that got order 1 is taken to show a
+        // second store.
         any_repeat_may_have_first_result(trial, &comparison)
     } else {
-        // A retry ran, as in "1, 1 | 2, 1, 2". An order counts only if it came back after a newer one.
+        // A retry made order 2. Retries have a sequence, so order 1 must come back afterwards, as when they get the
+        // orders 2, 1 and 2.
         is_any_retry_recognised && replays_older_result(trial, &comparison)
     };
 
-    Some(if older_order_survives {
+    Some(if shows_second_store {
         RepeatPattern::OncePerWorker
     } else if retries_that_ran <= 1 {
         RepeatPattern::KeyLostOnce
@@ -92,7 +96,8 @@ fn any_result_differs_from_first(trial: &Trial, comparison: &ResponseComparison)
         .is_some_and(|first| trial.successes().any(|reply| are_probably_different(comparison, reply, first)))
 }
 
-/// A copy that was told to come back later has no result, and is skipped.
+/// Whether any copy or retry may have got order 1. A copy that was told to come back later got no order, and is
+/// skipped.
 fn any_repeat_may_have_first_result(trial: &Trial, comparison: &ResponseComparison) -> bool {
     let Some((first, repeats)) = trial.exchanges.split_first() else { return true };
     let is_deferred_copy = |repeat: &Exchange| repeat.role == Role::Copy && repeat.is_retry_later_error();

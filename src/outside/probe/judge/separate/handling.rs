@@ -15,7 +15,8 @@ use crate::probe::trial::Trial;
 
 /// How the service handled the second request of a trial.
 pub(super) enum Handling {
-    /// The response repeats the original, even inside an error, or it is a success whose effect the count lacks.
+    /// Bob got Ann's response, or he got a success and the count did not rise. An error that quotes Ann's response also
+    /// belongs here.
     SeemsReplayed,
     Executed,
     Refused,
@@ -48,12 +49,13 @@ impl Judge<'_> {
         };
         let Some(second_reply) = second.success() else { return self.handling_of_unsuccessful_second(option) };
 
+        // Bob's request succeeded. Ask the count whether it was carried out.
         if self.count_shows_second_effect() {
             return Ok(Handling::Executed);
         }
 
-        // Bob's request succeeded, but the count did not rise. That shows a replay only if the count includes Bob's
-        // orders at all, which it does if his control raised it.
+        // The count did not rise. That shows a replay only if the count includes Bob's orders at all, which it does if
+        // his control raised it.
         let control_was_counted = control.count_increase().unwrap_or(0) > 0 || raised_other_users_count(control);
         if self.has_reliable_count() && control_was_counted {
             return Ok(Handling::SeemsReplayed);
@@ -93,8 +95,8 @@ impl Judge<'_> {
         }
 
         if self.count_shows_second_effect() {
-            // Bob's request wrote. It can only have been a replay if this service is known to write when it replays,
-            // for example by running its handler and then returning the stored response.
+            // Bob's request had an effect, which normally rules out a replay. The exception is a faulty service that
+            // runs its handler on every retry, and then returns the stored response.
             return self.writes_on_ordinary_retry();
         }
         true
@@ -156,20 +158,19 @@ impl Judge<'_> {
     }
 }
 
-/// Whether two responses differ by more than a replay could.
+/// Whether two responses have different fields, as `{"sent": true}` and `{"queued": true}` do, or different words, as
+/// "Sent to Ann" and "Sent to Bob" do.
 fn differs_in_shape_or_words(reply: &Reply, original: &Reply) -> bool {
-    // For example, `{"sent": true}` and `{"queued": true}`.
     if !reply.fields.has_same_shape(&original.fields) {
         return true;
     }
-    // Even a replay may have a new receipt id, or say "Sent at 12" after "Sent at 11".
-    if reply.differs_in_id_or_only_in_numbers(original) {
-        return false;
-    }
-    // Any other change counts, such as "Sent to Bob at 12" after "Sent to Ann at 11".
-    !reply.has_same_content(original)
+    // The caller has already compared the values that identify an order. Any other id or number, such as a receipt id,
+    // can change even in a replay.
+    let could_be_replay = reply.differs_in_id_or_only_in_numbers(original) || reply.has_same_content(original);
+    !could_be_replay
 }
 
+/// Whether the trial raised the count that the probe takes with Bob's credentials.
 fn raised_other_users_count(trial: &Trial) -> bool {
     trial.other_users_count_increase.is_some_and(|increase| increase > 0)
 }

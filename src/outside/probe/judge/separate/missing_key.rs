@@ -2,16 +2,13 @@
 //!
 //! The probe orders a book without a key. If that succeeds and the user has passed `--other-data`, say an order for a
 //! lamp, it sends that without a key too. A faulty service stores both under the key "", and so loses the lamp.
-//! If that service still has the key "" from an earlier run of the probe, even the book gets a replay.
 //!
-//! | The book gets | The lamp gets | Effects | The lamp's `Handling` | Finding |
-//! |---|---|---|---|---|
-//! | 400 | (not sent) | 0 | | Pass: a key is required. |
-//! | Order 7 | Order 8 | 2 | (not needed) | Pass: a key is optional. |
-//! | Order 7 | Order 8 | 1, in a count that omits lamps | `Executed` | Pass: a key is optional. |
-//! | Order 7 | Order 8 | 1, in a count that includes lamps | `SeemsReplayed` | Unknown: the evidence conflicts. |
-//! | Order 7 | Order 7 | 1 | `SeemsReplayed` | Fail: the lamp was lost. |
-//! | Order 7 | 409 | 1 | `Refused` | Warning: the client knows of the refusal. |
+//! | The book gets | The lamp gets | Effects | Finding |
+//! |---|---|---|---|
+//! | 400 | (not sent) | 0 | Pass: a key is required. |
+//! | Order 7 | Order 8 | 2 | Pass: a key is optional. |
+//! | Order 7 | Order 7 | 1 | Fail: the lamp was lost. |
+//! | Order 7 | 409 | 1 | Warning: the client knows of the refusal. |
 //!
 //! `self.trial` has the keyless requests. `self.counted_effects` is their number of effects, or `None` without a
 //! reliable `--count`.
@@ -56,8 +53,8 @@ impl Judge<'_> {
 
     /// Both the book and the lamp were sent, and both should be carried out.
     ///
-    /// `control` sends the lamp again under a new key, to show whether it is valid, and whether the count includes
-    /// lamps. The probe always sends it, so `None` is not expected. `Err` is a finding too, which `?` returns early.
+    /// `control` is a further trial that sends the lamp under a new key. It shows whether the lamp is a valid order,
+    /// and whether the user's `--count` includes lamps.
     pub(in crate::probe::judge) fn judge_two_keyless_requests(&self, control: Option<&Trial>) -> RuleResult<Finding> {
         // The book must get a success. A missing effect is judged below.
         let book_reply = self.trial.first().success().ok_or_else(|| self.first_request_failed_finding())?;
@@ -71,41 +68,43 @@ impl Judge<'_> {
 
         let status = lamp.describe_status();
         let is_other_data_invalid = lamp.is_refused() && control.is_some_and(|control| control.first().is_refused());
-        if is_other_data_invalid && matches!(self.counted_effects, None | Some(1)) {
+        let count_fits_book_alone = matches!(self.counted_effects, None | Some(1));
+        if is_other_data_invalid && count_fits_book_alone {
             return Ok(pass(format!(
                 "a key is optional; two different requests without one were not tested: --other-data got {status}, \
                  and is refused under a new key too"
             )));
         }
 
-        // This returns early if the evidence is unclear, or if the lamp got an error and still took effect.
+        // `?` ends the check with a finding if the evidence is unclear, or if the lamp got an error and still took
+        // effect.
         let lamp_handling = self.handling_of_second(book_reply, "--other-data", control)?;
         Ok(match lamp_handling {
             // Even a count that omits lamps should have shown the book.
             Handling::Executed if self.counted_effects == Some(0) => unknown(SUCCESS_NOT_COUNTED),
             Handling::Executed => pass(BOTH_KEYLESS_RAN),
-            Handling::SeemsReplayed => self.judge_apparent_replay(book_reply),
+            Handling::SeemsReplayed => self.judge_possibly_lost_lamp(book_reply),
             Handling::Refused | Handling::Failed => self.judge_unsuccessful_lamp(),
         })
     }
 
-    /// The lamp seems to have got a replay. For example, a header says so, or a count that includes lamps shows fewer
-    /// than two effects. That usually means that the lamp was lost, but there are two innocent explanations.
-    fn judge_apparent_replay(&self, book_reply: &Reply) -> Finding {
+    /// A header, the response or a count that is too low suggests that the lamp got a replay. That fails the check,
+    /// unless one of two signs shows that the lamp was not lost.
+    fn judge_possibly_lost_lamp(&self, book_reply: &Reply) -> Finding {
         let lamp = self.trial.last();
 
-        // 1. The book got order 7, and the lamp got order 3. An earlier check ordered a lamp too, and a service that
-        //    recognises repeats by their payload replays that order.
+        // The first sign is that the lamp's response names another order than the book's. Even if that is a replay, it
+        // is not a replay of the book.
         let lamp_has_own_order = lamp
             .success()
             .is_some_and(|reply| self.comparison.compare_results(reply, book_reply) == ResultRelation::Different);
-        // 2. The count rose after the lamp's request, so the lamp was carried out. The missing effect is then the
-        //    book's, for example because the book got a replay.
+        // The second sign is that the count rose after the lamp's request.
         let lamp_had_effect = lamp.has_raised_count();
         if lamp_has_own_order || lamp_had_effect {
             return match self.counted_effects {
                 None => pass("a key is optional: two requests without one got their own results"),
-                // The lamp was not lost, but the count has not confirmed two successful orders either.
+                // The evidence conflicts. For example, the responses name orders 7 and 8, but only one effect was
+                // counted.
                 Some(_) => unknown(SUCCESS_NOT_COUNTED),
             };
         }

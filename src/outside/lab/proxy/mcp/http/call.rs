@@ -7,7 +7,8 @@
 //!   starts at once. A fault can then only change how that stream ends.
 //!
 //! A [`FinalResponse`] holds the server's response in both forms: as a `whole_reply`, and as a `stream_tail` with only
-//! the events that the client does not have yet.
+//! the events that the client does not have yet. An [`Interception`] is the call's result after the fault: that
+//! response, an injected error, or no response at all.
 
 use std::io;
 use std::sync::Arc;
@@ -44,7 +45,7 @@ enum ReplyForm<R> {
     Whole(Interception<R>),
     Streaming {
         headers: HeaderMap,
-        /// The result may come right behind the first early event.
+        /// `Some` if the call ended right after its first early event, and `None` if it is still running.
         result_if_ended: Option<Interception<R>>,
     },
 }
@@ -53,10 +54,12 @@ impl HeldCall {
     pub(super) async fn intercept(self: Arc<Self>) -> io::Result<Reply> {
         // The stream to the client. It is only used if the server sends an early event.
         let (events, body) = sse::channel();
+        // This channel holds `None` until the first early event, and then the headers of the server's response.
         let (headers_sender, mut stream_headers) = watch::channel(None);
         // A fault may deliver the call again after the client has its response. That delivery must not keep the
         // client's stream open, so deliveries only get a weak sender.
         let early = EarlyEvents { headers: headers_sender, events: events.downgrade() };
+        // Pass a clone, so that `early` keeps the channel of headers open during the wait below.
         let mut running = Box::pin(Arc::clone(&self).run(early.clone()));
 
         match await_result_or_early_event(&mut running, &mut stream_headers).await {
@@ -89,7 +92,7 @@ impl HeldCall {
     /// Runs the call through the fault plan.
     async fn run(self: Arc<Self>, early: EarlyEvents) -> Interception<FinalResponse> {
         // In MCP revision 2026-07-28, a client cancels a call by disconnecting, which drops this future.
-        // `disconnect_guard` then signals the delivery to disconnect from the server too.
+        // `disconnect_guard` then tells each delivery, through its own signal, to disconnect from the server too.
         let disconnect_guard = DisconnectOnDrop::default();
         let make_disconnect_signal = disconnect_guard.signal_factory();
         let call = Arc::clone(&self);
@@ -200,8 +203,7 @@ impl HeldCall {
     }
 }
 
-/// `stream_headers` holds `None` until the first early event, and then the headers of the server's response. The caller
-/// must keep a sender of that channel alive, because closing the channel would also end the wait.
+/// Waits until the call has ended, or an early event has set `stream_headers`. That channel must stay open meanwhile.
 async fn await_result_or_early_event<R>(
     running: impl Future<Output = Interception<R>>,
     stream_headers: &mut watch::Receiver<Option<HeaderMap>>,
@@ -212,7 +214,7 @@ async fn await_result_or_early_event<R>(
     };
     match stream_headers.borrow().clone() {
         Some(headers) => ReplyForm::Streaming { headers, result_if_ended },
-        // Without headers, only a result can have ended the wait.
+        // No early event came, so the call has ended with a result. The fallback to `Lost` cannot occur.
         None => ReplyForm::Whole(result_if_ended.unwrap_or(Interception::Lost)),
     }
 }
