@@ -66,7 +66,7 @@ impl Advice {
         Self { scenario: without_fault(scenario), now: outcomes, mend: Remedy::Unneeded, meanwhile: None }
     }
 
-    /// Whether the task can complete, and no run ends in a duplicate, a false success or a false failure.
+    /// Whether the task can complete, and no run ends in a duplicate or a false report of "completed" or "failed".
     pub const fn is_safe(&self) -> bool {
         self.now.passes()
     }
@@ -86,7 +86,8 @@ impl Advice {
         Scenario { fault: self.scenario.fault.clone(), ..SpecAdvice::from(self).recommended_scenario() }
     }
 
-    /// The results of the recommended policy against today's service.
+    /// The results of the recommended policy against today's service. Without a new policy or a stopgap, those are the
+    /// results of the current policy.
     pub(super) fn recommended_results(&self) -> &SweepResult {
         let new_policy = match &self.mend {
             Remedy::Policy(safe_policy) => Some(safe_policy),
@@ -103,8 +104,8 @@ impl Advice {
         match &self.mend {
             Remedy::Policy(_) => true,
             Remedy::Answers { answers, .. } => {
-                // This is always true for a remedy from `advise`. Only a deprecated search also proposes answers that
-                // the user can act on alone, such as saving the key.
+                // The answers from `advise` always change the service. Only a deprecated search also proposes answers
+                // that the user can act on alone, such as saving the key.
                 let service_must_change = answers.iter().any(Answer::is_of_service);
                 !service_must_change
             }
@@ -113,7 +114,7 @@ impl Advice {
         }
     }
 
-    /// Whether there is a remedy or a stopgap. False if the policy is safe, or if no fix has been sought.
+    /// False if the policy is safe, or if no fix has been sought. Even `Remedy::None` proposes a change: its stopgap.
     pub(super) const fn proposes_changes(&self) -> bool {
         !matches!(self.mend, Remedy::Unneeded)
     }

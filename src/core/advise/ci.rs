@@ -12,8 +12,9 @@ use crate::search::extra::priority::{key_expiry_margin, runs_repeats_concurrentl
 use crate::search::safety::assumed::DUPLICATE_OR_FALSE_REPORT;
 use crate::search::{Bounds, Delays, FaultKind, Forbid};
 
-/// The faults that provoke a retry, but make no two requests overlap. `ErrorAfter` is an error after the effect.
-const LOSSES: [FaultKind; 3] = [FaultKind::RequestLost, FaultKind::ErrorAfter, FaultKind::ResponseLost];
+/// The faults of the *narrow* search, which is the last resort. They provoke a retry, but make no two requests overlap.
+/// `ErrorAfter` is an error after the effect.
+const NARROW_SEARCH_FAULTS: [FaultKind; 3] = [FaultKind::RequestLost, FaultKind::ErrorAfter, FaultKind::ResponseLost];
 
 /// A search runs its plans in batches, called chunks. After this many chunks, it stops if it has found a failure.
 const CHUNKS_PER_STEP: usize = 32;
@@ -53,7 +54,7 @@ impl SpecAdvice {
 
         // Fall back to the mildest faults. They include no copies, so `--no-copies` is not needed.
         let narrow_search = CiSearch {
-            bounds: Bounds { kinds: LOSSES.to_vec(), ..self.bounds() },
+            bounds: Bounds { kinds: NARROW_SEARCH_FAULTS.to_vec(), ..self.bounds() },
             skips_copies: false,
             replaces_incomplete_search: wide_verdict == SearchVerdict::Incomplete,
         };
@@ -66,9 +67,8 @@ impl SpecAdvice {
         let keys_expire_too_soon =
             self.changes().is_some_and(|changes| changes.service_changes().contains(&ServiceChange::KeepKeysForever));
 
-        // Leave out the delays that make a resend arrive after its key has expired. The recipe stops resending a
-        // *margin* before the expiry: one timeout or a 24th of the retention, whichever is longer. If keys are kept for
-        // 24 h, the margin of 1 h is the longest safe delay.
+        // Leave out the delays that make a resend arrive after its key has expired. If keys are kept for 24 h, the
+        // recipe's last resend leaves at 23 h. The remaining *margin* of 1 h is the longest safe delay.
         let resend_can_outlive_key = keys_expire_too_soon && !sends_once;
         let delays = match key_expiry_margin(run.settings()) {
             Some(longest_safe_delay) if resend_can_outlive_key => Delays::Listed(vec![longest_safe_delay]),
@@ -121,7 +121,8 @@ impl CiSearch {
 
     /// A sentence that names the faults that this search leaves out. `None` if it leaves out none.
     pub fn describe_omitted_faults(&self) -> Option<String> {
-        if self.bounds.kinds == LOSSES {
+        let is_narrow_search = self.bounds.kinds == NARROW_SEARCH_FAULTS;
+        if is_narrow_search {
             // A full search adds runs with a crash, and runs with *ordinary events*, such as a 503. `explore` skips
             // those extra runs if it is restricted to a few kinds of fault, as it is here.
             let left_out = "late and copied requests, crashes and the ordinary events";

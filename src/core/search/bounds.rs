@@ -158,10 +158,11 @@ pub enum Delays {
     Listed(Vec<SimDuration>),
 }
 
-/// A fixed limit on the delay of any message. Only a run in which a person decides unknown outcomes has such a limit.
+/// The longest delay of any message. This is normally `None`: a message may then arrive at any time until the run ends,
+/// one horizon after its last report.
 ///
-/// That person waits for late requests before looking in the ledger. The wait can be long enough only if delays have a
-/// maximum, so the scenario's horizon also serves as that maximum. With a horizon of 120 s, no delay exceeds 120 s.
+/// A run in which a person decides unknown outcomes needs a fixed limit, so that the person can wait until every
+/// request has arrived. The horizon serves as that limit: if it is 120 s, no delay exceeds 120 s.
 pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
     spec.participants().can_person_decide().then(|| spec.settings().horizon)
 }

@@ -3,9 +3,9 @@
 //! A late message could arrive at any millisecond, but few of those need a run. For example, a response that arrives at
 //! 10 s or at 20 s gives the same order of events. A response just after the 30 s timeout gives another.
 //!
-//! Fix everything in a run except the arrival time `x` of one message. Every other time is a sum of the scenario's
-//! durations, added either to zero (a *fixed* time) or to `x` (a *moving* time). The order of events can change only at
-//! a *crossing*, when a moving time reaches a fixed one.
+//! Let `x` be the arrival time of one message, and leave the rest of the run alone. Some times are *moving*: they
+//! follow `x`, like a retry 1 s after the arrival. The others are *fixed*, like the timeout. The order of events can
+//! change only at a *crossing*, when a moving time reaches a fixed one.
 //!
 //! [`Sweep`] jumps from one crossing to the next. It simulates `x` and `x` + 1 ms to see which times move:
 //!
@@ -18,8 +18,8 @@
 //!
 //! The times include deadlines that never become events, such as that timeout or the expiry of a key.
 //!
-//! The same method finds the critical lengths of a *pause*, which is a backoff with jitter. `x` can then be its
-//! end or its length, because only the distance from one `x` to the next matters.
+//! The same method finds the critical lengths of a *pause*, which is a backoff with jitter. `x` is then the time at
+//! which the pause ends.
 
 mod deadlines;
 
@@ -33,7 +33,7 @@ use crate::trace::{Event, EventKind};
 /// The maximum number of crossings in one sweep. Only runs with thousands of events come near it.
 pub const CROSSINGS_MAX: u32 = 20_000;
 
-/// An inclusive time range over which the run has the same events in the same order.
+/// A *stretch*: an inclusive range of arrival times that all give the same events in the same order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimeRange {
     /// The first millisecond.
@@ -79,8 +79,8 @@ impl Sweep {
     ///
     /// `run` simulates an arrival at the given time into an empty event list. `plan` holds the other faults.
     ///
-    /// If a backoff has jitter, `run` should also append an event at the end of each pause, or the sweep can miss a
-    /// stretch. Within this crate, `simulate_for_sweep` does that.
+    /// The sweep learns the end of a pause from the events, and a longer wait can hide that end. So if a backoff has
+    /// jitter, `run` should append an event at the end of each pause, as `simulate_for_sweep` does.
     pub fn stretches(
         &mut self,
         participants: &Participants<'_>,
@@ -114,8 +114,8 @@ impl Sweep {
         (ranges, false)
     }
 
-    /// Like [`Self::stretches`], for the lengths of a delay. A range holds each length as a time since zero, so a
-    /// delay of 5 s is the time 5 s.
+    /// Like [`Self::stretches`], but splits the lengths of a delay instead of arrival times. A [`TimeRange`] can hold
+    /// only times, so a length of 5 s is stored as the time 5 s.
     pub(super) fn split_lengths(
         &mut self,
         participants: &Participants<'_>,
@@ -131,7 +131,7 @@ impl Sweep {
     fn move_to(&mut self, at: Time, last_look_ahead: Option<LookAhead>, run: &mut impl FnMut(Time, &mut Vec<Event>)) {
         std::mem::swap(&mut self.previous_run, &mut self.current_run);
         match last_look_ahead {
-            // The sweep has moved by 1 ms, so the look-ahead has already simulated this run.
+            // `at` is 1 ms after the last time tried, so `shifted_run` already holds its run.
             Some(LookAhead::ChangesAtOnce) => std::mem::swap(&mut self.current_run, &mut self.shifted_run),
             Some(LookAhead::SameUntil(_)) | None => {
                 self.current_run.clear();
@@ -158,6 +158,7 @@ impl Sweep {
             return LookAhead::ChangesAtOnce;
         }
         match self.ms_to_next_crossing(participants, plan) {
+            // The order is the same until 1 ms before the crossing.
             Some(distance) => LookAhead::SameUntil(until.min(at + SimDuration::ms(distance - 1))),
             None => LookAhead::SameUntil(until),
         }
@@ -186,11 +187,9 @@ impl Sweep {
 
 /// Simulates `plan` into `events`, and marks the end of each pause with a dummy event of an arbitrary kind.
 ///
-/// The sweep can find a crossing only if some time moves with the pause. Normally, the retry does. But after a
-/// `Retry-After` of 20 s, the agent waits for the pause or for 20 s, whichever is longer. A short pause then moves
-/// nothing, so the sweep would skip all other lengths, even those above 20 s. The dummy event always moves.
-///
-/// A sweep of a late error needs the dummy event too, because that error moves the pause that follows it.
+/// Without the dummy event, a longer wait could hide the end of a pause. For example, after a `Retry-After` of 20 s,
+/// the agent retries 20 s later whether its pause lasts 5 s or 6 s. The sweep would see no moving time, and so would
+/// never try a pause above 20 s.
 pub(super) fn simulate_for_sweep(
     simulator: &mut Simulator,
     participants: &Participants<'_>,

@@ -161,8 +161,8 @@ impl Parameter {
         PARAMETERS.into_iter().find(|parameter| parameter.name == name)
     }
 
-    /// The current value. `None` if the scenario has no such setting, or if the setting belongs to another fault than
-    /// the one on the first call. For example, a lost request has no commit delay.
+    /// The current value. `None` if the scenario has no such setting, or if the first call's fault has none. For
+    /// example, a lost request has no commit delay.
     pub fn get(&self, scenario: &Scenario) -> Option<u64> {
         (self.get)(scenario)
     }

@@ -10,11 +10,14 @@
 //!    └─ 0.1  response 2 is lost     …
 //! ```
 //!
+//! A late message or a backoff with jitter also has a *random delay*. The tree *splits* that delay: it gets a branch
+//! for each range of lengths with its own order of events, such as before and after the timeout.
+//!
 //! Three approximations keep the tree small. [`Odds::error`] is the total weight of the leaves that they affect.
 //!
-//! - A branch that is less likely than the threshold `cut` is *pruned*: it counts as a leaf.
-//! - Only one random delay is varied at a time. If a further message is late, the earlier delay keeps a mean length.
-//! - A backoff with jitter is varied only if it is the run's first random delay. Any other gets one random length.
+//! - A branch that is less likely than the threshold `cut` is *pruned*: it becomes a leaf, with no further faults.
+//! - If a second message is late, the first delay is split no further, and stays at the mean of its range.
+//! - A backoff with jitter is split only if it is the run's first random delay. Any other gets one random length.
 
 mod delay;
 mod sums;
@@ -29,14 +32,15 @@ use crate::model::spec::RunSpec;
 use crate::sim::TooManyEvents;
 use crate::trace::OutcomeKind;
 
-/// Outcome probabilities and mean costs. Callers always get `f64` values. `T` lets the search add them
-/// up in a more precise type.
+/// Outcome probabilities and mean costs.
+///
+/// Callers always get `f64` values. Only the search uses another `T`, to add them up with less rounding.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Odds<T = f64> {
     /// The probability of each outcome, indexed like [`OutcomeKind::ALL`]. With several agents, the worst outcome
     /// counts.
     pub kinds: [T; OutcomeKind::ALL.len()],
-    /// The probability of each verdict on the first agent's task, indexed by `verdict as usize`.
+    /// The probability of each verdict on the first agent's task, such as a duplicate, indexed by `verdict as usize`.
     pub verdicts: [T; 3],
     /// The absolute error bound of every probability here: the total weight of the approximated branches. Rounding
     /// adds less than 10⁻¹².
@@ -125,6 +129,6 @@ pub(super) fn odds_within_work_limit(
 /// The pruning thresholds that are tried before the requested `cut`, so that an early end still has a result.
 const ROUGH_CUTS: [f64; 4] = [1e-4, 1e-6, 1e-8, 1e-10];
 
-/// Refinement stops above this many events, since the next step costs about ten times more. A typical run has 20
-/// events.
+/// If one threshold has needed more events than this, no lower one is tried, because it would cost about ten times
+/// more. A typical run has 20 events.
 const REFINABLE_EVENTS_MAX: u64 = 4_000_000;

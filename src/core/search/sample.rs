@@ -152,7 +152,8 @@ fn draw_plan(plan: &mut FaultPlan, chances: &Chances, max_faulty_calls: u32, see
                 // The simulator draws the delay.
                 Lateness::Tail { from, to } => MessageDelivery::Drawn { from: *from, to: *to },
             };
-            target.set_fault_with_delivery(plan, kind, late_delivery, chances.copies_apart);
+            let gap_between_copies = chances.copies_apart;
+            target.set_fault_with_delivery(plan, kind, late_delivery, gap_between_copies);
         }
     }
 }

@@ -26,6 +26,8 @@ use crate::search::{Bounds, safety};
 use crate::sim::simulate;
 use crate::trace::{OutcomeKind, Trace};
 
+/// A *system change* alters something outside the policy, such as how long the service keeps keys. It is expressed as a
+/// new answer to the questionnaire of `retryscope advise`.
 const NO_SYSTEM_CHANGES: &[Answer] = &[];
 
 /// The changes that would have prevented the harm, with the results of both simulations.
@@ -42,7 +44,7 @@ pub struct Prevention {
 impl Prevention {
     /// Whether other faults were searched, and the change passed that search.
     ///
-    /// If the original run had a duplicate or a false success, the search tolerates a false report of "failed".
+    /// A small fix for a duplicate or a false success passes even if it can wrongly report "failed", a lesser harm.
     pub const fn is_safe(&self) -> bool {
         let passed_search = self.swept.passes();
         // The first plan of every search has no fault.
@@ -66,7 +68,7 @@ pub fn prevent(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
 /// Tries variants of the policy, such as another key, lookup or number of attempts.
 fn try_small_change(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
     let is_forbidden = forbidden_in_search(scenario);
-    // A service that does not lock its keys fails if two requests overlap, so the search needs work that takes time.
+    // Give a service without a lock some processing time, so that the search can find two requests that overlap.
     let searched = with_time_for_requests_to_overlap(scenario);
     let fixes_that_pass_search =
         safety::variants::passing_safety_check(&searched, &bounds(scenario), is_forbidden, stop);
@@ -128,8 +130,7 @@ fn smallest_that_passes_rerun(scenario: &Scenario, mut fixes: Vec<Fix>) -> Optio
 
 /// Simulates the scenario with the policy of `fix`. `None` if it still goes wrong, or has too many events.
 ///
-/// `system_changes` are new answers to the questionnaire of `retryscope advise`. They are already applied to
-/// `scenario`, and are needed only for the description.
+/// `system_changes` are already applied to `scenario`, and are needed only for the description.
 fn rerun(scenario: &Scenario, fix: Fix, system_changes: &[Answer]) -> Option<Prevention> {
     let trace = simulate(&Scenario { strategy: fix.strategy.clone(), ..scenario.clone() }).ok()?;
     if trace.kinds().into_iter().any(is_duplicate_or_any_false_report) {

@@ -16,6 +16,7 @@ impl SpecAdvice {
         if self.results.is_safe() {
             return faultless.with_fault(lost_response());
         }
+        // A policy can fail without doing harm, for example if it never completes the task. Show it without faults.
         self.counterexample().unwrap_or(faultless)
     }
 
@@ -26,14 +27,15 @@ impl SpecAdvice {
         Some(self.simulate_example_failure()?.spec().edited(|parts| parts.base_scenario.name = name))
     }
 
-    /// The run to save for CI: the fixed client, or the current policy if that is safe or no fix has been sought.
+    /// The run to save for CI. It has the fixed client if the advice proposes changes, and otherwise the current one.
     ///
-    /// Either is saved as the safety check ran it. So a service with no lock and no processing time keeps the 2 s of
-    /// work that the check gave it to let requests overlap.
+    /// To let requests overlap, the safety check gives an instant service without a lock 2 s of processing time. The
+    /// saved run keeps those 2 s.
     pub fn recommended_spec(&self) -> RunSpec {
         let policy = if self.results.proposes_changes() {
             recipe::spec_with_fixed_client(&self.spec)
         } else {
+            // The user's run as the safety check saw it, without its fault or its expectations.
             self.searched_spec()
         };
         if self.results.is_recommendation_safe() {
@@ -41,19 +43,18 @@ impl SpecAdvice {
             return policy;
         }
 
-        // The policy is still unsafe, for example because the service ignores keys. If it survives a lost response,
-        // save the run with that fault. `retryscope check` then passes today, and fails if someone adds an unsafe
-        // retry.
+        // The policy is still unsafe, for example because the service ignores keys. But it may survive a lost response.
+        // If so, save that run as a regression test: `retryscope check` will fail if someone adds an unsafe retry.
         let with_lost_response = policy.with_fault(lost_response());
-        // A run that states no expectations is expected to take effect exactly once.
+        // This run has only the default expectation, which is exactly one effect.
         let takes_effect_once = with_lost_response.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
         if takes_effect_once { with_lost_response } else { policy }
     }
 
-    /// The `Scenario` that comes closest to [`Self::recommended_spec`], without that run's fault.
+    /// [`Self::recommended_spec`] without its fault, for a caller that needs a plain `Scenario`.
     pub fn recommended_scenario(&self) -> Scenario {
         let recommended = without_fault_or_expectations(&self.recommended_spec());
-        // A fixed client relies on a record, which a `Scenario` lacks. `closest_scenario` imitates the record by giving
+        // A fixed client pins its key, which a `Scenario` cannot express. `closest_scenario` imitates pinning by giving
         // every retry the first arguments.
         if self.results.proposes_changes() {
             released::closest_scenario(&recommended)

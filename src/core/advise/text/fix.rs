@@ -42,8 +42,7 @@ impl SpecAdvice {
         lines.extend(self.describe_fixed_client(&changes).into_iter().map(AdviceLine::Remark));
         lines.extend(changes.service_lines());
 
-        let is_unconfirmed_even_with_all_changes = self.results().found_no_remedy();
-        if is_unconfirmed_even_with_all_changes {
+        if self.results().found_no_remedy() {
             lines.push(no_remedy_warning(&changes));
         }
         lines
@@ -59,8 +58,8 @@ impl SpecAdvice {
 
         let service_must_change = !changes.service_changes().is_empty();
         if service_must_change {
-            // The service has a weakness that the check did not hit. There is no harm to show, but "safe" would
-            // contradict part 3, so say nothing.
+            // The check has passed, yet part 3 asks for a change, such as keeping keys for longer. There is no harm to
+            // show, and "safe" would contradict part 3, so leave part 2 empty.
             return Vec::new();
         }
         vec![describe_safe_fix(&fixed_client, fixed_client_check), self.not_tested_after_fix(changes, &fixed_client)]
@@ -72,19 +71,24 @@ impl SpecAdvice {
         let bounds = bounds(fixed_client.settings());
         let extra_runs = ExtraRuns::of_spec(fixed_client, &bounds);
 
-        // The user's file may state a fault that the check never tries, such as an outage. Simulate it separately.
-        let stated_fault = if changes.fixed_client_survives(self.spec()) {
-            // "Not tested: …, outages beyond the file's own, …"
+        // The user's file may state a kind of fault that the check never tries, such as an outage. The list then
+        // mentions that outage, so it needs a run that contains the file's fault.
+        let run_with_file_fault = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
+        let file_fault_coverage = self.coverage_of_file_fault(changes);
+        let untested =
+            coverage::untested_given_stated_fault(file_fault_coverage, &run_with_file_fault, &bounds, &extra_runs);
+        format!("Not tested: {untested}.")
+    }
+
+    /// Whether the claim "it is safe" also covers the fault in the user's file, such as one particular outage.
+    fn coverage_of_file_fault(&self, changes: &Changes) -> StatedFault {
+        if changes.fixed_client_survives(self.spec()) {
+            // The user is told that only other outages are untested.
             StatedFault::Covered
         } else {
-            // "Not tested: …, outages (`retryscope check` runs the file's own), …"
+            // The claim excludes all outages, and the user is told that `retryscope check` runs the one in the file.
             StatedFault::NotCovered
-        };
-
-        // `fixed_client` lacks the file's fault. Put it back, so that the list knows which entry to word in this way.
-        let with_stated_fault = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
-        let untested = coverage::untested_given_stated_fault(stated_fault, &with_stated_fault, &bounds, &extra_runs);
-        format!("Not tested: {untested}.")
+        }
     }
 
     /// A warning to print above the recipe's four steps, if the step "resend" is unsafe with today's service.
@@ -101,16 +105,17 @@ impl SpecAdvice {
 fn describe_safe_fix(fixed_client: &RunSpec, check: &SweepResult) -> String {
     let runs = thousands(check.plans);
     let also_tried = if fixed_client.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
-    let if_clauses = if_clause_suffix(&assumption::of(fixed_client));
+    let conditions = if_clause_suffix(&assumption::of(fixed_client));
     let closing_caveats = general_caveats(fixed_client.settings(), check);
     format!(
-        "With these changes it is safe in all {runs} simulated runs, with {also_tried}{if_clauses}.{closing_caveats}"
+        "With these changes it is safe in all {runs} simulated runs, with {also_tried}{conditions}.{closing_caveats}"
     )
 }
 
+/// Part 2 for a fixed client that still does not pass the check.
 fn describe_remaining_problems(fixed_client: &RunSpec, check: &SweepResult) -> Vec<String> {
-    // Describe the harm with the simplest example. First try a model that repeats its call exactly. If the harm does
-    // not occur then, let the model reword its retries, as it did in the check.
+    // In the check, the model rewords its retries. An example is simpler without that, so keep the rewording only if
+    // the harm depends on it.
     let remaining_harm = reproduce_and_describe_harm(&without_rewording(fixed_client), check)
         .or_else(|| reproduce_and_describe_harm(fixed_client, check));
     // For example, "It escalates to a person even without faults."
@@ -118,6 +123,7 @@ fn describe_remaining_problems(fixed_client: &RunSpec, check: &SweepResult) -> V
     remaining_harm.into_iter().chain(problem_without_faults).collect()
 }
 
+/// The closing line if the check does not pass even after all changes, to both the client and the service.
 fn no_remedy_warning(changes: &Changes) -> AdviceLine {
     let warning = if changes.service_changes().is_empty() {
         // Part 3 is empty, so this sentence directly follows the harm that part 2 describes.

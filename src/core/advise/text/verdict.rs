@@ -21,7 +21,7 @@ use crate::search::safety::assumed::describe_harm;
 impl SpecAdvice {
     /// The verdict, followed by its details.
     pub fn verdict_lines(&self) -> Vec<String> {
-        if self.results().is_safe() { self.lines_if_safe() } else { self.lines_if_unsafe_or_unknown() }
+        if self.current_policy_results().passes() { self.lines_if_safe() } else { self.lines_if_unsafe_or_unknown() }
     }
 
     fn lines_if_safe(&self) -> Vec<String> {
@@ -65,6 +65,7 @@ impl SpecAdvice {
         let reproduced_failure = self.simulate_example_failure();
         let harm = match reproduced_failure {
             Some(failure) => describe_harm(&failure),
+            // The failure did not recur, so only its stored outcome is known.
             None => words::outcome_words(*stored_outcome).verb_phrase,
         };
         // `harm` speaks of a charge, but the task may have another effect, such as an email.

@@ -89,7 +89,7 @@ pub(in crate::search) struct Witness {
 pub(in crate::search) enum WitnessError {
     /// The witness is only an illustration, or needs a copied request that the bounds exclude.
     OutsideCheck,
-    /// A rewording makes the scenario invalid, as with the key `per-intent`, which does not define a reworded retry.
+    /// The witness rewords a retry, but the scenario does not allow that, as with the key `per-intent`.
     InvalidScenario,
     TooManyEvents,
 }
@@ -212,12 +212,14 @@ impl Witness {
             return Err(WitnessError::InvalidScenario);
         }
 
+        // An effect with the wrong arguments, such as another amount, counts as harm too.
         let run = JudgedRun::checking_arguments(with_fault_plan(&self.spec, self.plan).simulate()?);
-        // A wrong run may be shown to the user, so drop its faults on calls that were never made.
+        // A run that does harm may be shown to the user, so drop its faults on calls that were never made.
         if run.is_wrong() { Ok(without_unused_faults(&run.trace)?) } else { Ok(run) }
     }
 }
 
+/// Whether the agent causes no effect even if nothing fails, as when it omits a key that the service requires.
 pub(super) fn has_no_effect_without_faults(profile: &AgentProfile) -> bool {
     Witness::of_profile(profile).run_ignoring_search_limits().is_some_and(|run| run.has_no_effect())
 }

@@ -34,7 +34,7 @@ const ONE_SECOND: SimDuration = SimDuration::secs(1);
 const TWO_SECONDS: SimDuration = SimDuration::secs(2);
 
 /// The faults after which a call has had no effect.
-const FAULTS_WITHOUT_EFFECT: [InjectedFault; 5] =
+const FAULTS_THAT_PREVENT_AN_EFFECT: [InjectedFault; 5] =
     [LostRequest, RefusedConnection, ErrorBeforeEffect, Unavailable, RateLimit(ONE_SECOND)];
 /// The faults after which a call has had an effect that the client cannot know of.
 const FAULTS_THAT_HIDE_AN_EFFECT: [InjectedFault; 3] = [LostResponse, ResetResponse, ErrorAfterEffect];

@@ -27,8 +27,8 @@ pub fn describe_untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> 
     untested_given_stated_fault(StatedFault::NotCovered, spec, bounds, extra)
 }
 
-/// Whether the caller's verdict also covers the fault that the user's scenario file states. The safety check itself
-/// replaces that fault with its own.
+/// Whether a verdict also covers the fault that the user's scenario file states. The safety check replaces that fault
+/// with its own, but `retryscope advise` simulates it separately.
 ///
 /// For example, suppose that the file states an outage, and the check tries no outages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,8 +54,7 @@ pub(crate) fn untested_given_stated_fault(
     let circumstances = CircumstanceKind::VARIANTS.iter().filter_map(|kind| untested_circumstance(*kind, spec, extra));
     names.extend(circumstances.map(str::to_owned));
 
-    // The ordinary events take resets and 503s off the list, but never try a reset followed by a 503. Without those
-    // events, this entry is needless: the search combines all its kinds of fault, and the other kinds stay listed.
+    // The ordinary events try a reset and a 503 separately, but never a reset followed by a 503.
     if extra.ordinary_coverage.runs > 0 {
         names.push("other combinations".to_owned());
     }
@@ -70,7 +69,8 @@ pub(crate) fn untested_given_stated_fault(
     names.join(", ")
 }
 
-/// Names an untested kind of fault. If the scenario file states such a fault, the name mentions that one too.
+/// Names a `hazard`, or kind of fault, that is untested. If the scenario file states a fault of that kind, the text
+/// calls it "the file's own".
 fn name_of_fault(hazard: Hazard, spec: &RunSpec, stated_fault: StatedFault) -> String {
     let name = hazard.name();
     let is_in_file = Hazard::all_in(&spec.base_scenario().fault.plan).any(|stated| stated == hazard);

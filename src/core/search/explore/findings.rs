@@ -18,8 +18,8 @@ use crate::trace::{OutcomeKind, Tally, Verdict};
 pub struct Findings {
     /// Plans per outcome. A plan counts only if each of its faults changes the run.
     pub counts: Counts,
-    /// Plans in which some task has more than one effect. This can exceed [`Counts::duplicates`], which misses a loud
-    /// duplicate if another agent has the worse outcome of a false success.
+    /// Plans in which some task has more than one effect. This can exceed [`Counts::duplicates`], because `counts`
+    /// lists a plan with several agents only under its worst outcome.
     pub duplicates: u64,
     /// Plans in which some task has no effect, per outcome. This is a subset of `counts`.
     pub missing: Counts,
@@ -31,9 +31,11 @@ pub struct Findings {
     pub by_faults: [u64; Bounds::FAULTS_MAX as usize + 1],
     /// Plans with a forbidden outcome.
     pub forbidden: u64,
-    /// The counterexample with the fewest faults; ties go to the one that ends first. A counterexample that needs the
-    /// service to change is kept only if there is no other. In such a plan, even a pinned key would not help, as when
-    /// the network copies a request to a service without keys.
+    /// The best counterexample to show. These rules choose it, in order:
+    ///
+    /// 1. Prefer harm that the client can prevent, for example by pinning its key.
+    /// 2. Prefer fewer faults.
+    /// 3. Prefer the run that ends first.
     pub smallest: Option<Counterexample>,
 }
 
@@ -44,6 +46,9 @@ impl Findings {
     }
 
     /// The main counts in one line: `0 duplicates, 2 missing (counted as honest unknown), 12 honest unknown`.
+    ///
+    /// In that example, the agent reports "unknown" in 12 plans, and 2 of those 12 have no effect. The line also lists
+    /// any *false failures*, in which the agent reports failure although it has charged.
     pub fn summary(&self) -> String {
         let missing = thousands(self.missing.all());
         let missing_outcomes: Vec<&str> =
@@ -63,12 +68,13 @@ impl Findings {
         parts.join(", ")
     }
 
+    /// Counts the plan in `node`. `walk` has just simulated that plan, and still holds the events of the run.
     pub(super) fn count(&mut self, node: &PlanNode, result: NodeResult, walk: &PlanWalk<'_>, forbid: &[Forbid]) {
         match result {
             NodeResult::Distinct(tally) => self.count_distinct(node, &tally, walk, forbid),
             NodeResult::Redundant => self.idle += 1,
             NodeResult::OverLimit => self.too_long += 1,
-            // The plan is not complete yet. For example, its children will choose how late a message is.
+            // The plan is not complete yet. For example, the search has still to choose how late a message is.
             NodeResult::Undecided => {}
         }
     }
@@ -89,21 +95,22 @@ impl Findings {
 
         // A plan counts once, for the first agent whose outcome is forbidden.
         for (verdict, kind) in verdicts().zip(tally.kinds(participants)) {
+            // Find the first rule that forbids this agent's result.
             let Some(&forbidden) = forbid.iter().find(|rule| rule.is(verdict, kind)) else { continue };
             self.forbidden += 1;
-            let at = settled_at(&walk.node_events);
-            if self.is_new_smallest(participants.scenario, &node.plan, at) {
-                self.smallest = Some(Counterexample { plan: node.plan.clone(), at, forbidden, kind });
+            let ends_at = settled_at(&walk.node_events);
+            if self.is_new_smallest(participants.scenario, &node.plan, ends_at) {
+                self.smallest = Some(Counterexample { plan: node.plan.clone(), at: ends_at, forbidden, kind });
             }
             break;
         }
     }
 
-    /// Whether a counterexample that ends at `at` is smaller than the current one. The first difference decides:
-    /// one that the client can prevent wins (`false < true`), then the one with fewer faults, then the earlier one.
-    fn is_new_smallest(&self, scenario: &Scenario, plan: &FaultPlan, at: Time) -> bool {
-        let size = |plan: &FaultPlan, at| (needs_service_change(scenario, plan), plan.len(), at);
-        self.smallest.as_ref().is_none_or(|smallest| size(plan, at) < size(&smallest.plan, smallest.at))
+    /// Whether this counterexample wins by the three rules of [`Self::smallest`].
+    fn is_new_smallest(&self, scenario: &Scenario, plan: &FaultPlan, ends_at: Time) -> bool {
+        // The lower tuple wins, and `false` is lower than `true`.
+        let rank = |plan: &FaultPlan, ends_at| (needs_service_change(scenario, plan), plan.len(), ends_at);
+        self.smallest.as_ref().is_none_or(|smallest| rank(plan, ends_at) < rank(&smallest.plan, smallest.at))
     }
 
     pub(super) fn merge(&mut self, other: Self, scenario: &Scenario) {

@@ -1,17 +1,19 @@
 //! Estimates the size of a search before it runs, so that a very large search can be refused.
 //!
-//! The *size* is the number of fault plans. A late message adds a plan for each *critical delay*: one at which the
-//! order of events changes. For example, if one of 3 requests can be lost, or late by any of 10 critical delays, there
-//! are 3 × (1 + 10) plans with a fault. A *pause* (a backoff with jitter) is also tried at several lengths.
+//! The *size* is the work of a search, in runs of typical length. Each fault plan needs one run.
 //!
-//! The number of critical delays is not known in advance. So this module takes the highest of four rules of thumb:
+//! A late message adds a plan for each *critical delay*: one at which the order of events changes. For example, if one
+//! of 3 requests can be lost, or late by any of 10 critical delays, there are 3 × (1 + 10) plans with a fault. A
+//! *pause* (a backoff with jitter) is also tried at several lengths.
+//!
+//! The number of critical delays is not known in advance. So [`estimate`] takes the highest of four rules of thumb:
 //!
 //! | Estimate | Notices |
 //! |---|---|
 //! | [`estimate_from_run_length`] | A run that has many events to begin with |
-//! | [`estimate_from_faultless_pauses`] | Pauses that need no fault, as when the service is slower than the timeout |
+//! | [`estimate_from_pauses`] | Pauses that need no fault, as when the service is slower than the timeout |
 //! | [`estimate_from_first_call`] | A late message that has many critical delays |
-//! | [`estimate_after_one_fault`] | A fault that causes many retries. Only this estimate weighs plans by run length. |
+//! | [`estimate_after_one_fault`] | A fault that causes many retries, and so makes the runs long |
 
 use std::ops::ControlFlow;
 
@@ -32,25 +34,24 @@ pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
 
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
     let participants = &spec.participants();
-    let size = if has_few_fault_plans(participants, bounds) {
-        // The faults need not be measured. The pauses must be, because they can add far more than `jitter_factor`.
-        estimate_from_faultless_pauses(participants, bounds)
+    let size = if worst_case_of_faults_fits(participants, bounds) {
+        // Shortcut: only unusually many lengths of pauses can still make the search too large.
+        estimate_from_pauses(participants, bounds)
     } else {
         highest_estimate(participants, bounds)
     };
     size <= Bounds::PLANS_MAX
 }
 
-/// Whether the plans fit the limit even if the run is as long as possible, given a typical amount of jitter.
-fn has_few_fault_plans(participants: &Participants<'_>, bounds: &Bounds) -> bool {
+/// Whether the search fits the limit even with the most critical delays possible, given a typical amount of jitter.
+fn worst_case_of_faults_fits(participants: &Participants<'_>, bounds: &Bounds) -> bool {
     // A late message can arrive just before each event, or just after it.
     let most_critical_delays = 2 * u64::from(EVENTS_MAX);
     let plans = plans_at_most(participants, bounds, most_critical_delays);
     plans.saturating_mul(jitter_factor(participants.scenario, bounds.pauses)) <= Bounds::PLANS_MAX
 }
 
-/// Estimates an upper bound on the size of the search, in plans. A plan with a long run may count several times.
-/// Stops counting above [`Bounds::PLANS_MAX`].
+/// Estimates an upper bound on the size of the search. Stops counting above [`Bounds::PLANS_MAX`].
 pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
     highest_estimate(&RunSpec::from_scenario(scenario.clone()).participants(), bounds)
 }
@@ -62,7 +63,7 @@ fn highest_estimate(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
         return rough;
     }
     // The remaining estimates try combinations of pauses, so first make sure that there are not too many.
-    let with_pauses = rough.max(estimate_from_faultless_pauses(participants, bounds));
+    let with_pauses = rough.max(estimate_from_pauses(participants, bounds));
     if with_pauses > Bounds::PLANS_MAX {
         return with_pauses;
     }
@@ -87,11 +88,11 @@ fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) ->
     plans_at_most(participants, bounds, critical_delays)
 }
 
-/// Estimates the size from the pauses of a run without faults.
+/// Multiplies the fault plans by the number of lengths to try for each pause.
 ///
-/// While earlier requests are still running, many lengths of a pause change the order of events. This counts the
-/// lengths of the first pause, picks the middle one, and goes on to the next pause. Counts of 20 and 30 give 600 plans.
-fn estimate_from_faultless_pauses(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
+/// The lengths are counted in a run without faults. If its first pause has 20 lengths to try, and its second has 30,
+/// the fault plans are multiplied by 600.
+fn estimate_from_pauses(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
     /// A low guess, because the other estimates cover late messages.
     const CRITICAL_DELAYS: u64 = 1;
 
@@ -105,13 +106,14 @@ fn estimate_from_faultless_pauses(participants: &Participants<'_>, bounds: &Boun
     let mut plans = plans_at_most(participants, bounds, CRITICAL_DELAYS);
     let mut node = PlanNode::default();
     while plans <= Bounds::PLANS_MAX {
-        // Each child gives the next pause another length.
+        // `visit` returns one child of the plan for each length of the next pause.
         let mut children = Vec::new();
         walk.visit(&node, &mut children);
         if children.is_empty() {
             break;
         }
         plans = plans.saturating_mul(children.len() as u64);
+        // Give this pause its middle length, and go on to the next pause.
         node = children.swap_remove(children.len() / 2);
     }
     plans
@@ -119,8 +121,7 @@ fn estimate_from_faultless_pauses(participants: &Participants<'_>, bounds: &Boun
 
 /// Estimates the size by counting the critical delays of each kind of late message, on the first call alone.
 fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
-    // If the user has listed the delays, there is nothing to count. `Bounds::at_most` then ignores any guess, and
-    // uses their exact number in the other estimates.
+    // If the user has listed the delays, the other estimates already use their exact number.
     if matches!(bounds.delays, Delays::Listed(_)) {
         return 0;
     }
@@ -151,7 +152,7 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     if bounds.faults == 0 || !has_more_to_decide {
         return 0;
     }
-    // A late message as the first fault has an estimate of its own.
+    // Skip late messages, which `estimate_from_first_call` covers.
     let kinds = bounds.kinds.iter().copied().filter(|kind| !kind.is_late()).collect();
     // These runs are only measured, so keep this search small: it tries no outage, and varies only one pause.
     let first_fault = Bounds { calls: 1, faults: 1, kinds, pauses: 1, ..Bounds::default() };
@@ -165,7 +166,7 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     highest
 }
 
-/// The size of the search, in plans of typical length, if every first fault gave a run like `run`.
+/// The size of the search if every first fault gave a run like `run`.
 ///
 /// `other_faults` is the search's bounds with one fault fewer. Suppose that those faults give 1,000 plans, the first
 /// fault can hit 4 calls, there is no jitter, and `run` is 5 times as long as usual. The size is then 1,000 × 4 × 5.

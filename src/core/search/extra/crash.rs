@@ -11,7 +11,6 @@ mod shared;
 mod text;
 
 pub(in crate::search) use self::hint::hint;
-use self::shared::{agents_sharing_two_crashes, with_shared_crash};
 pub(in crate::search) use self::text::{describe, describe_late_restart};
 use super::with_fault_plan;
 use crate::model::by_name::Preset;
@@ -32,8 +31,8 @@ type CrashRun = (AgentId, Result<Trace, TooManyEvents>);
 /// The runs in which each agent crashes in turn. Two agents normally give two runs, but an agent that causes no effect
 /// has no worst moment, and is skipped.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Vec<CrashRun> {
-    // The circumstance `second-worker` adds an agent, which has to crash too. To make that agent's strategy editable,
-    // write the circumstances into the base scenario, as far as its fields can hold them.
+    // Apply the circumstances to the scenario first. For example, `second-worker` becomes an ordinary agent, whose
+    // strategy can then be given a crash.
     let spec = &spec.with_circumstances_inlined();
 
     let mut runs = Vec::new();
@@ -43,20 +42,14 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Vec<CrashRun> {
         }
     }
 
-    // If a strategy's `crash` field is taken, `agent-restarts` remains a circumstance, and adds another crash.
-    // Agents that share the strategy lose that crash when `with_own_crash` gives them copies. So crash them together
-    // as well.
-    for agent in agents_sharing_two_crashes(spec) {
-        if let Some(run) = crash_at_worst_moment(spec, agent, with_shared_crash).transpose() {
-            runs.push((agent, run));
-        }
-    }
+    // In one rare case, agents that share a strategy must also crash together. The module `shared` describes it.
+    runs.extend(shared::runs(spec));
     runs
 }
 
 /// Simulates a crash at the time of the agent's first effect. Returns `None` if the agent causes no effect.
 ///
-/// `with_crash` sets the agent's `crash` field. It is either [`with_own_crash`] or [`with_shared_crash`].
+/// `with_crash` returns a copy of a spec with the agent's `crash` field replaced, as [`with_own_crash`] does.
 fn crash_at_worst_moment(
     spec: &RunSpec,
     agent: AgentId,
@@ -99,7 +92,8 @@ fn strategy_of(scenario: &Scenario, agent: AgentId) -> &Strategy {
 fn with_own_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
     let new_strategy = strategy_with_crash(spec, agent, crash);
     spec.edited(|parts| {
-        // Agents without a strategy of their own use the first agent's, so give them copies before it changes.
+        // An agent without a strategy of its own shares the first agent's, and would get the new crash too. So give
+        // each such agent a copy of the unchanged strategy first.
         let is_first_agent = agent.index() == 0;
         if is_first_agent {
             for other in 1..=parts.base_scenario.others.len() {
@@ -110,6 +104,7 @@ fn with_own_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSp
     })
 }
 
+/// A copy of the agent's strategy, with its `crash` field replaced.
 fn strategy_with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> Strategy {
     let original = strategy_of(spec.base_scenario(), agent);
     let mut strategy = Strategy { crash, ..original.clone() };

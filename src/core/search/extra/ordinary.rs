@@ -173,8 +173,8 @@ pub(crate) fn late_message_delay(settings: &Scenario) -> SimDuration {
     settings.strategy.timeout.scaled_and_rounded(3, 1).min(settings.horizon).max(settings.network.latency)
 }
 
-/// Suppose that a service locks a key for 60 s, and its contract states 5 s of work. The check then trusts that even
-/// slow work ends within the lock, and this returns 60 s.
+/// The duration of the service's lock on a key, if even slow work is trusted to end within it. For example, a contract
+/// with a lock of 60 s and 5 s of work gives 60 s.
 ///
 /// `None` if the lock has no limit, or if the processing time is unstated or at least as long as the lock.
 pub(in crate::search) fn trusted_lock_duration(settings: &Scenario) -> Option<SimDuration> {

@@ -5,32 +5,40 @@
 
 use crate::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
 use crate::model::{Contract, FaultPlan, Scenario, SimDuration};
-use crate::search::fix::is_unsafe;
+#[expect(clippy::unsafe_removed_from_name, reason = "the name is about retries, not memory safety")]
+use crate::search::fix::is_unsafe as is_duplicate_or_false_success;
 use crate::trace::OutcomeKind;
 
 /// The failure with the lowest rank is shown: the fields are compared in order, and `false` comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::search) struct FailureRank {
     needs_service_change: bool,
-    /// A false failure does less harm than a duplicate or a false success.
+    /// Reporting "failed" despite a charge is minor, compared with a duplicate or a false report of "completed".
     is_minor: bool,
 }
 
 impl FailureRank {
     pub(in crate::search) fn of(settings: &Scenario, plan: &FaultPlan, kind: OutcomeKind) -> Self {
-        Self { needs_service_change: needs_service_change(settings, plan), is_minor: !is_unsafe(kind) }
+        Self {
+            needs_service_change: needs_service_change(settings, plan),
+            is_minor: !is_duplicate_or_false_success(kind),
+        }
     }
 }
 
-/// Whether only a change to the service can make this run safe, because even a pinned key does not help. That is so
-/// if any row applies:
+/// Whether only a change to the service can make this run safe, because even a pinned key does not help.
+///
+/// A pinned key tolerates delays up to a *margin*. If the service keeps keys for 24 h, the recipe stops resending after
+/// 23 h, so the margin is 1 h.
+///
+/// The service has to change if any row applies:
 ///
 /// | In the run | And the service |
 /// |---|---|
 /// | The client times out during the work. | Can work on two requests with one key at the same time |
 /// | The service crashes. | (any service) |
 /// | A request is delivered twice. | Stores no keys, has forgotten the key, or can work on both at the same time |
-/// | A request or its copy is late. | Would have forgotten the key, if the recipe's last resend were that late |
+/// | A request or its copy is late by more than the margin. | Lets its keys expire |
 pub(crate) fn needs_service_change(settings: &Scenario, plan: &FaultPlan) -> bool {
     let contract = &settings.contract;
     let retries_during_work = contract.processing > settings.strategy.timeout;
@@ -47,9 +55,9 @@ pub(crate) fn needs_service_change(settings: &Scenario, plan: &FaultPlan) -> boo
         RequestDelivery::Copied { apart: delay, .. } | RequestDelivery::Leased { lease: delay, .. } => {
             misses_repeat_after(contract, delay)
                 || runs_repeats_concurrently(contract)
-                || can_last_resend_outlive_key(settings, delay)
+                || exceeds_margin(settings, delay)
         }
-        RequestDelivery::Once(MessageDelivery::Delayed(delay)) => can_last_resend_outlive_key(settings, delay),
+        RequestDelivery::Once(MessageDelivery::Delayed(delay)) => exceeds_margin(settings, delay),
         RequestDelivery::Once(_) | RequestDelivery::Refused => false,
     })
 }
@@ -63,11 +71,12 @@ fn misses_repeat_after(contract: &Contract, delay: SimDuration) -> bool {
 /// Whether a service with keys can work on two requests with one key at the same time.
 pub(crate) fn runs_repeats_concurrently(contract: &Contract) -> bool {
     let is_locked_until_work_ends = contract.locks_keys() && contract.lock.holds(contract.processing);
-    contract.stores_keys() && !contract.processing.is_zero() && !is_locked_until_work_ends
+    let work_takes_time = !contract.processing.is_zero();
+    contract.stores_keys() && work_takes_time && !is_locked_until_work_ends
 }
 
-/// How long before a key expires the recipe stops resending it: one timeout or a 24th of the retention, whichever is
-/// longer. With keys kept for 24 h, the recipe resends for 23 h, which leaves 1 h for the last request to arrive.
+/// The margin between the recipe's last resend and the expiry of its key. It is one timeout or a 24th of the retention,
+/// whichever is longer.
 ///
 /// `None` if the service has no keys that expire.
 pub(crate) fn key_expiry_margin(settings: &Scenario) -> Option<SimDuration> {
@@ -81,11 +90,11 @@ pub(crate) fn key_expiry_margin(settings: &Scenario) -> Option<SimDuration> {
     Some(timeouts.fold(SimDuration::ms(fraction_ms), SimDuration::max))
 }
 
-/// Whether `delay` makes the recipe's last resend arrive after its key has expired. For example, the service keeps keys
-/// for 24 h, and a resend at 23 h is delayed by over 1 h.
-fn can_last_resend_outlive_key(settings: &Scenario, delay: SimDuration) -> bool {
+/// Whether `delay` is longer than a pinned key tolerates. For example, a resend at 23 h that takes over 1 h arrives
+/// after the service has forgotten the key.
+fn exceeds_margin(settings: &Scenario, delay: SimDuration) -> bool {
     let Some(margin) = key_expiry_margin(settings) else { return false };
     // If the margin takes up the whole retention, the recipe sends only once, and a late request is harmless.
-    let recipe_resends = settings.contract.retention.holds(margin);
-    recipe_resends && delay > margin
+    let recipe_sends_once = !settings.contract.retention.holds(margin);
+    !recipe_sends_once && delay > margin
 }

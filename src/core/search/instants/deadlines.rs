@@ -122,10 +122,9 @@ pub(super) fn collect_times(
     add_scheduled_times(participants, plan, times_ms);
 }
 
-/// The exact length of a backoff without jitter.
+/// The shortest length of a backoff, which is its exact length if it has no jitter.
 ///
-/// With jitter, this length is needless but harmless. The real end is then listed anyway, because
-/// [`super::simulate_for_sweep`] appends an event at that time.
+/// With jitter, the real end is listed too, because [`super::simulate_for_sweep`] appends an event at that time.
 fn shortest_pause(backoff: &Backoff, earlier_pauses: u32) -> SimDuration {
     backoff.pause(earlier_pauses, |shortest, _longest| shortest)
 }

@@ -15,6 +15,11 @@
 //!
 //! Each range is a branch with its own probability, and is simulated at its mean length. A fault further down the tree
 //! may add an event, such as a timeout at 90 s. The range that contains 90 s is then split again.
+//!
+//! Two approximations limit the splitting:
+//!
+//! - Only the latest random delay of a branch is split. An earlier one stays at the mean of its range.
+//! - A pause is split only if it is the run's first random delay. The simulator draws one length for any other pause.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -70,7 +75,7 @@ pub(super) fn enumerate_runs(spec: &RunSpec, chances: &Chances, prune_below: f64
 /// A position in the tree. The faults that lead to it are in a [`FaultPlan`], which all branches share and modify.
 #[derive(Clone, Copy)]
 struct Branch {
-    /// How many calls, from the first, have been given a fault or no fault. Later calls run without one for now.
+    /// If this is 2, the branch has chosen what happens to calls 1 and 2. Later calls have no fault for now.
     decided_calls: u32,
     decided_lookups: u32,
     /// The latest random delay, whose range may still be split. `None` if the branch has had no random delay.
@@ -109,7 +114,7 @@ impl Branch {
 /// A random choice, at which a branch divides.
 #[derive(Clone, Copy)]
 enum Choice {
-    /// Which fault a call or a lookup gets, if any.
+    /// Which fault a *target* gets, if any. A target is one call or one lookup.
     FaultOf(Target),
     LengthOf(JitteredPause),
 }
@@ -125,8 +130,7 @@ enum Choice {
 ///       └─ visit_with_fault    calls `visit` with that fault
 /// ```
 ///
-/// To avoid copies, all levels share one plan, as a stack: each level adds its fault or pause, and removes it before it
-/// returns. The plan's length for `branch.delay` is only a placeholder, which every simulation first overwrites.
+/// To avoid copies, all levels share one plan. Each level adds its fault or pause, and removes it before it returns.
 struct Tree<'a> {
     participants: &'a Participants<'a>,
     chances: &'a Chances,
@@ -171,9 +175,9 @@ impl Tree<'_> {
 
         let probability = branch.probability(self.chances);
         let Some(choice) = self.next_choice(branch) else {
-            // The simulator draws one length for each pause that was not split, which is an approximation.
-            let split_pauses = plan.pauses.len();
-            let has_drawn_pause = self.simulator.jittered_pauses().len() > split_pauses;
+            // The plan lists a pause only if it was split. If the run had more pauses, the simulator drew their
+            // lengths.
+            let has_drawn_pause = self.simulator.jittered_pauses().len() > plan.pauses.len();
             let leaf = if has_drawn_pause { branch.approximated() } else { branch };
             return self.add_leaf(leaf, probability);
         };
@@ -246,6 +250,7 @@ impl Tree<'_> {
     fn visit_with_fault(&mut self, plan: &mut FaultPlan, branch: Branch, target: Target, kind: FaultKind) {
         let chances = self.chances;
         if kind == FaultKind::Copied {
+            // A copy follows its original after a fixed time, so it has no random delay.
             target.set_fault(plan, kind, chances.copies_apart);
             return self.visit(plan, branch);
         }
@@ -277,8 +282,8 @@ impl Tree<'_> {
         shortest: SimDuration,
         longest: SimDuration,
     ) {
-        let placeholder = shortest;
-        source.set_length(plan, placeholder);
+        // Any length will do for now, because each simulation first sets the length that it needs.
+        source.set_length(plan, shortest);
 
         // Only one random delay is split at a time. If request 2 is late as well as request 1, the delay of request 1
         // becomes a fixed choice: it stays at the mean of its range from here on. That is an approximation.

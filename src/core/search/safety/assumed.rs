@@ -7,7 +7,11 @@
 //! | A hashed key never changes. | A reworded retry charges twice. | `failed` | "It wrongly assumes that …" |
 //! | Every retry arrives within 24 h. | No run fails for this reason. | `relied_on` | "Safe, if …" |
 //!
-//! [`ExtraRuns`] holds the list of assumptions and their simulated witnesses. Each `index` here refers to that list.
+//! The check simulates only plausible witnesses, such as that reworded retry. It skips far-fetched ones, such as a
+//! request that is a day late. That is why the second assumption has no failing run.
+//!
+//! [`ExtraRuns`] holds the list of assumptions, and the witnesses that were simulated. Each `index` here refers to the
+//! list of assumptions.
 
 use std::collections::BTreeSet;
 
@@ -31,7 +35,7 @@ const PINNED_KEY_RECOMMENDATION: &str =
 /// The assumptions of a policy, grouped by what its check has found.
 #[derive(Clone, Debug, Default)]
 pub struct Assumptions {
-    /// Those that explain some harm, beginning with the cause of the check's failure. Empty if the check passes.
+    /// Those that explain some harm, beginning with the cause of the verdict "Not safe". Empty if the check passes.
     pub failed: Vec<FailedAssumption>,
     /// All others. The policy is safe only while they hold.
     pub relied_on: Vec<Assumption>,
@@ -52,7 +56,8 @@ impl Assumptions {
         describe_wrong_assumptions(self.failed.iter().map(|failed| &failed.assumption))
     }
 
-    /// A sentence that recommends `pinned-key`, after the verdict "Safe, if …". An unsafe policy gets a fix instead.
+    /// A sentence that recommends `pinned-key`, to follow the verdict "Safe, if …". It is for a policy that has one key
+    /// for all attempts, but relies on the model to repeat the same arguments.
     pub fn pinned_key_recommendation(&self) -> Option<String> {
         let pinning_helps = self.relied_on.iter().any(Assumption::is_same_arguments_with_per_intent_key);
         pinning_helps.then(|| PINNED_KEY_RECOMMENDATION.to_owned())
@@ -60,7 +65,7 @@ impl Assumptions {
 
     /// Whether the service rejects every request even without a fault, as when a required key is missing.
     pub fn service_always_rejects_client(&self) -> bool {
-        // If `--forbid` names too few outcomes for the rejection to fail the check, the assumption is in `relied_on`.
+        // With a narrow `--forbid`, a rejected client passes the check, so search both lists.
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
         all.any(wrongly_assumes_acceptance)
     }
@@ -96,6 +101,7 @@ impl ExtraRuns {
                 continue;
             }
 
+            // Choose the run that shows this assumption best. The main failure is the last resort.
             let explains_file_failure = file_causes.iter().any(|cause| cause.index == *index);
             let example = if explains_file_failure {
                 // The user has asked about this very run.
@@ -108,7 +114,7 @@ impl ExtraRuns {
             judged.failed.push(FailedAssumption { assumption: assumption.clone(), failure });
         }
 
-        // Each remaining assumption has failed only if one of its witnesses fails.
+        // Each remaining assumption has failed only if the check simulated a witness for it, and that witness failed.
         for (index, assumption) in self.assumptions.iter().cloned().enumerate() {
             if failed_indices.contains(&index) {
                 continue;
@@ -140,7 +146,7 @@ impl ExtraRuns {
     /// The first witness of the assumption with this index that fails the check.
     fn failing_witness(&self, index: usize, forbid: &[Forbid]) -> Option<Failure> {
         let assumption = &self.assumptions[index];
-        // `failure_of` finds only duplicates and false reports. A client whose requests are all rejected fails too.
+        // A client whose requests are all rejected causes no duplicate or false report, so it needs its own test.
         if wrongly_assumes_acceptance(assumption) {
             return self.failure_if_always_rejected(forbid);
         }

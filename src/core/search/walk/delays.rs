@@ -6,8 +6,8 @@
 //! arrival, but not every combination of milliseconds.
 //!
 //! The search visits a tree. A [`PlanNode`] is a partly decided plan, and each child adds one decision, such as
-//! "request 1 arrives at 40 s". `node_events` holds the node's own run, in which a message with an undecided delay
-//! never arrives.
+//! "request 1 arrives at 40 s". A node's `frontier` is the time of its latest decision. `node_events` holds the node's
+//! own run, in which a message with an undecided delay never arrives.
 
 use super::{PlanNode, PlanWalk, Target, TooManyDelays};
 use crate::model::{SimDuration, Time};
@@ -19,7 +19,8 @@ use crate::trace::{Event, EventKind};
 impl PlanWalk<'_> {
     /// Adds a child for each arrival time to try, for each message whose delay is undecided.
     ///
-    /// `next_pause` is the first backoff with jitter whose length is undecided.
+    /// `next_pause` is the first backoff with jitter whose length is undecided. Only arrivals up to its start are
+    /// tried.
     ///
     /// Fails if a run has so many events that the search for its stretches gives up, which it does after 20,000 steps.
     pub(super) fn branch_on_late_arrivals(
@@ -35,7 +36,6 @@ impl PlanWalk<'_> {
         let mut found_all_stretches = true;
         // A `target` is a call or a lookup, and `kind` says which of its messages is late.
         for (index, &(target, kind)) in node.undecided_delays.iter().enumerate() {
-            // A delay normally starts when the message is sent.
             let Some(delay_start) = start_of_delay(events, target, kind, latency) else { continue };
             let Some(latest) = self.latest_arrival(delay_start, next_pause) else { continue };
             // Decisions are made in the order of simulated time, so that no plan is reached twice.
@@ -45,7 +45,7 @@ impl PlanWalk<'_> {
                 continue;
             }
 
-            // The splitter finds the stretches by simulating several arrival times, and comparing their `trial_events`.
+            // To find the stretches, `range_splitter` calls this with several arrival times, and compares the events.
             let mut trial_plan = node.plan.clone();
             let simulate_arrival = |at: Time, trial_events: &mut Vec<Event>| {
                 target.set_fault(&mut trial_plan, kind, at - delay_start);
@@ -80,9 +80,11 @@ impl PlanWalk<'_> {
             None => last_report.at + horizon,
         };
 
-        // A person who decides an unknown outcome first waits for late requests, for example for 2 h. But a longer wait
-        // postpones the last report, which would let a still later request defeat any wait. So the horizon
-        // also limits the delay itself: with a horizon of 1 h, every request arrives during those 2 h.
+        // If a person decides unknown outcomes, no delay may be longer than the horizon.
+        //
+        // Suppose that the horizon is 1 h, and the person waits 2 h for late requests before looking in the ledger. The
+        // last report is then at 2 h, so without this rule, arrivals up to 3 h would be tried. Some request would
+        // always arrive after the person has looked, however long the wait.
         if self.participants.can_person_decide() {
             let longest_delay = horizon;
             return Some(latest.min(delay_start + longest_delay));
@@ -91,7 +93,8 @@ impl PlanWalk<'_> {
     }
 }
 
-/// The time from which the delay is measured, for a `target` such as call 2. `None` if the message is never sent.
+/// The time from which a delay is measured, which is normally when the late message is sent. `None` if it is never
+/// sent.
 fn start_of_delay(events: &[Event], target: Target, kind: FaultKind, latency: SimDuration) -> Option<Time> {
     let (sent_at, id) = target.find_sending(events)?;
     match kind {

@@ -11,17 +11,7 @@
 //! Making two decisions in either order would give the same combination. So they must be made in the order of simulated
 //! time: once the search has decided something at 40 s, a call that was sent at 31 s can no longer get a fault.
 //!
-//! Ties within one millisecond are broken as follows. A pause can be decided after any of these rows.
-//!
-//! | In the same millisecond as | A fault may follow | An arrival may follow | An outage change may follow |
-//! |---|---|---|---|
-//! | A fault | On a target that is sent afterwards | Yes | Yes |
-//! | An arrival | On a target that the arrival causes | For a higher target, such as call 2 after call 1 | Yes |
-//! | An outage change | On a target that the change causes | No | Yes |
-//! | The start of a pause | On a target that is sent afterwards | No | No |
-//!
-//! The columns are [`Frontier::later_targets`], [`Frontier::earliest_arrival`] and
-//! [`Frontier::earliest_outage_change`].
+//! Within one millisecond, arrivals are decided first, then outage changes, and then pauses.
 
 use super::Target;
 use crate::model::{SimDuration, Time};
@@ -32,7 +22,7 @@ use crate::trace::Event;
 pub(super) struct Frontier {
     /// The last pause whose length is decided. Everything before its start is decided too.
     last_pause: Option<PauseStart>,
-    /// The last decision since `last_pause`, or since the start of the run.
+    /// The last decision of any other kind. `None` if there has been none since `last_pause`, or none at all.
     last_decision: Option<Decision>,
 }
 
@@ -45,7 +35,7 @@ pub(super) struct PauseStart {
 /// A decision about a fault, an arrival or an outage.
 #[derive(Clone, Debug)]
 enum Decision {
-    /// It is made at the event that sends the target.
+    /// The target gets a fault. This decision belongs to the event that sends the target.
     Fault(Target),
     /// The target's late message arrives at this moment.
     Arrival(Target, Moment),
@@ -121,9 +111,8 @@ impl Frontier {
     pub(super) fn earliest_arrival(&self, target: Target, events: &[Event]) -> Time {
         let may_share_millisecond = match self.last_decision {
             None | Some(Decision::Fault(_)) => true,
-            // Arrivals in one millisecond are decided in the order of their targets. So request 2 may join request 1
-            // in its millisecond, but not the other way round.
-            Some(Decision::Arrival(decided, _)) => decided < target,
+            // Arrivals in one millisecond are decided in the order of their targets: request 1 before request 2.
+            Some(Decision::Arrival(last_arrived, _)) => last_arrived < target,
             // Within one millisecond, arrivals are decided before outages, so their turn has passed.
             Some(Decision::OutageChange(_)) => false,
         };
@@ -132,7 +121,8 @@ impl Frontier {
         earliest.max(self.just_after_pause_start())
     }
 
-    /// The earliest time at which an outage may still start or end.
+    /// The earliest time at which an outage may still start or end. It may share its millisecond with a fault, an
+    /// arrival or another outage change.
     pub(super) fn earliest_outage_change(&self, events: &[Event]) -> Time {
         self.last_decision_at(events).max(self.just_after_pause_start())
     }
@@ -145,11 +135,10 @@ impl Frontier {
         }
     }
 
-    /// Arrivals and outage changes in a pause's first millisecond are decided before that pause, so the next one comes
-    /// at least 1 ms later.
+    /// The first time at which the last pause allows an arrival or an outage change.
     ///
-    /// This limit outlasts further decisions. If a pause of 0 ms starts at 30 s, the retry at 30 s can get a fault.
-    /// An arrival at 30 s must not follow that fault, because it was already tried before the pause.
+    /// If the pause starts at 30 s, this is 30.001 s. An arrival at exactly 30 s was already tried before the pause was
+    /// decided. That remains true after further decisions, so they keep `last_pause`.
     fn just_after_pause_start(&self) -> Time {
         self.last_pause.map_or(Time::ZERO, |pause| pause.at + SimDuration::ms(1))
     }

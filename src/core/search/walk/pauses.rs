@@ -2,7 +2,7 @@
 //!
 //! Suppose that a pause lasts up to 10 s, and the service forgets the key during that time. A short pause lets the
 //! retry arrive in time, and a long one does not. So the lengths are split into *stretches* with one order of events
-//! each, and only the two ends of each stretch are tried.
+//! each, and only the shortest and the longest length of each stretch are tried.
 //!
 //! The search is a tree in which each child [`PlanNode`] adds one decision to its parent's plan. The parent has just
 //! been simulated, and `node_events` holds that run.
@@ -26,7 +26,7 @@ impl PlanWalk<'_> {
         }
     }
 
-    /// Splits the possible lengths of `pause` into stretches, and adds a child for both ends of each stretch.
+    /// Splits the lengths of `pause` into stretches, and adds children for the shortest and the longest of each.
     pub(super) fn branch_on_pause(
         &mut self,
         node: &PlanNode,
@@ -38,20 +38,22 @@ impl PlanWalk<'_> {
         let start = PauseStart { event_index, at: self.node_events[event_index].at };
 
         // The splitter finds the stretches by simulating several lengths, and comparing their `trial_events`.
-        let possible_ends = (start.at + pause.shortest, start.at + pause.longest);
+        let earliest_and_latest_end = (start.at + pause.shortest, start.at + pause.longest);
         let simulate_pause = |end: Time, trial_events: &mut Vec<Event>| {
+            // After a cancellation, leave the events empty, so that the splitter finishes at once.
             if !is_cancelled() {
                 let plan = node.plan_with_pause(end - start.at);
                 simulate_for_sweep(&mut self.simulator, participants, &plan, trial_events);
             }
         };
         let (stretches, is_complete) =
-            self.range_splitter.stretches(participants, &node.plan, possible_ends, simulate_pause);
+            self.range_splitter.stretches(participants, &node.plan, earliest_and_latest_end, simulate_pause);
 
         children.extend(stretches.iter().flat_map(TimeRange::endpoints).map(|end| PlanNode {
             plan: node.plan_with_pause(end - start.at),
             undecided_delays: node.undecided_delays.clone(),
-            // Further decisions continue from the pause's start, because a late message may arrive during the pause.
+            // The *frontier* is the time from which further decisions are made. It is the pause's start, because a late
+            // message may arrive during the pause.
             frontier: Frontier::at_pause(start),
         }));
         if is_complete { Ok(()) } else { Err(TooManyDelays) }

@@ -10,27 +10,26 @@ use crate::model::spec::{PinOptions, SpecParts};
 
 /// Stops each pinned key from treating wording as material.
 pub(super) fn treat_rewording_as_retry(parts: &mut SpecParts) {
-    // The user's choice of material arguments may be the mistake, so go by the recipe's choice: every argument, except
-    // for free text and text that a retry only rewords.
-    let recommended = PinOptions::recommended_for(parts);
-
-    // A scenario's rewording can set any argument, even the amount. Such an argument has to stay material.
+    // Find the arguments that are mere wording. Suppose that the retry changes `description` and `amount`. The recipe
+    // calls `amount` material, so only `description` is wording.
+    let recipe_options = PinOptions::recommended_for(parts);
     let wording_arguments: Vec<String> =
-        arguments_that_may_be_reworded(parts).into_iter().filter(|name| !recommended.is_material(name)).collect();
+        arguments_that_retry_may_change(parts).into_iter().filter(|name| !recipe_options.is_material(name)).collect();
 
-    change_pin_options(parts, |options| {
-        let treats_wording_as_material = wording_arguments.iter().any(|name| options.is_material(name));
+    change_pin_options(parts, |user_options| {
+        let treats_wording_as_material = wording_arguments.iter().any(|name| user_options.is_material(name));
         if treats_wording_as_material {
-            match &mut options.material {
+            match &mut user_options.material {
                 Some(names) => names.retain(|name| !wording_arguments.contains(name)),
-                // Without a list, every argument is material. Use the recommended list instead.
-                None => options.material.clone_from(&recommended.material),
+                // The user gave no list, which makes every argument material. Use the recipe's list instead.
+                None => user_options.material.clone_from(&recipe_options.material),
             }
         }
     });
 }
 
-fn arguments_that_may_be_reworded(parts: &SpecParts) -> Vec<String> {
+/// The names of the arguments to which the model may give new values when it retries.
+fn arguments_that_retry_may_change(parts: &SpecParts) -> Vec<String> {
     let mut names = Vec::new();
     if let Some(rewording) = parts.rewording() {
         names.extend(rewording.retry_arguments().keys().cloned());
@@ -38,8 +37,8 @@ fn arguments_that_may_be_reworded(parts: &SpecParts) -> Vec<String> {
 
     // If the client has an SDK that retries, allow for a rewording even if the scenario states none.
     //
-    // The harness accepts a material change without asking a person if it believes that nothing was charged. An SDK
-    // can make that belief false:
+    // A material change normally goes to a person, with one exception: if the harness believes that nothing was
+    // charged, it sends the changed call under a new key. An SDK can make that belief false:
     //
     // 1. The SDK's first request charges, but gets no response. Its resend cannot connect.
     // 2. The harness sees only "cannot connect", and concludes that nothing was charged.

@@ -16,6 +16,7 @@ use crate::trace::OutcomeKind;
 impl ServiceChange {
     pub(in crate::recipe::fix) fn is_needed_under_ordinary_faults(self, run_with_fixed_client: &RunSpec) -> bool {
         match self {
+            // Without these, a request that the network delivers twice can charge twice, whatever the client does.
             Self::HonourKeys | Self::LockKey => true,
             Self::KeepKeysForever => can_outlast_retention(run_with_fixed_client),
             Self::HoldLock => can_outlast_lock(run_with_fixed_client),
@@ -34,11 +35,12 @@ fn can_outlast_retention(run: &RunSpec) -> bool {
 
     // No run lasts longer than the one in which every attempt waits in vain.
     let longest_run = without_faults(run).edited(|parts| {
-        // If keys expire too soon for a safe retry, the client's fix was `ClientChange::SendOnce`. Undo that, because
-        // the goal is a service to which the client can resend.
+        // The fixed client may send only once, because today's keys expire too soon. Let it resend here, because the
+        // goal is a service to which resending is safe.
         ClientChange::AllowResendsFor(PinOptions::DEFAULT_KEY_LIFETIME).apply(parts);
         parts.add_circumstance(Circumstance::NoResponses);
         for strategy in parts.base_scenario.strategies_mut() {
+            // Keep retrying, so that the client uses all its attempts.
             strategy.on_timeout = Reaction::Retry;
             strategy.on_unverified = Reaction::Retry;
             // Jitter can only shorten a backoff.
@@ -53,26 +55,25 @@ fn can_outlast_retention(run: &RunSpec) -> bool {
 
 /// Whether a slow request can still be running when the lock on its key expires.
 ///
-/// For example, with a timeout of 30 s and a lock of 10 s:
-///
-/// | The contract's processing time | [`slow_processing_time`] returns | Outlasts the lock |
-/// |---|---|---|
-/// | 0 s, which means unstated | 45 s, or 1.5 timeouts | Yes |
-/// | 5 s | Just under 10 s, because work that is stated to fit in the lock is trusted to do so | No |
-/// | 60 s | 60 s | Yes |
+/// A contract can state a lock duration even if the service does not lock its keys yet. That duration applies once
+/// `LockKey` has added the lock.
 fn can_outlast_lock(run: &RunSpec) -> bool {
     let contract = &run.settings().contract;
     let Some(lock_duration) = contract.lock.limit() else { return false };
 
-    if slow_processing_time(run.settings()) >= lock_duration {
-        return true;
-    }
+    // Slow work normally takes 1.5 timeouts, such as 45 s. But if the contract states a processing time that fits in
+    // the lock, the contract is trusted, and `slow_work` fits in the lock too.
+    let slow_work = slow_processing_time(run.settings());
 
-    // A service without a lock is assumed to work for at least 2 s, because instant requests could never overlap and
-    // reveal that flaw. `lock_duration` then applies to the lock that `LockKey` will add, which must cover those 2 s.
-    // So a lock of 1 s is too short for such a service, whatever its processing time.
-    let has_no_lock_yet = contract.in_progress == InProgress::BothRun;
-    has_no_lock_yet && UNLOCKED_PROCESSING_MIN >= lock_duration
+    let already_locks = contract.in_progress != InProgress::BothRun;
+    let longest_work = if already_locks {
+        slow_work
+    } else {
+        // A service that has yet to get its lock is assumed to work for at least 2 s. So a lock of 1 s is too short,
+        // even if the contract states 500 ms of work.
+        slow_work.max(UNLOCKED_PROCESSING_MIN)
+    };
+    longest_work >= lock_duration
 }
 
 /// Whether it matters if the service crashes between saving the key and saving the effect.
@@ -85,7 +86,8 @@ fn can_service_crash_do_harm(contract: &Contract) -> bool {
     can_lose_key || can_claim_false_success
 }
 
-/// Whether the run needs a replayed response even without a network fault, as when the agent restarts and resends.
+/// Whether a run without network faults completes only if the service replays its first response. For example, the
+/// agent restarts and resends, and needs the replay to learn that its charge was made.
 ///
 /// A lost response is no reason to ask for replays. The client then reports unknown, which is honest and acceptable.
 fn needs_replay_to_complete(run: &RunSpec) -> bool {

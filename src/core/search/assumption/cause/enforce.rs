@@ -15,7 +15,8 @@ impl AssumptionKind {
     /// Changes a run so that the assumption holds, or so that the client no longer depends on it. The comments quote
     /// what is assumed.
     ///
-    /// The run's circumstances must be inlined already, so that `second-worker`, for example, is an agent in `others`.
+    /// The circumstances must already be applied to the scenario, so that `second-worker`, for example, is an agent in
+    /// `others`.
     #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
     pub(super) fn enforce(self, parts: &mut SpecParts) {
         match self {
@@ -62,8 +63,7 @@ impl AssumptionKind {
             Self::FailedIsFinal | Self::OneKeySource => remove_second_workers(parts),
             // "Every request ends before a person looks in the ledger."
             Self::PersonWaits => remove_circumstance(parts, CircumstanceKind::PersonDecides),
-            // "A request arrives before its key expires." This is `RequestTime` for a client that stops resending its
-            // pinned key in time, and `KeyRetention` for any other client.
+            // "A request arrives before its key expires."
             Self::RequestTime | Self::KeyRetention => parts.base_scenario.contract.retention = Retention::Forever,
             // "Two requests with one key never run at the same time."
             Self::NoOverlap => {

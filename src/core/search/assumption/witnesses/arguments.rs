@@ -5,10 +5,11 @@
 //!
 //! Arguments can change in two ways: the model rewords its call, or the strategy has a drift, such as a new timestamp.
 //!
-//! This file builds such runs as witnesses. By default, a duplicate or a false report in one makes the verdict of
-//! `explore` "Not safe". A far-fetched witness opts out, and is only shown as an *illustration*. Calls count from 1.
+//! This file builds such runs as witnesses, for the one agent that `profile` describes. A duplicate or a false report
+//! in a witness makes the verdict of `explore` "Not safe". A far-fetched witness does not affect the verdict, and is
+//! only shown as an *illustration*. Calls count from 1.
 
-use super::{FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, with_restart};
+use super::{FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_THAT_PREVENT_AN_EFFECT, with_restart};
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::KeySource;
 use crate::search::assumption::profile::AgentProfile;
@@ -24,7 +25,7 @@ pub(super) fn changed_retries(profile: &AgentProfile) -> Vec<Witness> {
     let mut all = drifted_retries(profile);
 
     let reworded = reworded_retries(profile, Witness::of_profile(profile));
-    all.extend(reworded.map(|run| with_role_in_report(run, profile)));
+    all.extend(reworded.map(|run| with_role_in_verdict(run, profile)));
 
     // A `PerIntent` key never changes in the simulation. But it is not saved in a record, so the real client might
     // compute it from the arguments. Illustrate that risk by repeating the runs with a hashed key.
@@ -35,10 +36,8 @@ pub(super) fn changed_retries(profile: &AgentProfile) -> Vec<Witness> {
     all
 }
 
-/// The runs in which every call before the strategy's drift seems to fail, although the service has accepted it. Its
-/// response is lost, is reset, or is a 500.
-///
-/// If the scenario also states a rewording, its call counts merely add runs. The model does not reword in them.
+/// The runs in which the first calls seem to fail, so that the agent retries until its arguments drift. The service has
+/// accepted those calls, but each response is lost, is reset, or is a 500.
 fn drifted_retries(profile: &AgentProfile) -> Vec<Witness> {
     if profile.client.drift.is_none() {
         return Vec::new();
@@ -51,15 +50,14 @@ fn drifted_retries(profile: &AgentProfile) -> Vec<Witness> {
     all
 }
 
-/// A reworded retry affects the verdict if the user's scenario says that the model rewords, or if new words give a new
-/// key. Otherwise it is only an illustration.
-fn with_role_in_report(run: Witness, profile: &AgentProfile) -> Witness {
-    let is_stated = profile.stated_rewording.is_some();
-    // A hashed key follows the arguments. So does `AfterFirst`, a key for retries only, with `drift.keyFollows`.
-    let run = run.affects_verdict_if(is_stated || profile.key_follows_arguments());
+/// Decides whether a run with a reworded retry affects the verdict. It does if the user's scenario states a rewording,
+/// or if the key follows the arguments, as a hashed key does. Otherwise the run is only an illustration.
+fn with_role_in_verdict(run: Witness, profile: &AgentProfile) -> Witness {
+    let states_rewording = profile.stated_rewording.is_some();
+    let run = run.affects_verdict_if(states_rewording || profile.key_follows_arguments());
 
     // If the user has not asked for a rewording, the report explains why it was tried: "the key is hashed; …".
-    if !is_stated && profile.key_source().is_hashed() { run.reported_as(Trigger::Rewording) } else { run }
+    if !states_rewording && profile.key_source().is_hashed() { run.reported_as(Trigger::Rewording) } else { run }
 }
 
 /// The runs in which the model has a reason to repeat its call, and does so in other words.
@@ -91,16 +89,19 @@ pub(super) fn only_changed_retry_takes_effect(profile: &AgentProfile) -> Vec<Wit
     // The calls with the first arguments are lost, cannot connect, or get a 500, a 503 or a 429.
     let mut all = Vec::new();
     for failing_call_count in call_counts_before_change(profile) {
-        all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| run.clone().with_fault_on_calls(1..=failing_call_count, fault)));
+        all.extend(
+            FAULTS_THAT_PREVENT_AN_EFFECT.map(|fault| run.clone().with_fault_on_calls(1..=failing_call_count, fault)),
+        );
     }
     // The retry may also come from a restart: the first request is lost, and the agent crashes while it waits.
     all.push(with_restart(run, profile).with_fault_on_call(1, LostRequest));
     all
 }
 
-/// The possible numbers of calls that must fail before a stated rewording or the drift begins.
+/// How many calls must fail before the agent sends other arguments? Returns the numbers to try, both for the scenario's
+/// rewording and for the strategy's drift.
 ///
-/// An SDK resends only after some faults, so each change gives two numbers:
+/// An attempt makes one call, or several if the SDK resends. That depends on the fault, so both cases are tried:
 ///
 /// | The change begins with | Calls if the SDK does not resend | Calls if it resends once in each attempt |
 /// |---|---|---|

@@ -7,7 +7,7 @@
 //! `explore` "Not safe". A far-fetched witness opts out, and is only shown as an *illustration*. Calls count from 1.
 
 use super::{
-    FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, ONE_MS, ONE_SECOND, longest_plausible_processing,
+    FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_THAT_PREVENT_AN_EFFECT, ONE_MS, ONE_SECOND, longest_plausible_processing,
     longest_run_duration, slow_service, with_restart, with_second_worker_at,
 };
 use crate::model::SimDuration;
@@ -41,7 +41,7 @@ pub(super) fn hidden_effects(profile: &AgentProfile) -> Vec<Witness> {
 fn repeated_resends(profile: &AgentProfile) -> Vec<Witness> {
     let mut all = Vec::new();
     // Call 1 is lost, cannot connect, or gets a 500, a 503 or a 429. The SDK resends the request as call 2.
-    for first_fault in FAULTS_WITHOUT_EFFECT {
+    for first_fault in FAULTS_THAT_PREVENT_AN_EFFECT {
         // Call 2 takes effect. It is repeated, because it gets no clear response or because the network copies it.
         for second_fault in FAULTS_THAT_HIDE_AN_EFFECT.into_iter().chain([CopyAfter(ONE_SECOND)]) {
             let run = Witness::of_profile(profile).with_fault_on_call(1, first_fault);

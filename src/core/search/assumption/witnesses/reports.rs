@@ -7,8 +7,8 @@
 //! "Not safe". Calls count from 1.
 
 use super::{
-    FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, ONE_MS, longest_plausible_processing, processing_within_timeout,
-    slow_service, with_restart,
+    FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_THAT_PREVENT_AN_EFFECT, ONE_MS, longest_plausible_processing,
+    processing_within_timeout, slow_service, with_restart,
 };
 use crate::model::circumstance::Circumstance;
 use crate::search::assumption::profile::AgentProfile;
@@ -19,7 +19,7 @@ use crate::search::assumption::witness::Witness;
 pub(super) fn runs_without_effect(profile: &AgentProfile) -> Vec<Witness> {
     // Every call fails, and the lookups get no answer.
     let mut all = Vec::from(
-        FAULTS_WITHOUT_EFFECT
+        FAULTS_THAT_PREVENT_AN_EFFECT
             .map(|fault| Witness::of_profile(profile).with_fault_on_every_call(fault).with_lost_lookups()),
     );
 

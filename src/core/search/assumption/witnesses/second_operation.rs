@@ -7,7 +7,7 @@
 //! This file builds such runs as witnesses. A duplicate or a false report in one makes the verdict of `explore`
 //! "Not safe". A far-fetched witness is exempt, and is only shown as an *illustration*. Calls count from 1.
 
-use super::{FAULTS_WITHOUT_EFFECT, ONE_MS, ONE_SECOND, round_trip};
+use super::{FAULTS_THAT_PREVENT_AN_EFFECT, ONE_MS, ONE_SECOND, round_trip};
 use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
 use crate::search::assumption::profile::AgentProfile;
@@ -20,7 +20,7 @@ pub(super) fn with_same_arguments(profile: &AgentProfile) -> Vec<Witness> {
     // A key or a cache can confuse the operations even if nothing fails.
     let mut all = Vec::from(without_faults(profile));
     // A lookup can confuse them only after an attempt has failed.
-    all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| first_operation_fails(profile, fault)));
+    all.extend(FAULTS_THAT_PREVENT_AN_EFFECT.map(|fault| first_operation_fails(profile, fault)));
 
     // With a read lag, that lookup may come too early to see the other operation's effect. So the remaining runs put
     // off the lookup until the effect is visible.
@@ -32,7 +32,8 @@ pub(super) fn with_same_arguments(profile: &AgentProfile) -> Vec<Witness> {
     all.push(first_operation_fails(profile, RateLimit(time_until_visible)).affects_verdict_if(is_plausible));
 
     // The second operation starts only when the first operation's effect is visible.
-    let late_starts = FAULTS_WITHOUT_EFFECT.map(|fault| second_operation_fails(profile, time_until_visible, fault));
+    let late_starts =
+        FAULTS_THAT_PREVENT_AN_EFFECT.map(|fault| second_operation_fails(profile, time_until_visible, fault));
     all.extend(late_starts.map(|run| run.affects_verdict_if(is_plausible)));
     all
 }

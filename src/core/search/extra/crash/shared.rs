@@ -12,10 +12,21 @@
 //! The copy loses the crash at 60 s, because only the first agent's strategy can crash twice in the simulator. That
 //! would hide any harm that needs both of B's crashes, so the check tries both edits.
 
-use super::strategy_with_crash;
+use super::{CrashRun, crash_at_worst_moment, strategy_with_crash};
 use crate::model::AgentId;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::Crash;
+
+/// One run for each agent like A and B above. The shared crash comes just after that agent's charge.
+pub(super) fn runs(spec: &RunSpec) -> Vec<CrashRun> {
+    let mut runs = Vec::new();
+    for agent in agents_sharing_two_crashes(spec) {
+        if let Some(run) = crash_at_worst_moment(spec, agent, with_shared_crash).transpose() {
+            runs.push((agent, run));
+        }
+    }
+    runs
+}
 
 /// The agents that crash twice on one shared strategy, like A and B above. Most runs have none.
 pub(super) fn agents_sharing_two_crashes(spec: &RunSpec) -> Vec<AgentId> {
