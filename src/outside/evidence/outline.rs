@@ -82,7 +82,7 @@ struct Hashers {
 
 impl Hashers {
     fn add_field(&mut self, name: &str, value: &Value) {
-        // A card token is volatile, but tells payers apart, so it is kept. A job that runs again resends its old token.
+        // A card token can change on a retry, but not when a job runs again. It tells payers apart, so keep it.
         let is_ignored =
             matches!(fields::role(name), FieldRole::Key | FieldRole::Volatile) && !fields::is_card_token(name);
         if !is_ignored {

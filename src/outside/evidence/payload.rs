@@ -102,7 +102,7 @@ pub struct Fingerprints {
 }
 
 pub fn fingerprints(payload: &Value) -> Fingerprints {
-    let mut hashers = [(); 3].map(|()| DefaultHasher::new());
+    let mut hashers: [DefaultHasher; 3] = std::array::from_fn(|_| DefaultHasher::new());
     hash_value(payload, &mut hashers);
     let [exact, stable, essential] = hashers.map(|hasher| Fingerprint(hasher.finish()));
     Fingerprints { exact, stable, essential }

@@ -35,7 +35,8 @@ pub enum Outcome {
     Rejected,
     /// May or may not have had an effect: any failure that is not known to be a rejection.
     Ambiguous,
-    /// The client may take it for a success, but it proves none: an undecodable body, 301 or 302.
+    /// The client may take it for a success, but the lab cannot tell. The body is undecodable, or the status is a 301
+    /// or 302, which may lead to a login page.
     Unreadable,
 }
 
@@ -75,6 +76,8 @@ pub struct Response {
     /// The best guess at the returned object's id.
     primary_id: Option<Fingerprint>,
     location: Option<Fingerprint>,
+    /// The body is hashed in two parts: `numbers` has the words with a digit, and `wording` has the rest. Both leave
+    /// out the fields that change with every response, such as `timestamp`.
     body: Option<BodyFingerprints>,
     /// Whether this comes from a tool that is assumed to execute every call. Set by [`Self::as_execution`].
     pub(super) each_success_is_effect: bool,
@@ -85,7 +88,7 @@ pub struct Response {
 }
 
 impl Response {
-    /// Stands in for a response that has not arrived.
+    /// Stands in for a response that has not arrived. Any ambiguous outcome without further details counts as this.
     pub(super) const ABSENT: Self = Self::new(Outcome::Ambiguous);
 
     pub const fn new(outcome: Outcome) -> Self {
@@ -144,13 +147,13 @@ impl Response {
         body.map_or(response, |body| response.with_body(&body))
     }
 
-    /// Whether the bodies are equal apart from volatile fields and timestamps.
+    /// Whether the bodies are equal apart from fields such as `timestamp`.
     pub fn same_body(&self, other: &Self) -> bool {
         let content = |response: &Self| response.body.map(|body| (body.numbers, body.wording));
         content(self) == content(other)
     }
 
-    /// Whether the bodies differ at most in words that contain a digit.
+    /// Whether the bodies are equal apart from their numbers, as "Created order 1" and "Created order 2" are.
     pub(crate) fn same_wording(&self, other: &Self) -> bool {
         self.body.map(|body| body.wording) == other.body.map(|body| body.wording)
     }
@@ -173,6 +176,7 @@ impl Response {
     /// Whether the service may still be working on the request: the response broke off, never arrived, or is a timeout.
     pub(super) fn handler_may_be_running(&self) -> bool {
         let never_arrived = *self == Self::ABSENT;
+        // The status alone can show a timeout, as 408 and 504 do.
         let by_status =
             self.status.map(|status| reader::classify(RawResponse::from_status(status), CallInfo::default()).reason);
         self.is_broken || never_arrived || matches!(by_status, Some(Reason::Timeout | Reason::ServerError(504)))

@@ -20,7 +20,7 @@ use super::payload::Fingerprint;
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct Task {
-    /// The identity of its first call.
+    /// The route, payload, key and operation ID of its first call.
     pub identity: Identity,
     pub first_call: usize,
     pub last_call: usize,
@@ -30,8 +30,8 @@ pub(super) struct Task {
     successes: u32,
     /// A later success does not clear this.
     latest_failure: Option<Failure>,
-    /// The index that the run's next call gets after `latest_failure`. No earlier call can be a reaction to it.
-    first_call_after_failure: Option<usize>,
+    /// How many calls the whole run had sent when `latest_failure` happened.
+    calls_sent_before_latest_failure: Option<usize>,
 
     // Further evidence for the verdict.
     /// Whether a fault touched any of its calls.
@@ -41,8 +41,8 @@ pub(super) struct Task {
     /// Whether it began while another task had failed, and had not yet succeeded through a retry. This task may then be
     /// that retry in other words.
     pub began_while_other_task_awaited_retry: bool,
-    /// Whether it began with a key (or else an operation ID) that was last used by a call that failed. That is a
-    /// stronger sign of a reworded retry.
+    /// Whether its first call had a key whose previous use had failed, which also suggests a reworded retry. If
+    /// there is no key, the operation ID serves as one.
     pub previous_call_with_key_failed: bool,
 }
 
@@ -81,7 +81,7 @@ impl Task {
 
     /// Whether the client had seen this task's latest failure when it sent `call`, which may belong to any task.
     pub(super) fn latest_failure_precedes(&self, call: usize) -> bool {
-        self.first_call_after_failure.is_some_and(|first| first <= call)
+        self.calls_sent_before_latest_failure.is_some_and(|calls_sent| call >= calls_sent)
     }
 }
 
@@ -94,8 +94,8 @@ pub(super) struct GroupedCall {
     has_ended: bool,
 
     // How it compares with the earlier calls of its task.
-    /// How surely it belongs to the task. An unchanged retry is `Firm`, while the same order under a new key normally
-    /// `SharesOnlyPayload`, and may be a second order.
+    /// How surely it belongs to the task. An unchanged retry surely does, while the same payload under a new key may be
+    /// a second order.
     pub bond: TaskBond,
     pub reuses_first_calls_key: bool,
     /// Whether its payload is the first call's, apart from fields such as a timestamp.
@@ -114,6 +114,7 @@ pub(super) struct Tasks {
     pub has_uncertain_grouping: bool,
     /// Set by `--expect 2` or more, with which the user says how many effects the client intends.
     pub user_expects_several_operations: bool,
+    /// The number of tasks that await a retry.
     awaiting_retry_count: usize,
     /// The index of a task, by each hash under which a retry can find it.
     task_by_hash: HashMap<Fingerprint, usize>,
@@ -153,14 +154,16 @@ impl Tasks {
         task_index
     }
 
-    /// A call's operation ID, unless the call or the first call of its task is known to have an idempotency key.
+    /// A call's operation ID, if the service has no idempotency key by which to recognise a repeat instead.
     pub(super) fn operation_id_if_keyless(&self, call: usize) -> Option<Fingerprint> {
         let call = &self.calls[call];
         let first_identity = &self.all[call.task].identity;
+        if first_identity.key.is_some() {
+            return None;
+        }
         let operation_id = first_identity.explicit_operation_id()?;
-        // All calls of a task share its ID, so any other value is a key. A retry's key that equals the ID is missed.
-        let call_has_key = call.key_or_operation_id != Some(operation_id);
-        if first_identity.key.is_some() || call_has_key { None } else { Some(operation_id) }
+        let is_recognised_by_operation_id = call.key_or_operation_id == Some(operation_id);
+        is_recognised_by_operation_id.then_some(operation_id)
     }
 
     /// Records that the client saw a success, or else an ambiguous failure. Only a call's first ending counts.
@@ -184,7 +187,7 @@ impl Tasks {
     }
 
     fn end(&mut self, call: usize, ending: CallEnding) {
-        let next_call = self.calls.len();
+        let calls_sent = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
         let GroupedCall { task, key_or_operation_id, .. } = *call;
@@ -201,7 +204,7 @@ impl Tasks {
             CallEnding::Success => task.successes += 1,
             CallEnding::Failure(failure) => {
                 task.latest_failure = Some(failure);
-                task.first_call_after_failure = Some(next_call);
+                task.calls_sent_before_latest_failure = Some(calls_sent);
             }
         }
         if task.awaits_retry() {

@@ -1,16 +1,18 @@
 //! Decides whether one payload may be another in different words, as when a model writes a retry from memory.
 //!
-//! Each field can set any of three flags. A rewording needs a *match* and a *change*, and must have no *conflict*.
-//! Compared with `{"to": "ann", "body": "Order 17 has shipped"}`:
+//! The payloads are compared field by field. A rewording needs a *match* (something in common) and a *change*. It must
+//! have no *conflict*, which is a change that points to another operation. Suppose that the first payload is
+//! `{"to": "ann", "body": "Order 17 has shipped"}`:
 //!
-//! | Field | Match | Change | Conflict |
+//! | The second payload has | Match | Change | Conflict |
 //! |---|---|---|---|
 //! | `"to": "ann"` | Yes | | |
 //! | `"to": "bob"` | | Yes | Yes |
 //! | `"body": "Order 17 was sent"` | Yes | Yes | |
 //! | `"body": "It is on its way"` | | Yes | |
 //! | `"body": "Order 18 has shipped"` | Yes | Yes | Yes, unless an equal `title` identifies the object |
-//! | An added or removed field | If it is a renamed text | Yes | |
+//! | The same text in `message` instead of `body` | Yes | Yes | |
+//! | Any other added or removed field | | Yes | |
 //!
 //! A few fields, such as `note` and `title`, have their own [`FieldRule`].
 
@@ -27,8 +29,7 @@ use crate::evidence::fields;
 pub(super) fn may_be_rewording(first: &Map<String, Value>, second: &Map<String, Value>) -> bool {
     let mut comparison = RewordingComparison::default();
     comparison.compare_objects(first, second);
-    // Long payloads are shortened before they get here, so two that look equal may differ in a part that was cut. A
-    // visible change is therefore required.
+    // Payloads that look equal do not count. They may have been shortened, and differ in the part that was cut.
     comparison.has_change && comparison.has_match && !comparison.has_conflict
 }
 
@@ -38,8 +39,8 @@ struct RewordingComparison {
     has_match: bool,
     has_change: bool,
     has_conflict: bool,
-    /// Set on entering two objects with the same `title`. As a limitation, it is not cleared on leaving them. Fields
-    /// are visited in order of name, so an equal `issue.title` also covers `text`, but not `body`.
+    /// Whether both payloads have had the same `title` in an object visited so far. From then on, a changed number in a
+    /// text is no conflict, even outside that object.
     has_seen_equal_title: bool,
 }
 
@@ -122,16 +123,21 @@ fn field_rule(name: &str, first: &Value, second: &Value) -> FieldRule {
 }
 
 fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
-    // A client may generate an id for each attempt, unless the id refers to something that exists. Examples are
-    // `order_id` (an `ObjectId`) and `customer_id` (a `SharedDetail`).
-    let names_existing_object =
-        || matches!(LabelKind::from_attribute_name(name), Some(LabelKind::ObjectId | LabelKind::SharedDetail));
-    let is_generated = first != second && [first, second].into_iter().all(is_uuid_or_ulid) && !names_existing_object();
-    // The roles other than `Argument` are idempotency keys, and fields with names such as `timestamp` and `note`.
-    is_generated || is_retry_setting(name) || fields::role(name) != fields::FieldRole::Argument
+    // A key, a `timestamp` or a `note` is not an `Argument`, because it does not say what the call should do.
+    is_id_generated_per_attempt(name, first, second)
+        || is_retry_setting(name)
+        || fields::role(name) != fields::FieldRole::Argument
 }
 
-/// Whether the list `whole` has all the items of `part`, in any order. Any `part` but a list counts as one item.
+/// Whether one random id has replaced another. Fields such as `order_id` and `customer_id` do not count, because a new
+/// value there means another order or customer.
+fn is_id_generated_per_attempt(name: &str, first: &Value, second: &Value) -> bool {
+    let has_new_random_id = first != second && is_uuid_or_ulid(first) && is_uuid_or_ulid(second);
+    has_new_random_id
+        && !matches!(LabelKind::from_attribute_name(name), Some(LabelKind::ObjectId | LabelKind::SharedDetail))
+}
+
+/// Whether the list `whole` has all the items of `part`, in any order. `part` may also be a single item.
 fn is_sublist(part: &Value, whole: &Value) -> bool {
     let part = part.as_array().map_or(std::slice::from_ref(part), Vec::as_slice);
     let whole: HashSet<&Value> = whole.as_array().into_iter().flatten().collect();

@@ -1,14 +1,12 @@
 //! `retryscope import` has found no retry of a call in the same *scope*: its conversation or its OpenTelemetry trace.
 //! This file is the last resort, and guesses among the next calls on that route in any trace.
 //!
-//! For example, a log has no keys or payloads. Soon after one `POST /charges`, another trace has a second. The route is
-//! *busy* if even one further call at about that time could equally be the retry.
+//! To *link* two calls is to mark the later one as a retry of the earlier. This file makes links of two strengths. With
+//! `NextCallAfterFailure`, the report treats both calls as one operation. `PossibleRetry` is only a suspicion.
 //!
-//! | The first call | Link on a quiet route | On a busy route |
-//! |---|---|---|
-//! | Failed in a billing job that then ran again | `NextCallAfterFailure`, which is certain | `PossibleRetry` |
-//! | Failed in a client with no known reason to retry in a new trace | `PossibleRetry` | `PossibleRetry` |
-//! | Is only in the server's log, as a failure or a very slow success | `PossibleRetry` | No link |
+//! For example, `POST /charges` fails in a billing job. The job runs again 2 s later, in a new trace, and sends the
+//! request again. That call gets the strong link. It would get the weak link if the log gave no reason for a new
+//! trace, or if the route were *busy* with other calls that could equally be the retry.
 
 mod outages;
 
@@ -42,8 +40,9 @@ impl History<'_> {
         for calls_on_route in routes.values() {
             let outages = Outages::find(calls_on_route.iter().map(|index| &self.calls[*index]));
             for (position, &index) in calls_on_route.iter().enumerate() {
-                // If overlapping calls of two traces failed around this time, several callers are active.
-                if outages.prevent_guessing_retry_of(&self.calls[index]) {
+                // Make no guess if several callers failed together around this time. The next call could be from any of
+                // them.
+                if outages.leave_caller_unclear(&self.calls[index]) {
                     continue;
                 }
                 // Only the next `CANDIDATES_MAX` calls are compared. This limit keeps the time linear.
@@ -59,13 +58,14 @@ impl History<'_> {
     fn link_to_following(&mut self, index: usize, following: &[usize]) {
         let call = &self.calls[index];
         let is_logged_by_client = call.client.is_some();
-        // If only the server logged a success, the client may have timed out and retried.
+        // A success rules out a retry only if the client logged it. A success in the server's log may have come after
+        // the client timed out.
         let client_saw_success = call.succeeded && is_logged_by_client;
         if client_saw_success || self.has_linked_retry[index] {
             return;
         }
 
-        // Earlier passes have already linked most retries with the same key or payload. Those are no candidates.
+        // Skip the calls that are already known to belong to some operation.
         let candidates = following.iter().copied().filter(|later| {
             self.has_neither_link_nor_operation_id(*later) && is_in_retry_window(call, &self.calls[*later])
         });
@@ -97,9 +97,8 @@ impl History<'_> {
             return None;
         }
 
-        // A retry is sent after the failure has ended, and has no other client, payload or `order.id`. It is the
-        // `NextCallAfterFailure`, or only a `PossibleRetry` if a detail such as its host has changed.
-        let reason = self.compare_unless_payload_differs(earlier, later)?;
+        // Rule out a call that began before the failure, or that has a different client or payload.
+        let reason = self.link_reason_after_failure(earlier, later)?;
         Some(if is_typical_retry(earlier_call, later_call) { reason } else { LinkReason::PossibleRetry })
     }
 
@@ -148,7 +147,7 @@ fn may_be_resent_after_timeout(success: &LoggedCall<'_>, later: &LoggedCall<'_>)
     is_overtaken && is_much_slower && !has_new_key && may_have_same_client_and_content(success, later)
 }
 
-/// Only a typical retry can have a certain link.
+/// Whether `later` can have the strong link: its new trace is expected, it comes soon, and it has no new key.
 fn is_typical_retry(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
     let is_new_trace_expected = match (earlier.expected_retry_location, later.expected_retry_location) {
         // This client starts a trace for every call, and so also for a retry.

@@ -5,16 +5,16 @@
 //!
 //! | The later `POST /payments` | Answer |
 //! |---|---|
-//! | Is logged as the same, apart from any `note` or `timestamp` | [`LinkReason::NextCallAfterFailure`] |
-//! | Goes to another host, or has a new `client_payment_id` label | [`LinkReason::PossibleRetry`] |
-//! | Has another payload or `payment.id`, or comes from another client | `None` |
+//! | Is logged as the same, apart from any `note` or `timestamp` | Yes: [`LinkReason::NextCallAfterFailure`] |
+//! | Goes to another host, or has a new `client_payment_id` label | Perhaps: [`LinkReason::PossibleRetry`] |
+//! | Has another payload or `payment.id`, or comes from another client | No: `None` |
 
 use super::{History, LinkReason, LoggedCall, known_to_differ};
 use crate::evidence::arguments::{Label, LabelKind};
 
 impl History<'_> {
     /// Applies the table above, and also checks the calls' times and keys.
-    pub(super) fn compare_unless_payload_differs(&self, failed: usize, later: usize) -> Option<LinkReason> {
+    pub(super) fn link_reason_after_failure(&self, failed: usize, later: usize) -> Option<LinkReason> {
         let failed_call = &self.calls[failed];
         let later_call = &self.calls[later];
         if !may_follow_from_same_client(failed_call, later_call) {
@@ -42,7 +42,7 @@ pub(super) fn may_have_same_client_and_content(earlier: &LoggedCall<'_>, later: 
     reason_from_content(earlier, later).is_some()
 }
 
-/// Applies only the table above.
+/// Compares the calls' clients, payloads, labels and hosts, but not their times or keys.
 fn reason_from_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<LinkReason> {
     if has_other_payload(earlier, later) || known_to_differ(earlier.client, later.client) {
         return None;

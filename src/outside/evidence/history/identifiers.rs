@@ -1,5 +1,5 @@
-//! Links the calls of a log that share an identifier: an operation ID, a place in a job that ran twice, or an
-//! idempotency key.
+//! Links the calls of a log that share an operation ID or an idempotency key, or that are the same step of a job that
+//! ran twice. A *link* marks the later call as a repeat of the earlier.
 //!
 //! For example, a client sends `POST /orders` twice with the key `k1`. The second call is linked to the first, however
 //! much time lies between them.
@@ -11,15 +11,15 @@ use crate::evidence::Fingerprint;
 
 impl History<'_> {
     pub(super) fn link_by_operation_id_or_rerun(&mut self) {
-        let mut latest = HashMap::new();
+        let mut latest_by_identifier = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            let (link, value) = match (call.operation_id, call.rerun_fingerprint) {
+            let (reason, identifier) = match (call.operation_id, call.rerun_fingerprint) {
                 (Some(id), _) => (LinkReason::SameOperationId, id),
                 (None, Some(rerun)) => (LinkReason::JobRerun, rerun),
                 (None, None) => continue,
             };
-            if let Some(earlier) = latest.insert(Fingerprint::of((call.route, value)), index) {
-                self.link(earlier, index, link);
+            if let Some(earlier) = latest_by_identifier.insert(Fingerprint::of((call.route, identifier)), index) {
+                self.link(earlier, index, reason);
             }
         }
     }
@@ -38,8 +38,8 @@ impl History<'_> {
             // Two calls with one key must also share their client or their server. Either is enough, because a log may
             // have only one side of a call. So the key is looked up once for each side.
             let sides = [("client", call.client), ("server", call.server)];
-            for (side, service) in sides.into_iter().filter(|(_, service)| service.is_some()) {
-                let key_use = KeyUse { side, service, route: call.route, operation_id: call.operation_id, key };
+            for (side, party) in sides.into_iter().filter(|(_, party)| party.is_some()) {
+                let key_use = KeyUse { side, party, route: call.route, operation_id: call.operation_id, key };
                 let key_hash = Fingerprint::of(key_use);
                 let key_and_content_hash = Fingerprint::of((key_hash, call.content_hash()));
 
@@ -62,9 +62,9 @@ impl History<'_> {
 /// What two calls must share to be linked by their idempotency key.
 #[derive(Hash)]
 struct KeyUse {
-    /// `"client"` or `"server"`: the role of `service` in the call.
+    /// `"client"` or `"server"`: the role of `party` in the call.
     side: &'static str,
-    service: Option<Fingerprint>,
+    party: Option<Fingerprint>,
     route: Fingerprint,
     operation_id: Option<Fingerprint>,
     key: Fingerprint,

@@ -99,7 +99,7 @@ impl History<'_> {
             compare_as_rewording(&self.calls[earlier], &self.calls[later])?
         } else {
             // This covers the three rows whose payloads are not logged, or equal.
-            self.compare_unless_payload_differs(earlier, later)?
+            self.link_reason_after_failure(earlier, later)?
         };
         (link.is_certain() || accepts_uncertain_links).then_some(Candidate { position, link })
     }

@@ -6,6 +6,9 @@
 //! For example, under `lab --key order_id`, a request with `order_id=7` and the idempotency key `k1` takes effect, but
 //! its response is lost. The client refreshes its token and retries, and the service recognises `k1`. The retry is a
 //! second task, which rightly has no effect. Its reason is `SameOperationAsTaskWithEffect`.
+//!
+//! The task without an effect can be either the retry or the original. The other task is its *counterpart*. This file
+//! first tries the task as a retry under a shared key, and then as an original. Looser matches come last.
 
 mod success;
 
@@ -56,8 +59,8 @@ impl Judge<'_> {
         if !ledger.succeeded_at_service(task) {
             return self.explain_task_without_success(task);
         }
-        // The service reported a success. If the client did not receive it, the task may be a delayed original. Its
-        // retry took effect first, and the service only replayed that retry's success.
+        // The task may be a delayed original. Its client timed out, the retry took effect first, and the service then
+        // answered this task with a replay.
         if ledger.failed_for_client(task)
             && let Some(reason) = self.explain_by_shared_key(task, Role::Original)
         {
@@ -79,17 +82,17 @@ impl Judge<'_> {
         None
     }
 
-    /// `None` unless a counterpart took effect with the same key, operation ID, route and payload, apart from free text
-    /// such as a `note`. If a request has no key, its operation ID serves as one.
+    /// Looks for a counterpart that took effect with the same key and a *similar* request. Similar requests have the
+    /// same route and payload, apart from free text such as a `note`.
     fn explain_by_similar_request_with_same_key(&self, task: usize, role: Role) -> Option<AbsenceReason> {
         if !self.counterpart_took_effect(task, role, LinkRule::SimilarRequestWithSameKey) {
             return None;
         }
-        // Both name order 7 in the task field. The mock's fallback, which takes the customer for the ID, is not enough.
+        // An equal value in the task field, such as `order_id=7`, proves that the two tasks are one operation.
         if self.ledger.task_identity(task).has_explicit_operation_id() {
             return Some(AbsenceReason::SameOperationAsTaskWithEffect);
         }
-        // Without an ID, the two tasks may be one customer who refreshed an access token, or two customers who picked
+        // Otherwise, the two tasks may be one customer who refreshed an access token, or two customers who picked
         // the same key.
         Some(AbsenceReason::Unknown(Doubt::PossibleRetry))
     }
@@ -134,8 +137,7 @@ impl Judge<'_> {
             return false;
         }
         let rule = if self.ledger.tasks.all[original].client_saw_rejection() {
-            // A 401 or 403 is a rejection, and the client that received it may have fetched a new token. The lab knows
-            // a caller only by its token, so it must accept any caller here. In return, even a `note` must be equal.
+            // The client received the 401 or 403, and may have fetched a new token. So the retry may have any token.
             LinkRule::SameRouteAndPayload
         } else {
             // The service asked for input, or its 401 was lost. The client had no reason to change its token.
@@ -145,8 +147,7 @@ impl Judge<'_> {
     }
 
     fn may_be_original_or_retry_of_task_with_effect(&self, task: usize) -> bool {
-        // As the original: "a book" got a 500, and "one book" then took effect. Any later task may be the retry,
-        // unless it has another `order_id`, and also differs in its caller or in more than a `note` or a UUID.
+        // As the original: "a book" got a 500, and "one book" then took effect. Almost any later task may be the retry.
         if self.retry_links.any_possible_retry_took_effect(task) {
             return true;
         }
@@ -155,8 +156,8 @@ impl Judge<'_> {
         self.retry_links.has_possible_original_with_effect(task, LinkRule::SameOperationId)
     }
 
-    /// The tasks that have no effect, and may have needed one.
-    pub(super) fn possibly_lost_writes(&self) -> impl Iterator<Item = usize> {
+    /// The tasks without an effect, apart from those that clearly need none, such as a login or a proven retry.
+    pub(super) fn writes_without_effect(&self) -> impl Iterator<Item = usize> {
         let without_effect = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
         without_effect.filter(|task| match self.absence_reason(*task) {
             AbsenceReason::SameOperationAsTaskWithEffect => false,

@@ -9,6 +9,12 @@
 //! 2. The book's retry succeeds, and the count has risen again. The book already has its effect, so the retry only
 //!    becomes a *candidate*.
 //! 3. The batch ends, and the remaining effect goes to the best candidate, which is the book's retry.
+//!
+//! An order that got a 500 and has no effect yet is a better candidate than a repeat. That holds even if it ran in an
+//! earlier batch, because a service may write after it has responded.
+//!
+//! A wrong credit is more dangerous under `--expect N`, with which a run can pass on its total of effects. So two rules
+//! below apply only under that option. Both keep an effect with the request that has just run alone.
 
 mod candidates;
 mod certainty;
@@ -105,8 +111,7 @@ impl Ledger {
             return false;
         }
 
-        // A repeat, like the book's retry, normally waits for the end of the batch, in case a task that has no effect
-        // yet explains the count better.
+        // A repeat, like the book's retry, normally waits for the end of the batch, in case a better candidate appears.
         let is_first_success = self.candidate_rank(id) == CandidateRank::FirstSuccess;
         if !is_first_success {
             return self.must_credit_repeat_at_once(id);
@@ -127,8 +132,8 @@ impl Ledger {
     /// | 2 | Book | Order 1, but the response is lost | 1 |
     /// | 3 | The book's retry | Order 2 | 2 |
     ///
-    /// If the retry waited, the lamp would get the effect as the better candidate. Without `--expect`, that guess makes
-    /// the verdict unknown. But `--expect 2` would pass this run, with two books and no lamp.
+    /// If the retry waited, the ranking would give the second effect to the lamp, which has none yet. `--expect 2`
+    /// would then pass a run with two books and no lamp.
     fn must_credit_repeat_at_once(&self, repeat: DeliveryId) -> bool {
         if !self.has_expect_option() || !self.attribution.batch_has_one_task_and_no_late_writes() {
             return false;
@@ -140,15 +145,13 @@ impl Ledger {
             ReturnedObject::DiffersFromEarlier => true,
             ReturnedObject::SameAsEarlier | ReturnedObject::OfOtherTask => false,
             // The response shows nothing, but a retry without its original key probably wrote again.
-            ReturnedObject::NothingToCompare => !self.tasks.calls[call].reuses_first_calls_key,
+            ReturnedObject::Inconclusive => !self.tasks.calls[call].reuses_first_calls_key,
         }
     }
 
     /// Credits every remaining effect, and starts the next batch.
     fn close_batch(&mut self) {
         while self.attribution.uncredited_effects > 0 {
-            // `CandidateRank` orders the candidates. An order whose task has no effect yet beats a repeat, even if it
-            // got a 500. A repeat in this batch beats a rejected request.
             match self.lone_bulk_request().or_else(|| self.take_best_candidate()) {
                 Some(cause) => self.credit_counted_effect(cause),
                 None => self.credit_without_candidate(),
@@ -160,10 +163,12 @@ impl Ledger {
         self.attribution.batch_has_several_tasks = false;
     }
 
-    /// Under `--expect`, a batch's only delivery gets all of the batch's effects if it may be a bulk request.
+    /// Under `--expect`, a batch's only delivery gets all of the batch's effects if it may be a *bulk request*, which
+    /// has one effect for each of its items.
     ///
-    /// For example, an order for a lamp has timed out. One request for two books then raises the count by two, and is
-    /// credited at once with the first effect. The lamp must not get the second.
+    /// For example, an order for two pens has had two effects, which shows that this run has bulk requests. An order
+    /// for a lamp then times out. Finally, an order for two books runs alone, and the count rises by two. Both effects
+    /// go to the books, and none to the lamp.
     fn lone_bulk_request(&self) -> Option<DeliveryId> {
         // If the service is known to write after it responds, the effect may really be the lamp's.
         if !self.has_expect_option() || self.attribution.service_writes_late {
@@ -172,7 +177,6 @@ impl Ledger {
 
         let id = self.attribution.batch_start;
         let [lone_delivery] = &self.deliveries[id..] else { return None };
-        // The run must already have shown that one request can have several effects.
         (lone_delivery.effects > 0 && self.any_request_had_several_effects()).then_some(id)
     }
 

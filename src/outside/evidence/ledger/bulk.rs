@@ -40,15 +40,15 @@ impl Ledger {
         }
         match self.sign_of_other_tasks_item(delivery) {
             ItemSign::Absent => false,
-            // Without `--expect`, a possible item only makes the verdict unknown. But `--expect 4` accepts a total of
-            // four, so three items and a duplicate that is mistaken for an item could pass.
+            // A weak sign is not enough under `--expect`, where a duplicate that is mistaken for an item could let the
+            // run pass.
             ItemSign::Weak => !self.has_expect_option(),
             ItemSign::Strong => true,
         }
     }
 
     fn may_be_item_of_same_task(&self, first_write: &Delivery, repeat: &Delivery) -> bool {
-        // The first response named order 1, and the repeat's response names order 2.
+        // If the first response named order 1 and the repeat's names order 2, the repeat has made a second order.
         if repeat.returned_object == ReturnedObject::DiffersFromEarlier {
             return false;
         }
@@ -63,7 +63,7 @@ impl Ledger {
     /// Two copies of one request ran at once, and the count rose by two. Is there any sign that one copy wrote both the
     /// book and the lamp, while the service deduplicated the other copy?
     fn one_copy_may_have_both_effects(&self, first: &Delivery, second: &Delivery) -> bool {
-        // `--expect 2` is itself such a sign, as long as the run has had fewer than two effects.
+        // Under `--expect 2`, the user wants a second effect, so that effect may well be the lamp.
         let user_expects_more_effects = self.expect_option().is_some_and(|intended| self.total_effects < intended);
         // If both responses name order 1, one of them is probably a replay.
         let got_same_object = second.response.has_same_primary_id_or_location(&first.response);
@@ -76,28 +76,29 @@ impl Ledger {
     /// Suppose that the repeat overlaps with another task, and the count rises by two. The lab guesses one effect for
     /// each. But if the other task is a bulk request, both effects may be its items.
     fn sign_of_other_tasks_item(&self, repeat: &Delivery) -> ItemSign {
-        // Only a guess can have given this task the effect of another. The lab guesses if tasks overlap, and also if
-        // the service may have written after it responded.
+        // If the lab never had to guess, this task's effects are all its own.
         if !self.task_results[repeat.task].was_credited_by_guess {
             return ItemSign::Absent;
         }
-        // The other tasks are not inspected. If this task is a bulk request, the lab assumes that they may be too.
-        let other_tasks_may_be_bulk = self.is_bulk_request(repeat.task);
+        // This task serves as a sample of what the client sends.
+        let client_sends_bulk_requests = self.is_bulk_request(repeat.task);
 
-        // Order 2 after order 1 is almost always a duplicate, although a service may give even a replay a new id.
+        // The repeat got order 2 after order 1, which almost always means a duplicate. A weak sign remains only if
+        // another bulk request may have run in the batch that is being credited.
         if repeat.returned_object == ReturnedObject::DiffersFromEarlier {
-            let may_overlap_bulk_request = other_tasks_may_be_bulk && self.attribution.batch_has_several_tasks;
+            let may_overlap_bulk_request = client_sends_bulk_requests && self.attribution.batch_has_several_tasks;
             return if may_overlap_bulk_request { ItemSign::Weak } else { ItemSign::Absent };
         }
 
-        if other_tasks_may_be_bulk || self.any_request_had_several_effects() {
-            ItemSign::Strong
-        } else if self.attribution.service_writes_late && self.any_bulk_request_took_effect {
-            // The service may still be adding the items of an earlier request.
-            ItemSign::Weak
-        } else {
-            ItemSign::Absent
+        // The response shows no second order, and several effects for one request are normal in this run.
+        if client_sends_bulk_requests || self.any_request_had_several_effects() {
+            return ItemSign::Strong;
         }
+
+        // No request has had several effects so far. But an earlier order for a book and a lamp may have got its book,
+        // and a service that writes after responding may only now be adding the lamp.
+        let may_be_late_item = self.attribution.service_writes_late && self.any_bulk_request_took_effect;
+        if may_be_late_item { ItemSign::Weak } else { ItemSign::Absent }
     }
 
     pub(super) fn is_bulk_request(&self, task: TaskId) -> bool {

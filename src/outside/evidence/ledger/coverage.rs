@@ -133,8 +133,8 @@ fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = TaskFeature> {
     [route, request_fields, response_fields].into_iter().flatten()
 }
 
-/// Whether the response says "201 Created" or "202 Accepted", or names order 2 after its task got order 1. A first
-/// "200 OK" with an id is not enough.
+/// Whether the response says "201 Created" or "202 Accepted", or returns another id than the task's earlier response. A
+/// first "200 OK" with an id is not enough.
 pub(super) fn creates_object(delivery: &Delivery) -> bool {
     let has_new_id =
         delivery.returned_object == ReturnedObject::DiffersFromEarlier && delivery.response.id_and_body().is_some();

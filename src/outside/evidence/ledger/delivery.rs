@@ -25,8 +25,8 @@ pub(super) struct Delivery {
 /// How the object in a response, such as order 1, compares with those in earlier responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ReturnedObject {
-    /// The response is an error, is its task's first success, or has no id to compare.
-    NothingToCompare,
+    /// The response is an error, is its task's first success, or does not clearly identify its object.
+    Inconclusive,
     /// The task has received this object before, or the response is marked as a replay.
     SameAsEarlier,
     /// The task has received another object before, as when order 2 follows order 1.
@@ -57,7 +57,7 @@ impl Ledger {
             call,
             task,
             response: Response::ABSENT,
-            returned_object: ReturnedObject::NothingToCompare,
+            returned_object: ReturnedObject::Inconclusive,
             effects: 0,
             batch_id: self.attribution.batch_start,
             overlaps_other_task: false,

@@ -7,7 +7,7 @@
 //! |---|---|---|
 //! | A count | The order took effect in an earlier run, and not in this one | That run's effect |
 //! | No count | The order got 504, which left its effect unknown | Its first effect |
-//! | No count | Key `k1` got order 1, and key `k2` got 504 | A second effect, if `k2` now gets order 2 |
+//! | No count | The order got id 1, and its retry with a new key got 504 | A second effect, if the replay has id 2 |
 
 use super::effects::EffectCause;
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject};
@@ -19,6 +19,7 @@ impl Ledger {
         if response.outcome != Outcome::Replay {
             return;
         }
+        // A replay of another task's response says nothing about this task.
         let may_replay_other_task =
             returned_object == ReturnedObject::OfOtherTask || self.tasks.any_other_task_has_same_key(task);
         if may_replay_other_task || !self.replay_reveals_unknown_effect(delivery) {
@@ -47,17 +48,19 @@ impl Ledger {
         if response.status == Some(202) {
             return false;
         }
-        // A replay can overtake the original's response, which will credit the effect when it arrives. So the original
-        // must not be running. The ledger knows how many deliveries are running, but not which. If only another task's
-        // is, the effect therefore stays unknown, unless a later response shows it.
-        let is_tasks_only_delivery = self.task_results[task].deliveries.len() == 1;
-        is_tasks_only_delivery || self.is_idle()
+        // If the replay is the task's only delivery, no other response in this run has shown the effect.
+        if self.task_results[task].deliveries.len() == 1 {
+            return true;
+        }
+        // If the original is still running, its own response will credit the effect. The ledger cannot tell which
+        // deliveries are running, so it requires that none is.
+        self.is_idle()
     }
 
-    /// Whether the replay shows another object under another key.
+    /// Whether the replay shows a second object, under a key that has no effect yet. This is the last row of the table.
     fn reveals_second_effect(&self, replay: DeliveryId) -> bool {
         let Delivery { call, task, response, .. } = self.deliveries[replay];
-        // `first_success` includes replays. If it is this very replay, there is no earlier object to compare with.
+        // The task needs a success before this replay, so that there are two objects to compare.
         let Some(earlier_success) = self.task_results[task].first_success.filter(|first| *first != replay) else {
             return false;
         };

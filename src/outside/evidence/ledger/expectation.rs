@@ -1,6 +1,7 @@
 //! Revises a verdict by comparing the run's *total* of effects with the number that the client *intended*.
 //!
-//! That number comes from `--expect`, or from a run without a fault. With `--expect 2`, three counted effects are a
+//! The total comes from the service's count, or is inferred from the responses if there is no count. The intended
+//! number comes from `--expect`, or from a run without a fault. With `--expect 2`, three counted effects are a
 //! duplicate, and one means that a task is missing. Two pass, unless a duplicate has made up for a lost task.
 //!
 //! The [`Assessment`] arrives with a verdict that was reached without that number. A verdict of `None` is unknown, and
@@ -64,7 +65,7 @@ impl Judge<'_> {
         }
 
         let total = self.ledger.total_effects;
-        // This excess was only inferred, as from two tasks that both got `{"ok": true}`. Ask the user for a count.
+        // The total is too high, but nothing proves it, as when two tasks both got `{"ok": true}`. Ask for a count.
         if total > intended {
             return TotalVerdict::NewDoubt(Doubt::Uncounted);
         }

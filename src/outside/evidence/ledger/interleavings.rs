@@ -169,9 +169,10 @@ impl Run {
     fn respond(&mut self, call: usize, status: u16, client: &Client) {
         if status == 422 {
             self.ledger.reject_call(call);
+        } else {
+            let succeeded = status == 201;
+            self.ledger.end_call(call, succeeded);
         }
-        let succeeded = status == 201;
-        self.ledger.end_call(call, succeeded);
 
         let Call { task, attempt, .. } = self.calls[call];
         if client.retried_statuses.contains(&status) && attempt + 1 < ATTEMPTS {
@@ -181,11 +182,11 @@ impl Run {
 }
 
 impl Client {
-    /// `name` turns an order number into its operation ID, which the lab would read from the `--key` field.
-    fn new(name: fn(usize) -> Option<String>, retried_statuses: &'static [u16]) -> Self {
+    /// `id_of` turns an order number into its operation ID, which the lab would read from the `--key` field.
+    fn new(id_of: fn(usize) -> Option<String>, retried_statuses: &'static [u16]) -> Self {
         let request = |order: usize, attempt: usize| {
             let payload = json!({ "order": order, "item": "book", "wording": format!("try{attempt}") });
-            Identity::new("POST /orders", &payload).with_key(Some("k")).with_name(name(order).as_deref())
+            Identity::new("POST /orders", &payload).with_key(Some("k")).with_name(id_of(order).as_deref())
         };
         let requests = std::array::from_fn(|task| std::array::from_fn(|attempt| request(task + 1, attempt)));
         Self { requests, retried_statuses }
@@ -197,6 +198,7 @@ fn check_runs(client: &Client, is_acceptable: impl Fn(Verdict, &Assessment) -> b
     let mut truths = BTreeSet::new();
     for seed in 0..SEEDS {
         let run = Run::complete(seed, client);
+        // If one task has both effects, `max` picks its `Duplicate` over the other's `Missing`.
         let truth = run.service.effects.into_iter().map(Verdict::of).max().expect("a task");
         let assessment = run.ledger.assess();
         assert!(is_acceptable(truth, &assessment), "seed {seed} is {truth:?}: {assessment:?}\n{:?}", run.taken);
@@ -221,7 +223,7 @@ fn no_interleaving_lets_a_duplicate_pass() {
 }
 
 #[test]
-fn names_settle_every_interleaving() {
+fn operation_ids_settle_every_interleaving() {
     for retried_statuses in [&[500, 422][..], &[500]] {
         let client = Client::new(|order| Some(order.to_string()), retried_statuses);
         check_runs(&client, |truth, assessment| match assessment.verdict {

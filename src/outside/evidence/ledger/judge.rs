@@ -27,8 +27,8 @@ pub(super) struct Judge<'a> {
     pub run_has_non_replay_success: bool,
     /// Whether any request had an operation ID in a field that the user has chosen, as with `--key order_id`.
     pub run_has_explicit_operation_ids: bool,
-    /// The tasks that have neither a fault nor a credited effect, but may have written. For example, an order runs
-    /// beside a faulted login, and its effect is credited to the login.
+    /// The tasks that have neither a fault nor a credited effect, but may have written. For example, an order and a
+    /// faulted login run at once, so the lab has to guess, and credits the order's effect to the login.
     pub unfaulted_possible_writers: HashSet<TaskId>,
 }
 

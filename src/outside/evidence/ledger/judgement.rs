@@ -68,7 +68,6 @@ impl Judge<'_> {
             untested: self.first_calls_of_untested_tasks(),
             has_fault_hit_task_with_effect: self.has_fault_hit_task_with_effect(),
             uncounted_first_calls: Vec::new(),
-            // The user can name tasks by an operation ID, such as an order number.
             has_operation_ids_but_no_keys: self.run_has_explicit_operation_ids
                 && ledger.tasks.all.iter().all(|task| task.identity.key.is_none()),
             identity: grouping_source,
@@ -94,7 +93,8 @@ impl Judge<'_> {
 
     fn assess_task_with_effect(&self, task: usize, assessment: &mut Assessment) {
         assessment.doubts.extend(self.doubt_about_further_effects(task));
-        // An order that was sent again after its success counts as a duplicate, but the user may have intended it.
+        // An order that was sent again after its success counts as a duplicate. But if no key or operation ID marks it
+        // as a repeat, the user may have intended it.
         if self.ledger.task_results[task].is_duplicated && self.ledger.tasks.all[task].has_unmarked_repeat_after_success
         {
             assessment.remarks.insert(Remark::RepeatAfterSuccess);

@@ -4,20 +4,20 @@
 //! For example, an order fails, and the client resends it to a backup URL. The route differs, but
 //! `SameKeyAndPayloadOnAnyRoute` *links* the two tasks.
 //!
-//! Each check of the verdict picks the rule that its claim needs. For example, `absence_reason` needs a strict rule to
-//! say that two tasks are one operation. To say only that they may be, even `AnyTask` can be enough.
+//! A strict rule can show that two tasks are one operation. A loose one, such as `AnyTask`, shows only that they may
+//! be.
 
 use crate::evidence::{Fingerprint, Identity};
 
 /// Which parts of two requests must be equal. Each variant describes the retry that it catches.
 ///
 /// *Similar* requests have the same route and payload, apart from free text such as a `note`. The *caller* is known by
-/// its access token. No rule compares a field such as `timestamp`.
+/// its access token. All rules ignore fields with names such as `timestamp` and `attempt`.
 #[derive(Clone, Copy, Hash)]
 pub(super) enum LinkRule {
     /// The retry has changed beyond recognition.
     AnyTask,
-    /// The retry has changed beyond recognition, but has no ID that would suggest another operation.
+    /// Like `AnyTask`, but the retry must have no operation ID. The code that uses this rule checks that condition.
     AnyTaskWithoutOperationId,
     /// The retry keeps only its `order_id`.
     SameOperationId,
@@ -27,7 +27,7 @@ pub(super) enum LinkRule {
     SameRouteAndPayload,
     /// The retry has a new key and a reworded `note`. Another customer's equal order does not match.
     SimilarRequestFromSameCaller,
-    /// The retry has drawn a new UUID for a field, or has a new time in it.
+    /// The retry has generated a value again: a UUID, or the current time in a field of any name.
     SameExceptUuids,
     /// The retry has a refreshed token, but has kept its key.
     SimilarRequestWithSameKey,
@@ -54,19 +54,18 @@ impl LinkRule {
     /// A value that is equal for linked tasks. `None` if the request lacks the key or ID that this rule needs.
     pub(super) fn fingerprint(self, identity: &Identity) -> Option<Fingerprint> {
         let Identity { caller, route, endpoint, key, operation_id, payload, outline, .. } = *identity;
-        let payload_with_free_text = payload.stable;
-        // This leaves out clock readings too. UUIDs in the path are kept, but not those in the query.
-        let route_and_payload_without_uuids = outline.without_uuids;
 
         let shared = match self {
-            // These two compare nothing. `RetryLinks` checks for an ID when it records a task's possible retries.
+            // Every task gets the same value.
             Self::AnyTask | Self::AnyTaskWithoutOperationId => Fingerprint::of(()),
             Self::SameOperationId => Fingerprint::of(operation_id?),
             // The *essential* payload is the payload without its free text.
             Self::SimilarRequest => identity.route_and_essential_payload(),
-            Self::SameRouteAndPayload => Fingerprint::of((route, payload_with_free_text)),
+            // The *stable* payload includes the free text.
+            Self::SameRouteAndPayload => Fingerprint::of((route, payload.stable)),
             Self::SimilarRequestFromSameCaller => Fingerprint::of((caller, identity.route_and_essential_payload())),
-            Self::SameExceptUuids => Fingerprint::of((caller, route_and_payload_without_uuids)),
+            // The *outline* covers both the route and the payload.
+            Self::SameExceptUuids => Fingerprint::of((caller, outline.without_uuids)),
             Self::SimilarRequestWithSameKey => {
                 // If a request has no key, the service may deduplicate it by its operation ID.
                 let deduplication_key = identity.key_or_operation_id()?;

@@ -2,13 +2,14 @@
 //! like a pass. But was the book ordered twice, and the lamp lost?
 //!
 //! The main sign of that is a task without an effect. But the lab lists a reworded retry as a task too, and such a
-//! retry needs no effect. Suppose that "a book" takes effect under the key k1, but gets a 500:
+//! retry needs no effect. So the result depends on how much the task without an effect looks like a retry:
 //!
-//! | Second request | Third request | The task without an effect | Result |
-//! |---|---|---|---|
-//! | "One book", k1: deduplicated | "A lamp", k2: takes effect | Succeeds right after the failure | `Trusted` |
-//! | "A lamp", k1: takes effect | "One book", k1: rejected | Only has the key that all tasks have | `Doubtful` |
-//! | "One book", k2: takes effect | "A lamp", k3: rejected | Shows no sign of being a retry | `HidesLostTask` |
+//! - `Trusted`: "a book" takes effect but gets a 500, and "one book" follows at once with the same key. "One book" has
+//!   no effect, but is probably a retry. The lab *excuses* that task.
+//! - `HidesLostTask`: both "a book" and "one book" take effect, and "a lamp" is then rejected under a new key. Nothing
+//!   suggests that the lamp is a retry.
+//! - `Doubtful`: the task shows only a weak sign of being a retry. For example, it reuses a key, but this client uses
+//!   that key for everything.
 
 mod duplicate;
 mod duplicate_evidence;
@@ -26,8 +27,7 @@ mod tests;
 use super::judge::Judge;
 use crate::evidence::Doubt;
 
-/// The lab cannot tell a retry from a new operation. This doubt asks the user for an operation ID, such as `order_id`.
-/// Its released name does not say that, so this file uses an alias.
+/// The doubt that asks the user for an operation ID, such as `order_id`, to tell a retry from a new operation.
 const NEEDS_OPERATION_IDS: Doubt = Doubt::IdenticalTasks;
 
 /// Whether a total of effects that equals the intended number can be trusted.
@@ -52,12 +52,8 @@ impl Judge<'_> {
             if self.ledger.lab_blocked_write() {
                 return TotalCheck::HidesLostTask;
             }
-            // A task is *excused* if it seems to be another attempt at an operation that took effect. It may match that
-            // request apart from, say, its access token. Or it may have other words, but come right after a failure.
-            let unmatched = self.unmatched_writes_without_effect();
-            let seemingly_lost = self.without_rewordings(unmatched);
+            let seemingly_lost = self.unexcused_tasks_without_effect();
             if !seemingly_lost.is_empty() {
-                // These are the second and the third row of the table.
                 return if self.all_have_weak_sign_of_retry(&seemingly_lost) {
                     TotalCheck::Doubtful(NEEDS_OPERATION_IDS)
                 } else {
@@ -72,8 +68,12 @@ impl Judge<'_> {
         }
     }
 
-    /// No task seems lost, but that may be due to one of three wrong guesses. The credits need not suggest a duplicate
-    /// here, because a second book may have been credited to another task.
+    /// A task is excused if it matches a request that took effect, or if it seems to reword such a request.
+    fn unexcused_tasks_without_effect(&self) -> Vec<usize> {
+        self.without_rewordings(self.unmatched_writes_without_effect())
+    }
+
+    /// No task seems lost. Checks whether one of three wrong guesses may have hidden a loss.
     fn doubt_about_hidden_loss(&self, credits_suggest_duplicate: bool) -> Option<Doubt> {
         // A loss can only hide behind a duplicate, which takes two effects.
         if self.ledger.total_effects < 2 {

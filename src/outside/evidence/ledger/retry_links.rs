@@ -18,7 +18,7 @@ pub(super) struct RetryLinks<'a> {
     ledger: &'a Ledger,
     /// The fingerprints of all failed tasks.
     failed: HashSet<Fingerprint>,
-    /// For each fingerprint, the latest task that took effect and comes after a linked task that failed.
+    /// For each fingerprint of a failed task, the last of its possible retries that took effect.
     last_retry_with_effect: HashMap<Fingerprint, usize>,
     /// The fingerprints of the failed tasks that took effect.
     failed_with_effect: HashSet<Fingerprint>,
@@ -37,6 +37,7 @@ impl<'a> RetryLinks<'a> {
         };
         for (task_index, (task, task_result)) in ledger.tasks.all.iter().zip(&ledger.task_results).enumerate() {
             let has_effect = task_result.effects > 0;
+            // Try the task as a retry of the earlier tasks, before indexing it as a possible original.
             if has_effect {
                 links.record_possible_retry(task_index, &task.identity);
             }
@@ -65,9 +66,9 @@ impl<'a> RetryLinks<'a> {
         }
 
         for rule in LinkRule::ALL {
-            // This rule is one-sided, so equal fingerprints cannot express it: the original may have `order_id=7`, but
-            // the retry must have no ID. The rule is only used to look for a retry, and never for an original.
-            if matches!(rule, LinkRule::AnyTaskWithoutOperationId) && identity.operation_id.is_some() {
+            // `AnyTaskWithoutOperationId` gives every task the same fingerprint, so its condition is tested here.
+            let retry_must_lack_id = matches!(rule, LinkRule::AnyTaskWithoutOperationId);
+            if retry_must_lack_id && identity.operation_id.is_some() {
                 continue;
             }
             if let Some(fingerprint) = rule.fingerprint(identity)
@@ -101,8 +102,8 @@ impl<'a> RetryLinks<'a> {
         let rules = [
             LinkRule::SameOperationId,
             LinkRule::AnyTaskWithoutOperationId,
-            // But a faulty client draws a random `order_id` for each attempt. If that ID is in a header, the requests
-            // are still similar.
+            // But a faulty client draws a random `order_id` for each attempt. If that ID is in a header, the caller,
+            // the route and the payload still match.
             LinkRule::SimilarRequestFromSameCaller,
             // If that ID is in the payload, the payloads differ only in a UUID.
             LinkRule::SameExceptUuids,
@@ -118,7 +119,7 @@ impl<'a> RetryLinks<'a> {
             .is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
 
-    /// Whether a fault touched a linked task that failed, in which case this operation has been tested.
+    /// Whether this task may be the retry of a failed task that an injected fault touched.
     pub(super) fn original_was_faulted(&self, unfaulted_task: usize, rule: LinkRule) -> bool {
         self.fingerprint(unfaulted_task, rule).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
     }

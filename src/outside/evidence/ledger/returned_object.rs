@@ -7,10 +7,10 @@
 //! |---|---|---|
 //! | Task A | `{"id": 1}` | `SameAsEarlier` |
 //! | Task A | `{"id": 2}` | `DiffersFromEarlier` |
-//! | Task A | `{"ok": true}` | `NothingToCompare` |
+//! | Task A | `{"ok": true}` | `Inconclusive` |
 //! | Task B | `{"id": 1}` | `OfOtherTask` |
 //!
-//! That first delivery of task A is itself `NothingToCompare`, because there was no earlier response to compare with.
+//! That first delivery of task A is itself `Inconclusive`, because there was no earlier response to compare with.
 
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
 use crate::evidence::response::IdChange;
@@ -21,7 +21,7 @@ impl Ledger {
     pub(super) fn compare_and_remember_response(&mut self, delivery: DeliveryId) -> ReturnedObject {
         let Delivery { task, response, .. } = self.deliveries[delivery];
         if !matches!(response.outcome, Outcome::Success | Outcome::Replay | Outcome::Accepted) {
-            return ReturnedObject::NothingToCompare;
+            return ReturnedObject::Inconclusive;
         }
 
         let returned_object = if self.was_returned_to_other_task(task, &response) {
@@ -55,15 +55,16 @@ impl Ledger {
 
     fn compare_within_task(&self, delivery: DeliveryId) -> ReturnedObject {
         let Delivery { task, response, .. } = self.deliveries[delivery];
-        // Never compare a delivery with itself. It is registered again if its client resumes a broken stream.
+        // Compare with the task's first success. That can be this very delivery if its client has resumed a broken
+        // stream, and there is then nothing to compare.
         let Some(first) = self.task_results[task].first_success.filter(|first| *first != delivery) else {
-            return ReturnedObject::NothingToCompare;
+            return ReturnedObject::Inconclusive;
         };
         let first_response = &self.deliveries[first].response;
 
         match response.id_change(first_response) {
             IdChange::Unchanged => ReturnedObject::SameAsEarlier,
-            // The object's own `id` has changed. Of the orders 1, 2 and 2, only the first 2 is new to the task.
+            // The id differs from the first response's. But an attempt in between may already have returned this id.
             IdChange::Primary => {
                 if self.is_new_to_task(task, &response) {
                     ReturnedObject::DiffersFromEarlier
@@ -71,14 +72,14 @@ impl Ledger {
                     ReturnedObject::SameAsEarlier
                 }
             }
-            // The lab took `authorId` for the object's id, and that is equal. But a `commentId` (secondary) or a
-            // `reqId` (tracing) has changed, and may be the real id.
-            IdChange::Secondary | IdChange::Tracing => ReturnedObject::NothingToCompare,
-            // Without ids, a text is distinct if it has the same words with other numbers. After "Created order 1",
-            // that is true of "Created order 2", but not of "Already done 5 s ago". Equal text proves nothing.
+            // Only a further id has changed. For example, `{"authorId": 7, "commentId": 1}` is followed by
+            // `{"authorId": 7, "commentId": 2}`. Either field may be the object's id, so this proves nothing.
+            IdChange::Secondary | IdChange::Tracing => ReturnedObject::Inconclusive,
+            // There are no ids, so compare the texts. Only the same words with other numbers show a new object, as when
+            // "Created order 2" follows "Created order 1".
             IdChange::NotComparable => {
                 let is_new_object = self.is_new_to_task(task, &response) && response.is_distinct_from(first_response);
-                if is_new_object { ReturnedObject::DiffersFromEarlier } else { ReturnedObject::NothingToCompare }
+                if is_new_object { ReturnedObject::DiffersFromEarlier } else { ReturnedObject::Inconclusive }
             }
         }
     }

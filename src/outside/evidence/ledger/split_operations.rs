@@ -6,9 +6,11 @@
 //!
 //! Two tasks are suspected of being one operation in two cases:
 //!
-//! - `PossibleRetry`: a task like "a book" took effect, but *failed*: as far as the lab can tell, its client never
-//!   received a success. The client had a reason to retry, and another task may be that retry.
-//! - `PossibleRepeat`: two tasks look like the same order from a job that was started twice. Neither need have failed.
+//! - `PossibleRetry`: a task like "a book" took effect, but its client had a reason to retry. Another task may be that
+//!   retry.
+//! - `PossibleRepeat`: two tasks look like the same order from a job that was started twice.
+//!
+//! A task has *failed* if its client never received a success, whether or not it took effect.
 
 mod failover;
 mod misread_success;
@@ -42,8 +44,7 @@ impl Judge<'_> {
             return self.has_closely_matching_retry(task);
         }
 
-        // After a real failure, any later task may be the retry, even on another route. A task is ruled out only if
-        // the two have different operation IDs, such as an `order_id`, and their requests are not alike either.
+        // After a real failure, almost any later task may be the retry, even on another route.
         self.retry_links.any_possible_retry_took_effect(task) || self.may_itself_be_retry(task)
     }
 

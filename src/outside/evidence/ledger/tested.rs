@@ -22,8 +22,9 @@ impl Judge<'_> {
         match self.absence_reason(task) {
             // The task that took effect represents this operation.
             AbsenceReason::SameOperationAsTaskWithEffect => false,
-            // An endpoint that never raised the count, like `POST /login`, needs no test. But an order looks the same
-            // if it ran beside a faulted login, and the lab credited its effect to that login.
+            // An endpoint that never raised the count, like `POST /login`, normally needs no test. It is listed only if
+            // the task had no fault and may have written after all. For example, an order overlaps with a login, and
+            // the lab credits the order's effect to the login.
             AbsenceReason::UncountedEndpoint => self.unfaulted_possible_writers.contains(&task),
             AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => {
                 !self.counts_as_tested(task)
@@ -31,20 +32,22 @@ impl Judge<'_> {
         }
     }
 
+    /// Whether a fault hit this task, or this task seems to be another attempt that needs no test of its own.
     pub(super) fn counts_as_tested(&self, task: usize) -> bool {
         if self.ledger.tasks.all[task].was_faulted || self.resends_faulted_request(task) {
             return true;
         }
 
-        // The rest is guesswork, which the lab allows only if it can check the total against the intended number.
+        // The task may still be a reworded attempt. The lab assumes that only if it knows how many effects the client
+        // intended, as from `--expect`, so that it can check the total.
         if !self.knows_intended_effect_count() {
             return false;
         }
         if self.ledger.has_effect(task) {
             self.rewords_faulted_request(task)
         } else {
-            // The task is taken for a spare attempt at another task's operation. If it is really a lost order, the
-            // check of the total is responsible for reporting it.
+            // A task without an effect is taken for another attempt at some other task's operation. If it is really a
+            // lost order, the check of the total has to report it.
             true
         }
     }
@@ -77,8 +80,7 @@ impl Judge<'_> {
             return false;
         }
 
-        // A retry normally has the same field names as its first attempt, whereas a dry run, say, has an extra field.
-        // If the idempotency key is the same, the request counts as a retry even with other fields.
+        // A reworded retry goes to the same endpoint, and keeps its field names or its idempotency key.
         let original = ledger.task_identity(previous);
         let retry = ledger.task_identity(task);
         let has_same_fields = original.outline.field_names == retry.outline.field_names;

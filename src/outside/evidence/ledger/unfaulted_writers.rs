@@ -2,8 +2,8 @@
 //! login while an order runs beside it, and the service's count of effects rises by one. The lab may credit that effect
 //! to the login. A write then seems to be tested, although none was.
 //!
-//! This file finds the tasks like that order. If there are any, an effect whose cause the lab had to guess does not
-//! count as tested.
+//! This file finds the tasks like that order, which are called *unfaulted possible writers*. If there are any, only an
+//! effect that was credited without a guess shows that the fault hit a write.
 
 use std::collections::HashSet;
 
@@ -13,12 +13,10 @@ use crate::evidence::{Fingerprint, Outcome};
 
 impl Judge<'_> {
     pub(super) fn has_fault_hit_task_with_effect(&self) -> bool {
-        let unfaulted_task_may_have_written = !self.unfaulted_possible_writers.is_empty();
-        let mut tested_tasks = self.tasks_with_effect().filter(|task| self.counts_as_tested(*task));
-        tested_tasks.any(|task| {
-            let effect_may_belong_to_unfaulted_task =
-                unfaulted_task_may_have_written && self.ledger.task_results[task].was_credited_by_guess;
-            !effect_may_belong_to_unfaulted_task
+        let can_trust_guesses = self.unfaulted_possible_writers.is_empty();
+        self.tasks_with_effect().any(|task| {
+            let is_credit_certain = !self.ledger.task_results[task].was_credited_by_guess;
+            self.counts_as_tested(task) && (is_credit_certain || can_trust_guesses)
         })
     }
 }
@@ -26,7 +24,7 @@ impl Judge<'_> {
 impl Ledger {
     /// The tasks that have neither a fault nor a credited effect, but may have written.
     pub(super) fn unfaulted_possible_writers(&self) -> HashSet<usize> {
-        let late_endpoints = self.unfaulted_late_endpoints();
+        let late_endpoints = self.endpoints_suspected_of_late_write();
         let candidates =
             self.task_indices().filter(|task| !self.tasks.all[*task].was_faulted && !self.has_effect(*task));
         let possible_writers = candidates.filter(|&task| {
@@ -39,18 +37,18 @@ impl Ledger {
         possible_writers.collect()
     }
 
-    /// The endpoints, such as `PUT /orders/ID`, that no fault touched, and that may have written after they responded.
-    fn unfaulted_late_endpoints(&self) -> HashSet<Fingerprint> {
+    /// If the count rose after a response, and no request announced that with "202 Accepted", any endpoint may have
+    /// written. Returns those endpoints, such as `PUT /orders/ID`, that no fault touched.
+    fn endpoints_suspected_of_late_write(&self) -> HashSet<Fingerprint> {
         if !self.attribution.service_writes_late {
             return HashSet::new();
         }
-        // A response such as 202 shows which request writes late, so no other is suspected. Nor is that request itself:
-        // while its task has no effect, it is among the first to be credited when the count rises.
+        // After a 202, the lab knows which request to credit with a late effect, so it suspects no endpoint.
         if self.deliveries.iter().any(|delivery| delivery.response.outcome == Outcome::Accepted) {
             return HashSet::new();
         }
 
-        // One faulted task clears its whole endpoint. If that endpoint is the one that writes, a fault did hit a write.
+        // Leave out each endpoint that has a faulted task. If that endpoint writes, the fault did hit a write.
         let mut endpoints: HashSet<_> = self.task_indices().map(|task| self.endpoint(task)).collect();
         for task in self.task_indices().filter(|task| self.tasks.all[*task].was_faulted) {
             endpoints.remove(&self.endpoint(task));

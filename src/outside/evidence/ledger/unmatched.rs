@@ -1,4 +1,8 @@
-//! Possible retries on a route outside `--match`. Only a count can show their effects.
+//! `retryscope lab --match` names the routes that the lab treats as writes. After `POST /orders` fails, a client may
+//! retry at `POST /v2/orders`, which is not among them. This file keeps a list of such *unmatched retries*.
+//!
+//! They never become tasks, so only the service's count can show their effects. Without a count, they can make the
+//! verdict unknown.
 
 use super::Ledger;
 
@@ -6,7 +10,8 @@ use super::Ledger;
 pub(crate) struct UnmatchedRetry {
     /// The method and path, with secrets masked.
     pub route: String,
-    /// Whether it lacks the original request's idempotency key header, and did not get 201 (Created).
+    /// Whether the request may only be a read. That is so if it lacks the original's idempotency key header, and did
+    /// not get 201 (Created).
     pub may_be_lookup: bool,
 }
 
@@ -15,7 +20,7 @@ impl Ledger {
         self.unmatched_retries.push(retry);
     }
 
-    /// Records that the retry had no effect.
+    /// Forgets a retry that has turned out to have no effect.
     pub(crate) fn dismiss_unmatched_retry(&mut self, retry: &UnmatchedRetry) {
         if let Some(index) = self.unmatched_retries.iter().rposition(|other| other == retry) {
             self.unmatched_retries.remove(index);
@@ -29,14 +34,16 @@ impl Ledger {
         }
     }
 
-    /// The first such retry that leaves the number of effects open. Always `None` if the effects are counted, rather
-    /// than inferred from responses.
+    /// The first unmatched retry that may have had an unseen effect. Always `None` if the lab counts the effects.
     pub(crate) fn uncounted_retry(&self) -> Option<&UnmatchedRetry> {
         if !self.infers_effects_from_responses() {
             return None;
         }
-        // If every task succeeded on its own route, a request without the key was probably a lookup or telemetry.
-        let has_failed_task = self.task_indices().any(|task| self.failed_for_client(task));
-        self.unmatched_retries.iter().find(|retry| has_failed_task || !retry.may_be_lookup)
+        // If every task succeeded on its own route, the client had little reason to retry elsewhere.
+        let all_tasks_succeeded = !self.task_indices().any(|task| self.failed_for_client(task));
+        self.unmatched_retries.iter().find(|retry| {
+            let is_probably_lookup = all_tasks_succeeded && retry.may_be_lookup;
+            !is_probably_lookup
+        })
     }
 }

@@ -11,8 +11,8 @@
 //! | `POST /login` | 0 | Skips every request of this kind |
 //! | `POST /orders` | 1 | Hits this request |
 //!
-//! When the count rises, the lab credits the new effect to one task. That credit is a *guess* unless the task has just
-//! run alone, and the service has never been seen to write after responding.
+//! When the count rises, the lab credits the new effect to one task. The credit is *certain* if that task has just run
+//! alone, and the service has never written after responding. Otherwise, it is a *guess*.
 
 use std::collections::{HashMap, HashSet};
 
@@ -24,7 +24,7 @@ use crate::evidence::{Fingerprint, Outcome};
 pub(crate) struct KnownNonWrites {
     /// The kinds that never changed the count.
     read_kinds: HashSet<Fingerprint>,
-    /// How many requests of each other kind came before the first write, such as one that lacked credentials.
+    /// For each kind that does write, how many of its requests came before the first write, like the 401 above.
     skips_left_by_kind: HashMap<Fingerprint, usize>,
 }
 
@@ -45,8 +45,7 @@ impl KnownNonWrites {
     }
 }
 
-/// Whether the response itself shows that its request is a write. For example, `POST /jobs` gets "202 Accepted", and
-/// the count rises only during a later request. The count leaves the cause open, but the 202 points to `POST /jobs`.
+/// Whether the response itself shows that its request is a write, as "202 Accepted" does. That confirms a guess.
 fn announces_write(delivery: &Delivery) -> bool {
     delivery.response.outcome == Outcome::Accepted
 }
@@ -61,7 +60,9 @@ impl Ledger {
         let Some(first_write) = self.deliveries.iter().find(|delivery| delivery.effects > 0) else {
             return KnownNonWrites::default();
         };
-        if self.task_results[first_write.task].was_credited_by_guess && !announces_write(first_write) {
+        let is_unconfirmed_guess =
+            self.task_results[first_write.task].was_credited_by_guess && !announces_write(first_write);
+        if is_unconfirmed_guess {
             return KnownNonWrites::default();
         }
 
@@ -93,8 +94,8 @@ impl Ledger {
             return false;
         }
         self.deliveries_of(task).any(|delivery| {
-            let is_only_creator = delivery.response.status == Some(201) && write.response.status != Some(201);
-            is_only_creator || delivery.response.has_same_primary_id_or_location(&write.response)
+            let only_task_got_201 = delivery.response.status == Some(201) && write.response.status != Some(201);
+            only_task_got_201 || delivery.response.has_same_primary_id_or_location(&write.response)
         })
     }
 
@@ -119,8 +120,7 @@ impl Ledger {
         self.task_identity(self.task_of(call)).request_kind()
     }
 
-    /// Whether any effect was credited without a guess. Until then, the lab cannot tell whether its fault hit a write
-    /// or a read. This is stricter than [`Self::write_kinds`], which accepts some guesses.
+    /// Whether any credit so far is certain. Until one is, the lab cannot tell whether its fault hit a write or a read.
     pub(crate) fn has_proven_write(&self) -> bool {
         !self.attribution.endpoints_with_certain_effect.is_empty()
     }

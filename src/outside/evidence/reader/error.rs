@@ -10,7 +10,7 @@
 //! | 5. An explicit timeout or the like | "Request timed out" | Ambiguous |
 //! | 6. The harness's refusal, in a log | `<tool_use_error>…` | A rejection |
 //! | 7. A hint, or an unread part | "The bank is not responding" | Ambiguous |
-//! | 8. Anything else | "Rate limit exceeded" | Ordinary |
+//! | 8. Anything else | "Rate limit exceeded" | Ordinary, unless a proxy has dropped the HTTP status |
 //!
 //! Words that merely quote `context.arguments`, such as a ticket's title "Login timed out", are ignored.
 
@@ -47,13 +47,7 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
     if may_hide_server_error(reason, text) { Reason::ErrorWithoutCause } else { reason }
 }
 
-/// The exception to step 8. `Error POSTing to endpoint: try again` looks ordinary, but a proxy has dropped the status,
-/// which may be a 5xx. That suspicion ends if the body that the proxy passes on names a 4xx itself.
-fn may_hide_server_error(reason: Reason, text: &str) -> bool {
-    let names_4xx = matches!(reason, Reason::ToolReports4xx(_));
-    reason.kind() == ResponseKind::OrdinaryError && !names_4xx && hidden_cause::omits_http_status(text)
-}
-
+/// Steps 3 to 8.
 fn classify_cause(text: &str, context: Context<'_>) -> Reason {
     // 3. An SDK has refused the arguments before the tool ran. This is believed only in an imported log, which holds
     // the SDK's own messages. A text that comes straight from a tool may be passing on the error of another tool.
@@ -102,4 +96,11 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
 
     // 8. Every search for an ambiguous error has failed.
     ordinary::classify(&message, explicit_ordinary_failure, context.tool)
+}
+
+/// The exception to step 8. `Error POSTing to endpoint: try again` looks ordinary, but a proxy has dropped the status,
+/// which may be a 5xx. That suspicion ends if the body that the proxy passes on names a 4xx itself.
+fn may_hide_server_error(reason: Reason, text: &str) -> bool {
+    let names_4xx = matches!(reason, Reason::ToolReports4xx(_));
+    reason.kind() == ResponseKind::OrdinaryError && !names_4xx && hidden_cause::omits_http_status(text)
 }

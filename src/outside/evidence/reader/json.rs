@@ -26,7 +26,8 @@ use super::context::Context;
 use super::phrases::PhraseList;
 use super::{Classification, Reason, content, http, page};
 
-/// How far below the top a member may report a failure. GraphQL's `data.mutation.userErrors` is at depth 2.
+/// How far below the top a member may report a failure. GraphQL's `data.mutation.userErrors` is at depth 2. Deeper
+/// members are taken for data.
 const OBJECT_DEPTH_MAX: usize = 3;
 
 /// Reads a value whose protocol wrappers have been removed.
@@ -49,7 +50,7 @@ fn classify_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -
     }
     match value {
         Value::Object(object) => {
-            // `descend` has its own limit on nesting, which also counts lists. A part beyond that is `TooLargeToRead`.
+            // `descend` only guards against extreme nesting, which it reports as `TooLargeToRead`.
             let classification = context.descend(|inner| classify_object(object, object_depth, inner));
             // A refusal suggests that nothing was written. But with `"id": 7`, the call may have created object 7.
             let is_refusal = classification.reason == Reason::LooksLikeRefusal;
@@ -124,7 +125,7 @@ fn guess_if_possibly_stored(
 
 /// The call is known to have failed. Other members may say why, as in `{"ok": false, "description": "timed out"}`.
 fn find_cause_of_failure(stated: &StatedOutcome<'_>, object_depth: usize, context: Context<'_>) -> Classification {
-    let causes = stated.members_without_failure.iter().map(|member| {
+    let causes = stated.other_members.iter().map(|member| {
         if member.is_numeric_code() {
             http::classify_status_in_json(member.value).unwrap_or(Reason::NoSignOfError).into()
         } else if member.has_name_in(PhraseList::ErrorDetail) {

@@ -140,9 +140,10 @@ fn the_message_of_a_protocol_error_can_overrule_its_code() {
         // MCP's code for "user input is needed" decides alone.
         (-32_042, "", Reason::InputRequired),
         // The codes for an unknown method and an invalid request mean a rejection, unless the message shows that the
-        // tool ran. "Not supported" is the client's answer to a running tool that asked it for something.
+        // tool ran.
         (-32_601, "Method not found", Reason::InvalidRequest),
         (-32_600, "upstream timed out", Reason::Timeout),
+        // The tool ran, and the client refused to answer its question. So this is an ordinary error.
         (-32_600, "Elicitation not supported", Reason::LooksLikeRefusal),
         // With other codes, the worse of the code and the message wins. -32603 is an internal error.
         (-32_603, "EISDIR: illegal operation", Reason::InternalError),

@@ -6,12 +6,12 @@
 //! | The text | For example | Result |
 //! |---|---|---|
 //! | Opens with a word such as "error", "failed" or "declined" | "Card declined" | That error |
-//! | Names an error status, a timeout, a failed connection or the like | "Payment API timed out" | That error |
+//! | Mentions an error status, a timeout, a failed connection or the like | "Payment API timed out" | That error |
 //! | Says that the work goes on | "Still processing" | `StillRunning` |
 //! | Opens with a word such as "created", "sent" or "placed" | "Order placed" | `Confirmed` |
 //!
-//! After an ambiguous error, the guard blocks a retry. Such an error is marked as a *guess* if its words may be mere
-//! data, as they always may in the second row. The guard then normally just warns.
+//! After an ambiguous error, the guard blocks a retry. But if a text only mentions such an error, the words may be mere
+//! data. The result is then marked as a *guess*, and the guard normally just warns.
 
 mod data;
 mod mentioned_failure;
@@ -35,7 +35,7 @@ fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
     }
 
     let lines = cleaned_lines(text, context);
-    // "Created error report" is a `Confirmation`, because "created" comes first in the same clause.
+    // The earlier word decides, so "Created error report" opens with a confirmation.
     let first_words = opening(&lines.first);
     if first_words == Opening::Error {
         let classification = Classification::from(error::classify(text, context));
@@ -43,10 +43,10 @@ fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
         return if is_data_row(&lines.first) { classification.into_guess_if_ambiguous() } else { classification };
     }
 
-    // "Message saved. Delivery timed out." counts. "Created ticket: Login timed out" only describes the ticket.
+    // The text may mention a failure further on, as in "Message saved. Delivery timed out."
     if let Some(failure) = mentioned_failure::find(text, &lines) {
-        // A plain failure, such as "Connection refused", shows that the text is an error. Classify it again as one,
-        // because a vague phrase such as "the bank is not responding" can make an error ambiguous.
+        // A text may hold a worse failure than the one that was found. For example, "Connection refused: the bank is
+        // not responding" starts with a definite failure, but its second half is ambiguous.
         let reason = if failure.is_ambiguous() { failure } else { error::classify(text, context) };
         return Classification::from(reason).into_guess_if_ambiguous();
     }

@@ -1,15 +1,15 @@
 //! Do two responses describe the same object, as after a replay, or two objects, as after a duplicate?
 //!
-//! A body may have several ids, as `{"authorId": 7, "commentId": 1, "reqId": 5, "traceId": 9}` does:
+//! A body may have several ids, as `{"authorId": 7, "commentId": 1, "reqId": 5}` does. One is taken for the object's
+//! id, and is called *primary*. The others are *further ids*, of which there are two kinds:
 //!
 //! | Field | Role | Why |
 //! |---|---|---|
-//! | `authorId` | *Primary*: taken for the object's id | Of the outermost ids, it sorts first. A plain `id` would win. |
-//! | `commentId` | *Secondary* | It may be the object's real id. |
-//! | `reqId` | *Tracing* | It probably identifies only the request, as does `"request": {"id": 5}`. |
-//! | `traceId` | Ignored | Its name starts with another subject, such as `trace`, `request` or `customer`. |
+//! | `authorId` | Primary | No field is named just `id`, and this name sorts first. |
+//! | `commentId` | A further id that is *secondary* | It may be the object's real id. |
+//! | `reqId` | A further id for *tracing* | It probably identifies only the request. |
 //!
-//! So this body's `candidate_ids` are 7, 1 and 5, and its `non_tracing_ids` are 7 and 1.
+//! An id that clearly belongs to something else, such as `customerId`, is ignored.
 
 use super::Response;
 
@@ -51,13 +51,13 @@ impl Response {
         }
         let (Some(body), Some(other_body)) = (self.body, other.body) else { return IdChange::Unchanged };
 
-        // Both need a secondary id, because the same `{"orderId": 7}` may gain a `paymentId` later.
-        let both_have_secondary_id = body.has_several_ids && other_body.has_several_ids;
-        if !both_have_secondary_id || body.candidate_ids == other_body.candidate_ids {
+        // Both need a further id, because the same `{"orderId": 7}` may gain a `paymentId` later.
+        let both_have_further_id = body.has_several_ids && other_body.has_several_ids;
+        if !both_have_further_id || body.candidate_ids == other_body.candidate_ids {
             return IdChange::Unchanged;
         }
 
-        // Repeat that test without the tracing ids. The list is `None` if no secondary id remains.
+        // Some further id has changed. The change is secondary if it still shows without the tracing ids.
         match (body.non_tracing_ids, other_body.non_tracing_ids) {
             (Some(ids), Some(other_ids)) if ids != other_ids => IdChange::Secondary,
             _ => IdChange::Tracing,
@@ -83,10 +83,12 @@ impl Response {
         self.id_change(other) == IdChange::Primary
     }
 
+    /// Whether the primary id or `Location` is the same, and no further id has changed either.
     pub(crate) fn is_surely_same_object(&self, other: &Self) -> bool {
         self.id_change(other) == IdChange::Unchanged
     }
 
+    /// Whether only a further id has changed, of either kind.
     pub(crate) fn differs_only_in_secondary_id(&self, other: &Self) -> bool {
         matches!(self.id_change(other), IdChange::Tracing | IdChange::Secondary)
     }

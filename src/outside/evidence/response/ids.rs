@@ -21,8 +21,8 @@ pub fn object_id(body: &Value) -> Option<String> {
     })
 }
 
-/// Lists the ids, at any depth, that could identify the returned object. Fields whose name `is_ignored` are skipped.
-/// A field named just `id` hides its object's other ids, so `{"id": 7, "workerId": 1}` gives only 7.
+/// Lists the ids, at any depth, that could identify the returned object. Skips the fields for which `is_ignored` is
+/// true. A field named just `id` hides its object's other ids, so `{"id": 7, "workerId": 1}` gives only 7.
 pub(super) fn candidate_ids(value: &Value, is_ignored: fn(&str) -> bool) -> Vec<String> {
     match value {
         Value::Object(_) if !value["id"].is_null() => vec![unquoted_text(&value["id"])],

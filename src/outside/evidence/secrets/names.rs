@@ -55,7 +55,8 @@ const SESSION_PARAMETERS: &str = "sessionid sessioncrd tempauth";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Secrecy {
     None,
-    /// The value is a secret if it looks generated. `stripe_key` holds a credential, but `max_tokens` does not.
+    /// The value is a secret if it looks generated. A random `stripe_key` does, but the 500 in `max_tokens: 500` does
+    /// not.
     IfGenerated,
     Always,
 }

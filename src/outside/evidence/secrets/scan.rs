@@ -108,6 +108,7 @@ struct Scanner<'a> {
 impl<'a> Scanner<'a> {
     /// Updates the state for a new word. The previous word or secret ended at `previous_end`.
     fn advance_to(&mut self, word: &str, previous_end: usize) {
+        // At the word `abc` in `/hooks/abc/x`, `before_gap` is `/hooks`, `gap` is `/`, and `from_word` is `abc/x`.
         let (before, from_word) = self.text.split_at(offset(self.text, word));
         let (before_gap, gap) = before.split_at(previous_end);
         let continues_path = gap == "/";

@@ -93,7 +93,7 @@ impl Tasks {
             last_call: self.calls.len(),
             successes: 0,
             latest_failure: None,
-            first_call_after_failure: None,
+            calls_sent_before_latest_failure: None,
             was_faulted: false,
             has_unmarked_repeat_after_success: false,
             began_while_other_task_awaited_retry: self.awaiting_retry_count > 0,

@@ -21,7 +21,7 @@ impl Outages {
         Self { sorted_times: overlapping.map(|(_, later)| later.sent_at).collect() }
     }
 
-    pub(super) fn prevent_guessing_retry_of(&self, call: &LoggedCall<'_>) -> bool {
+    pub(super) fn leave_caller_unclear(&self, call: &LoggedCall<'_>) -> bool {
         has_only_route(call) && self.any_is_near(call.sent_at)
     }
 

@@ -27,8 +27,8 @@ impl Judge<'_> {
             return AbsenceReason::UncountedEndpoint;
         }
 
-        // 2. The service took it for another task. This can end in calling the task lost, so the lab must first have
-        //    seen that its count can rise at all.
+        // 2. The service took it for another task. Skip this step if the count has never risen, because such a count
+        //    may be broken, and cannot show that a task was lost.
         let count_has_risen = !self.ledger.endpoints_with_credited_effect.is_empty();
         if count_has_risen && (shares_key || self.got_response_of_other_task(task)) {
             return self.explain_confusion_with_other_task(task);
@@ -43,7 +43,7 @@ impl Judge<'_> {
         AbsenceReason::Unknown(Doubt::CountIncomplete)
     }
 
-    /// An endpoint is *uncounted* if it succeeds without ever raising the count, as `POST /login` does beside orders.
+    /// Whether the task's endpoint succeeds without ever raising the count, as `POST /login` does.
     fn looks_like_read(&self, task: usize) -> bool {
         // Only writes need deduplication, so a request that got a replay is taken for a write.
         let got_replay = self.got_only_marked_replays(task) || self.got_response_of_other_task(task);
@@ -76,13 +76,11 @@ impl Judge<'_> {
             return self.retry_links.has_possible_original_with_effect(task, LinkRule::SameOperationId);
         }
 
-        // There is no ID to compare, so any failed task could be the original. If "a book" had failed when this task
-        // began, that is enough, even if a third attempt at it succeeded later.
+        // There is no ID to compare, so any task that awaited a retry when this task began could be the original.
         if self.ledger.tasks.all[task].began_while_other_task_awaited_retry {
             return true;
         }
-        // "A book" may also have failed only after this task began. It counts if it took effect, and its client never
-        // received a success.
+        // So could any task that took effect without its client ever receiving a success.
         self.retry_links.has_possible_original_with_effect(task, LinkRule::AnyTask)
     }
 
@@ -109,12 +107,12 @@ impl Judge<'_> {
         if self.is_rerun_of_task_with_effect(task) {
             return Doubt::PossibleRepeat;
         }
-        // A shared key gets past step 2 only if the count has never risen. The other task with this key may have
-        // received the original response, in which case the count has missed its effect.
+        // Another task with this key may have received the original response, and the count has missed that task's
+        // effect.
         if self.ledger.tasks.any_other_task_has_same_key(task) && self.run_has_non_replay_success {
             return Doubt::CountIncomplete;
         }
-        // Nothing in this run can have caused the response, so an earlier run used the key.
+        // Nothing in this run can have caused the response, so the key is left over from an earlier run.
         Doubt::StaleKey
     }
 }

@@ -21,9 +21,9 @@ pub(super) enum CandidateRank {
     AmbiguousError,
     /// Its task already has an effect, but its response names a second object.
     NewObject,
-    /// Its task already has an effect. Either it is in the current batch, or the service has queued it.
+    /// Its task already has an effect. Either it is in the current batch, or it got "202 Accepted".
     Repeat,
-    /// It is in the current batch, but its response denies an effect.
+    /// It is in the current batch, but its response denies an effect, as a rejection or a replay does.
     ResponseDeniesEffect,
     /// It succeeded in an earlier batch and its endpoint has never had an effect, as with a login.
     LikelyRead,
@@ -45,6 +45,7 @@ impl CandidateRank {
 /// The finished deliveries without an effect.
 #[derive(Debug, Default)]
 pub(super) struct Candidates {
+    /// One queue for each rank, best first.
     by_rank: [VecDeque<DeliveryId>; CandidateRank::COUNT],
     /// The candidates whose endpoint, such as `PUT /orders/ID`, has had no effect so far. They may rank higher once
     /// that endpoint is known to write.
@@ -90,7 +91,8 @@ impl Ledger {
         }
     }
 
-    /// The first row that fits decides:
+    /// The first row that fits decides. A job that got "202 Accepted" may write at any time, so it normally counts as
+    /// part of the current batch.
     ///
     /// | The delivery | In the current batch | In an earlier batch |
     /// |---|---|---|
@@ -101,8 +103,6 @@ impl Ledger {
     /// | Ended ambiguously, as with a 500 | `AmbiguousError` | `AmbiguousError` |
     /// | Succeeded on an endpoint that has had an effect | `FirstSuccess` | `FirstSuccess` |
     /// | Succeeded on another endpoint | `FirstSuccess` | `LikelyRead` |
-    ///
-    /// Below the second row, a delivery that the service has queued counts as part of the current batch.
     pub(super) fn candidate_rank(&self, id: DeliveryId) -> CandidateRank {
         let delivery = &self.deliveries[id];
         let outcome = delivery.response.outcome;

@@ -1,8 +1,7 @@
 //! Drops the doubts that no longer matter once the lab knows how many effects the client intended.
 //!
 //! For example, "a book" times out, and the client then orders "one book". Was that a retry or a second order? If the
-//! client intended one effect, the run's total of effects decides the verdict either way. But no intended number can
-//! say whether queued work will still take effect, so that doubt remains at least until the lab has waited for it.
+//! client intended one effect, it no longer matters: one effect passes, and two are a duplicate.
 //!
 //! The number comes from the user's `--expect`, or from a run without a fault. `--expect` settles more doubts.
 
@@ -32,13 +31,12 @@ impl Judge<'_> {
         match doubt {
             // The client may have meant one order or two. The intended number settles that.
             Doubt::PossibleRetry | Doubt::PossibleRepeat | Doubt::ChangedPayload | Doubt::SeveralEffects => false,
-            // The responses report more writes than were counted. But they may be misleading, as when a replay gets a
-            // new id, and the count can now be checked against the intended number. `warn_if_total_may_mislead` runs
-            // next, and restores the doubt about such ids if the count may lag, or an effect was credited by a guess.
+            // The responses report more writes than were counted. The intended number is a better check of the count.
             Doubt::CountIncomplete => false,
             // The total differs from a fault-free run's. The comparison with the intended number replaces that.
             Doubt::CountDiffers => false,
-            // An effect may belong to either of two tasks. With `--expect`, checking the total is normally enough.
+            // An effect may belong to either of two tasks. The total is the same either way, and `--expect` checks the
+            // total.
             Doubt::Attribution => {
                 let is_total_enough = is_stated_by_user && !self.queued_retry_may_hide_in_total();
                 !is_total_enough
@@ -46,8 +44,8 @@ impl Judge<'_> {
             // The count does not cover some write, such as an email. A run without a fault would miss it as well. With
             // `--expect`, the user confirms that only the counted effects matter.
             Doubt::UncountedWrite => !is_stated_by_user,
-            // The lab itself refused a write, such as an oversized one. With `--expect`, the user says how many effects
-            // the other requests should have.
+            // The lab itself refused a write, such as an oversized one. With `--expect`, the total shows whether an
+            // effect is missing.
             Doubt::Refused => !is_stated_by_user,
             // The service has queued work, which may still supply a missing effect or add a duplicate. The lab waits
             // for that work if the user passes `--settle`.

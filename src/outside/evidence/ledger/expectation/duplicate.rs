@@ -27,11 +27,12 @@ impl Judge<'_> {
         if has_duplicated_task && !self.ledger.has_expect_option() {
             return true;
         }
+        // One operation must never take effect twice, whatever the total is.
         if self.has_duplicate_within_one_operation() {
             return true;
         }
         match self.ledger.total_effects.cmp(&intended) {
-            // There are too many effects, even if the lab has credited one of them to the wrong task.
+            // A high total alone is not enough, because it may only be inferred from responses.
             Ordering::Greater => has_duplicated_task || self.is_excess_proven(intended),
             // The total is right, so the evidence must be an operation without an effect, like the lamp.
             Ordering::Equal => self.duplicate_replaced_other_operation(),
@@ -45,22 +46,23 @@ impl Judge<'_> {
         tasks.all.iter().zip(task_results).any(|(task, task_result)| {
             let is_one_operation =
                 task_result.has_duplicate_under_one_call_or_key || task.identity.has_explicit_operation_id();
-            // If the count rose while two tasks were running, the lab guessed its cause. This rule overrules the
-            // user's number with no support from the total, so it accepts no guess.
+            // This rule reports a duplicate even if the total matches `--expect`. So the lab must be sure that both
+            // effects are this task's, and must not have guessed between tasks.
             task_result.is_duplicated && is_one_operation && !task_result.was_credited_by_guess
         })
     }
 
+    /// Whether the service's count or its responses prove that there are more effects than intended.
     fn is_excess_proven(&self, intended: usize) -> bool {
         let service_reported_total = !self.ledger.infers_effects_from_responses();
         if service_reported_total {
             return true;
         }
 
-        // Two successes that both return order 1 may be one effect, so only distinct objects are proof. The exception
-        // is an MCP tool that returns no id, but only "sent", say. Each of its executions is taken for an effect.
         let writes = self.ledger.deliveries.iter().filter(|delivery| delivery.effects > 0);
+        // An MCP tool may return only "sent". If it is assumed to execute every call, each success is an effect.
         let assumed_effects = writes.clone().filter(|delivery| delivery.response.each_success_is_effect).count();
+        // Other successes count once for each object, because two that both return order 1 may be one effect.
         let needing_proof = writes.filter(|delivery| !delivery.response.each_success_is_effect);
         let objects: HashSet<_> = needing_proof.filter_map(|delivery| delivery.response.object_fingerprint()).collect();
         assumed_effects + objects.len() > intended

@@ -29,7 +29,7 @@ impl Judge<'_> {
         }
         // If "a book" is retried as "one book", the lab lists the retry as a new task. That task may have no effect of
         // its own, but it is not a lost operation.
-        self.possibly_lost_writes().any(|task| !self.is_reworded_retry(task))
+        self.writes_without_effect().any(|task| !self.is_reworded_retry(task))
     }
 
     /// Whether what the lab lists as a new task is only a retry in other words, under an earlier task's key.

@@ -1,11 +1,11 @@
-//! The lab knows how many effects the client intended, from `--expect` or else from a run without a fault. But it has
-//! no count, and takes each task's success for an effect. Its total may then include reads.
+//! This file handles a lab run in which the service reports no count, and some requests may be reads.
 //!
-//! Such a total is too weak to decide a verdict. So the verdict that was inferred from the requests stays, unless the
-//! intended number calls it into question.
+//! For example, `POST /search` and `POST /orders` each succeed once. The lab takes each success for an effect, so the
+//! run passes with a *total* of 2, although the search wrote nothing.
 //!
-//! For example, `POST /search` and `POST /orders` each succeed once, which looks like a pass with a total of 2. Under
-//! `--expect 2`, the pass stays. Under `--expect 1`, the verdict becomes unknown, and the lab asks for a count.
+//! The lab then compares that total with the number of effects that the client *intended*. Under `--expect 2`, the pass
+//! stays. Under `--expect 1`, the lab does not report a duplicate, because the total may be wrong. It makes the verdict
+//! unknown, and asks the user for a count.
 
 use retryscope_core::trace::Verdict;
 
@@ -25,15 +25,15 @@ impl Judge<'_> {
 
     pub(super) fn keep_verdict_or_ask_for_count(&self, intended: usize, assessment: &mut Assessment) {
         if self.verdict_needs_count(intended, assessment) {
-            // Withdraw any claim that a task was lost.
+            // Withdraw any claim that a task was lost, and the remark that it got another task's response.
             assessment.missing = 0;
             assessment.remarks.remove(&Remark::ForeignReplay);
             // Each doubt is printed with its remedy. A count is needed first, so ask only for that.
             assessment.doubts = [Doubt::Uncounted].into();
             assessment.verdict = None;
         } else if self.ledger.has_expect_option() {
-            // Even a known duplicate can come with doubts, such as whether a further request was a retry. Drop those
-            // that `--expect` settles.
+            // The verdict stays, but the report need not ask what the user has answered. For example, `--expect 1`
+            // settles whether the client meant one order or two.
             assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
         }
     }
@@ -43,6 +43,7 @@ impl Judge<'_> {
         match assessment.verdict {
             // The verdict is already unknown, and this total is too weak to decide it.
             None => true,
+            // A pass stays only if the total is as intended.
             Some(Verdict::ExactlyOnce) => total != intended,
             Some(Verdict::Duplicate) => {
                 // With `--expect 2`, what looks like a duplicate may be two intended orders for the same book. That

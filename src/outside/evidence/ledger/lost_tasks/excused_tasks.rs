@@ -17,23 +17,18 @@ use crate::evidence::ledger::{CallId, Delivery, TaskId};
 impl Judge<'_> {
     /// `credits_suggest_duplicate` says whether two credited effects may be one operation, like the two books above.
     pub(super) fn excused_task_may_be_lost(&self, credits_suggest_duplicate: bool) -> bool {
-        // The credits themselves may be wrong:
-        //
-        // 1. "A book" takes effect, but times out.
-        // 2. It is resent without a key while "a pen" is running, and both succeed.
-        // 3. The count rises by one. The lab credits the pen, but the effect may be a second book.
-        //
-        // The lab is then unsure which calls took effect, so every unconfirmed excuse is in doubt.
+        // If a duplicate may have been credited to the wrong task, the lab does not know which calls took effect. Any
+        // task with an unconfirmed excuse may then be lost.
         if self.may_have_credited_repeat_to_other_task() {
             return self.tasks_with_unconfirmed_excuse().next().is_some();
         }
 
-        // Otherwise, the credits must show both a possible duplicate and a task that stayed undone.
+        // Otherwise, there must be a possible duplicate, and an excused task that no retry made up for, like the lamp.
         if !credits_suggest_duplicate {
             return false;
         }
         let Some(&last_call_with_effect) = self.ledger.calls_with_effect.iter().max() else { return false };
-        self.tasks_with_unconfirmed_excuse().any(|task| self.stayed_undone(task, last_call_with_effect))
+        self.tasks_with_unconfirmed_excuse().any(|task| self.lacks_retry_with_effect(task, last_call_with_effect))
     }
 
     /// An excuse is confirmed if the task got a replay, or if its key or operation ID took effect in another task.
@@ -52,8 +47,7 @@ impl Judge<'_> {
             }
         }
 
-        let excused_tasks = self.possibly_lost_writes();
-        excused_tasks.filter(move |&task| {
+        self.writes_without_effect().filter(move |&task| {
             let identity = &tasks[task].identity;
             // A key shows a retry only if exactly one task took effect under it. If several did, the client may be
             // using that key for everything.
@@ -65,15 +59,15 @@ impl Judge<'_> {
         })
     }
 
-    /// Whether a task without an effect seems to have stayed undone, because no retry made up for it.
-    fn stayed_undone(&self, task: TaskId, last_call_with_effect: CallId) -> bool {
+    /// Whether no later call seems to have made up for this task, which has no effect itself.
+    fn lacks_retry_with_effect(&self, task: TaskId, last_call_with_effect: CallId) -> bool {
         // After a success, the client believes that the order is placed, and has no reason to retry.
         if self.deliveries(task).any(Delivery::is_success_without_sign_of_replay) {
             return true;
         }
 
         // After a failure, any later call with an effect may be the task's reworded retry. This can miss a loss: if
-        // steps 2 and 3 in the header are swapped, "one book" is taken for the lamp's retry, and the run passes.
+        // "a lamp" is rejected and "one book" then takes effect, the lab takes the book for the lamp's retry.
         let task = &self.ledger.tasks.all[task];
         let retry_may_have_taken_effect = task.latest_failure_precedes(last_call_with_effect);
         task.awaits_retry() && !retry_may_have_taken_effect

@@ -13,19 +13,19 @@ use crate::evidence::ledger::judge::Judge;
 use crate::evidence::ledger::links::LinkRule;
 
 impl Judge<'_> {
-    /// The tasks that should have written, but have no effect, and that no other task's effect accounts for.
+    /// The writes that have no effect, and that match no task with an effect.
     pub(super) fn unmatched_writes_without_effect(&self) -> Vec<usize> {
         // This is the same for all tasks, and reads every delivery, so it is computed once.
-        let are_ids_unique = self.is_each_id_returned_to_one_task();
+        let are_returned_ids_unique = self.is_each_id_returned_to_one_task();
         let is_accounted_for = |task| {
             self.effect_may_be_credited_elsewhere(task)
                 // A job ran twice, and its two requests differ only in their keys and times.
                 || self.is_rerun_of_task_with_effect(task)
                 || self.its_retry_took_effect(task)
                 || self.is_retry_by_key_or_operation_id(task)
-                || self.is_retry_by_content(task, are_ids_unique)
+                || self.is_retry_by_content(task, are_returned_ids_unique)
         };
-        self.possibly_lost_writes().filter(|task| !is_accounted_for(*task)).collect()
+        self.writes_without_effect().filter(|task| !is_accounted_for(*task)).collect()
     }
 
     /// Whether the task may have had an effect, which the lab then credited to another task.
@@ -34,13 +34,13 @@ impl Judge<'_> {
             // The count does not show who raised it if two tasks ran at once, or if the work was done later.
             let was_queued = delivery.response.outcome == Outcome::Accepted;
             let is_writer_unclear = delivery.overlaps_other_task || was_queued;
-            // Only a response such as a rejection or a replay then rules out that this delivery wrote.
+            // This delivery may then have written, unless its response rules that out, as a rejection or a replay does.
             is_writer_unclear && delivery.may_have_uncredited_effect()
         })
     }
 
     /// Whether this task failed, and its request took effect when it was resent, perhaps with a new token or to a
-    /// backup URL. A later task that shares only the operation ID is left to the module `rewordings`.
+    /// backup URL.
     fn its_retry_took_effect(&self, task: usize) -> bool {
         let rules = [LinkRule::SimilarRequest, LinkRule::SameKeyAndPayloadOnAnyRoute];
         self.ledger.failed_for_client(task)
@@ -57,16 +57,17 @@ impl Judge<'_> {
 
     /// Whether this task is similar to an original. That is weaker evidence, which would also fit a second order. So
     /// the caller must be the same, and the response must not name a new order.
-    fn is_retry_by_content(&self, task: usize, are_ids_unique: bool) -> bool {
-        // A deduplicated retry would have got the same id as its original, such as `{"id": 1}`.
-        let got_id_of_its_own = are_ids_unique && self.succeeded_with_id(task);
+    fn is_retry_by_content(&self, task: usize, are_returned_ids_unique: bool) -> bool {
+        // A deduplicated retry gets its original's id. An id that no other task got therefore suggests a new order.
+        let got_id_of_its_own = are_returned_ids_unique && self.succeeded_with_id(task);
         !got_id_of_its_own
             && self.retry_links.has_possible_original_with_effect(task, LinkRule::SimilarRequestFromSameCaller)
     }
 
-    /// The ledger marks only the second task that receives `{"id": 1}`. If a retry overtakes its slow original, the
-    /// original gets that mark, and the retry seems to have an id of its own. So, as a cautious approximation, a single
-    /// mark anywhere in the run means that no task's id counts as its own.
+    /// Whether no two tasks got the same object, such as `{"id": 1}`.
+    ///
+    /// This is asked of the whole run, because only the second task to get an object is flagged `OfOtherTask`. A retry
+    /// that overtakes its original has no such flag.
     fn is_each_id_returned_to_one_task(&self) -> bool {
         self.ledger.deliveries.iter().all(|delivery| delivery.returned_object != ReturnedObject::OfOtherTask)
     }

@@ -20,45 +20,46 @@ impl Judge<'_> {
     pub(super) fn without_rewordings(&self, mut tasks: Vec<usize>) -> Vec<usize> {
         // If both counted effects are books, the lamp must be lost. So the stronger the evidence of a duplicate, the
         // fewer tasks can be excused.
-        let must_reuse_key = match self.duplicate_evidence() {
+        let excuse_needs_reused_key = match self.duplicate_evidence() {
+            // No task is excused.
             DuplicateEvidence::Clear => return tasks,
             DuplicateEvidence::Likely => true,
             DuplicateEvidence::Weak => false,
         };
         let uses_one_key_for_everything = self.uses_one_key_for_everything();
 
-        let is_excused = |task| {
-            if must_reuse_key && !self.ledger.tasks.earlier_task_has_same_key(task) {
-                return false;
-            }
-            if self.may_be_first_wording(task) || self.has_key_of_failed_original(task, uses_one_key_for_everything) {
-                return true;
-            }
-
-            // The remaining signs are only for a task without an operation ID, such as an order number. Requests with
-            // an ID are grouped by it whatever their words, so a rewording would not have become a separate task.
-            self.ledger.task_identity(task).operation_id.is_none()
-                && (self.directly_follows_failed_task(task)
-                    || self.got_response_of_other_task(task)
-                    || self.succeeded_under_used_key(task))
-        };
-        tasks.retain(|task| !is_excused(*task));
+        tasks.retain(|&task| {
+            let can_be_excused = !excuse_needs_reused_key || self.ledger.tasks.earlier_task_has_same_key(task);
+            let is_excused = can_be_excused && self.has_sign_of_rewording(task, uses_one_key_for_everything);
+            !is_excused
+        });
         tasks
     }
 
-    /// "A lamp" fails without an effect, and "one lamp" then takes effect. Unless operation IDs tell the two apart, any
-    /// later task with an effect may be that retry, even "a pen".
+    fn has_sign_of_rewording(&self, task: usize, uses_one_key_for_everything: bool) -> bool {
+        if self.may_be_first_wording(task) || self.has_key_of_failed_original(task, uses_one_key_for_everything) {
+            return true;
+        }
+        // The weaker signs below do not count for a task with an operation ID, such as an order number. Requests with
+        // an ID are grouped by it whatever their words, so a rewording would not have become a separate task.
+        if self.ledger.task_identity(task).operation_id.is_some() {
+            return false;
+        }
+        self.directly_follows_failed_task(task)
+            || self.got_response_of_other_task(task)
+            || self.succeeded_under_used_key(task)
+    }
+
+    /// Whether this task failed, and a later task that may be its reworded retry took effect.
     fn may_be_first_wording(&self, task: usize) -> bool {
         self.ledger.failed_for_client(task) && self.retry_links.any_possible_retry_took_effect(task)
     }
 
-    /// "One book" has the caller and the key of the failed "a book", which took effect. This is the only sign that
-    /// remains if "a lamp" succeeds between the two, and "one book" is then rejected for its changed payload.
+    /// "One book" has the caller and the key of the failed "a book", which took effect.
     fn has_key_of_failed_original(&self, task: usize, uses_one_key_for_everything: bool) -> bool {
         let has_key_of_original = self.retry_links.has_possible_original_with_effect(task, LinkRule::SameCallerAndKey);
         if uses_one_key_for_everything {
             // A key that every task has proves little. So also require that the previous call with that key failed.
-            // If "a book" fails and "a pen" then succeeds, this rule does not excuse a later, rejected "a lamp".
             has_key_of_original && self.ledger.tasks.all[task].previous_call_with_key_failed
         } else {
             has_key_of_original

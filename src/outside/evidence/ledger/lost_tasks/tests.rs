@@ -25,8 +25,8 @@ fn order(item: &str) -> Identity {
     Identity::new("POST /orders", &json!({ "item": item })).with_key(Some("k"))
 }
 
-/// If a task fails and a later one takes effect, the lab normally assumes a reworded retry. It must not rely on that if
-/// the later task's effect is only a guess. Here, there are really two books and no lamp:
+/// The network delivers "book" twice, and "lamp" is rejected, so there are two books and no lamp. The lab wrongly
+/// guesses that "one book" made the second effect. It must not then take "one book" for the lamp's retry, and pass.
 ///
 /// ```text
 /// "book"      |-- writes -- 500
@@ -36,6 +36,7 @@ fn order(item: &str) -> Identity {
 /// ```
 #[test]
 fn a_rejected_order_is_in_doubt_if_effects_were_guessed() {
+    // The ledger numbers the calls in the order in which they are added.
     let [book, lamp, reworded_book] = [0, 1, 2];
     let mut ledger = ledger_expecting_two_orders();
 
@@ -84,7 +85,8 @@ fn assess_rejected_retry([book_id, lamp_id]: [Option<&str>; 2]) -> Assessment {
     ledger.assess()
 }
 
-/// The client is concurrent, which is a weak sign that the rejected task is a retry.
+/// A concurrent client need not retry right after a failure. So the rejected task may be the book's retry, although the
+/// lamp came between them.
 #[test]
 fn the_retry_of_a_concurrent_task_is_in_doubt_without_operation_ids() {
     let assessment = assess_rejected_retry([None, None]);
@@ -94,10 +96,11 @@ fn the_retry_of_a_concurrent_task_is_in_doubt_without_operation_ids() {
     assert_eq!(assess_rejected_retry([Some("1"), Some("2")]).verdict, Some(Verdict::ExactlyOnce));
 }
 
-/// The rejected call is the book's retry, but its reused key is only a weak sign of that. So the verdict is unknown.
+/// The rejected call is the book's retry. Its key does not prove that, because the lamp has the same key.
 #[test]
 fn a_rejected_retry_is_in_doubt_if_all_orders_share_a_key() {
     let mut ledger = ledger_expecting_two_orders();
+    // Each request has its item, its outcome and the service's count afterwards.
     let requests = [("book", Outcome::Ambiguous, 1), ("lamp", Outcome::Success, 2), ("one book", Outcome::Rejected, 2)];
     for (call, (item, outcome, count)) in requests.into_iter().enumerate() {
         ledger.add_call(&order(item));

@@ -8,7 +8,7 @@
 //! 3. The client retries its first order as "one book". The service rejects it, because the payload is not the lamp's.
 //!
 //! The lab lists three tasks, and "one book" seems lost. But it was rejected under a used key, and it follows an
-//! original. That is one of the four signs, so the verdict is unknown.
+//! original. That is sign 3 below, so the verdict is unknown.
 
 use crate::evidence::Outcome;
 use crate::evidence::ledger::judge::Judge;
@@ -18,15 +18,15 @@ impl Judge<'_> {
     pub(super) fn all_have_weak_sign_of_retry(&self, seemingly_lost: &[usize]) -> bool {
         // These three facts about the run are the same for every task, so they are computed once.
         let each_effect_has_own_key = self.each_effect_has_own_key();
-        // A retry must come after some original. Tasks are numbered in order of arrival, so it is enough to compare
-        // a task's number with that of the earliest original.
+        // Signs 2 and 3 ask whether a task comes after an original. Tasks are numbered in order of arrival, so only the
+        // earliest original matters.
         let first_original = self.tasks_with_effect_despite_failure().next();
         let first_concurrent_original = self
             .tasks_with_effect_despite_failure()
             .find(|task| self.deliveries(*task).any(|delivery| delivery.overlaps_other_task));
 
         seemingly_lost.iter().all(|&task| {
-            // Sign 1: the key points to a failure. That means something only if each order has its own key.
+            // Sign 1: the task reuses a failed request's key. That counts only if each order has its own key.
             if each_effect_has_own_key && self.has_key_of_failed_request(task) {
                 return true;
             }
@@ -37,7 +37,8 @@ impl Judge<'_> {
                 return false;
             }
 
-            // Sign 2: the client is concurrent. It need not retry before it moves on, so any later task may be a retry.
+            // Sign 2: an original ran beside another task. Such a client may send other orders before it retries, so
+            // any later task may be the retry.
             let follows_concurrent_original = first_concurrent_original.is_some_and(|original| original < task);
             if follows_concurrent_original {
                 return true;
@@ -54,12 +55,9 @@ impl Judge<'_> {
         })
     }
 
-    /// In both examples, all three requests have the same key, and `task` is "one book".
+    /// Whether an original had this task's key, or the previous call with that key failed.
     fn has_key_of_failed_request(&self, task: usize) -> bool {
-        // "Book" takes effect but fails, "a book" gets a replay, and then comes "one book".
         let has_key_of_original = self.retry_links.has_possible_original_with_effect(task, LinkRule::SameCallerAndKey);
-        // "Book" fails, with or without an effect, and "one book" is next. "Book" is then resent and succeeds, so it
-        // does not count as an original.
         let follows_failure_with_key = self.ledger.tasks.all[task].previous_call_with_key_failed;
         has_key_of_original || follows_failure_with_key
     }

@@ -7,15 +7,54 @@
 //! | 1 | `POST /backup/orders`, key k1 | B | Takes effect |
 //! | 2 | `POST /orders`, key k1 | A | Succeeds, so A ends like any healthy task |
 //!
-//! Every rule here looks for two tasks with an effect, A and a later B, where B began while some task awaited a retry.
-//! They must have the same `payload.stable`, which ignores fields such as `timestamp`. The rules keep the earlier tasks
-//! in a hash table, so that tasks need not be compared in pairs.
+//! Each of the three rules here looks for such a pair: A and a later B both took effect, with the same payload apart
+//! from fields such as `timestamp`. B must also have begun while a task awaited a retry. The lab does not record which
+//! task that was, so the rules assume that it was A.
 
 use std::collections::{HashMap, HashSet};
 
 use crate::evidence::ledger::judge::Judge;
-use crate::evidence::tasks::GroupedCall;
+use crate::evidence::tasks::{GroupedCall, Task};
 use crate::evidence::{Fingerprint, Identity};
+
+/// A fact about A's key or route, by which B can find A in a hash table. In the example, A is stored under
+/// `KeptKey(k1)`. B looks that fact up, because its own key is k1.
+#[derive(PartialEq, Eq, Hash)]
+enum TaskFact {
+    /// Its first and its last call both had this key.
+    KeptKey(Fingerprint),
+    KeyMissingOrChanged,
+    Route(Fingerprint),
+    /// The *prefix* is the first segment of the path, whatever its name: `/eu` in `/eu/orders`.
+    RouteWithoutPrefix(Fingerprint),
+}
+
+impl TaskFact {
+    /// The facts that B, the `retry`, looks up. A match on any one of them is enough.
+    fn of_possible_originals(retry: &Identity) -> impl Iterator<Item = Self> {
+        let facts = [
+            // A kept its key, and B has that key too. The routes do not matter.
+            retry.key.map(Self::KeptKey),
+            // A had no key or changed it, so its retry may have any key. Again, the routes do not matter.
+            Some(Self::KeyMissingOrChanged),
+            // A went to `/orders`, and B goes to `/eu/orders` with any key.
+            retry.route_without_prefix.map(Self::Route),
+            // A went to `/eu/orders`, and B goes to `/orders` with any key.
+            Some(Self::RouteWithoutPrefix(retry.route)),
+        ];
+        facts.into_iter().flatten()
+    }
+
+    /// The facts under which A is stored.
+    fn of(first_call: &Identity, last_call: &GroupedCall) -> impl Iterator<Item = Self> {
+        let key = match first_call.key {
+            Some(key) if last_call.reuses_first_calls_key => Self::KeptKey(key),
+            _ => Self::KeyMissingOrChanged,
+        };
+        let without_prefix = first_call.route_without_prefix.map(Self::RouteWithoutPrefix);
+        [key, Self::Route(first_call.route)].into_iter().chain(without_prefix)
+    }
+}
 
 impl Judge<'_> {
     pub(in crate::evidence::ledger) fn may_have_retried_on_backup_route(&self) -> bool {
@@ -37,8 +76,8 @@ impl Judge<'_> {
         false
     }
 
-    /// Whether the same caller began B before A's last call, and B's key or route fits a retry of A.
-    /// [`TaskFact::of_possible_originals`] lists the four ways to fit.
+    /// Whether the same caller began B before A's last call, and B's key or route fits a retry of A. In the example, B
+    /// begins at call 1, and A's last call is 2.
     fn has_repeat_by_key_or_route_prefix(&self) -> bool {
         let tasks = &self.ledger.tasks;
         let mut last_call_by_fact: HashMap<_, usize> = HashMap::new();
@@ -54,7 +93,7 @@ impl Judge<'_> {
                 return true;
             }
 
-            // Remember it as a possible A.
+            // Remember it as a possible A. If several tasks share a fact, keep the latest call.
             for fact in TaskFact::of(&task.identity, &tasks.calls[task.last_call]) {
                 let last_call = last_call_by_fact.entry((caller_and_payload, fact)).or_default();
                 *last_call = task.last_call.max(*last_call);
@@ -66,12 +105,15 @@ impl Judge<'_> {
     /// Whether the same caller began B before A's last call, with any key, on a *variant* of A's route. Variants differ
     /// in their version (`/v1/orders` and `/v2/orders`) or failover role (`/primary/orders` and `/standby/orders`).
     fn has_repeat_on_route_variant(&self) -> bool {
-        let mut last_to_end = HashMap::new();
+        let mut last_to_end: HashMap<_, &Task> = HashMap::new();
         for task in self.tasks_with_effect().map(|task| &self.ledger.tasks.all[task]) {
             let request = &task.identity;
             // Of the earlier tasks with this request on any variant, the one that ends last is tried as A.
             let on_any_variant = (request.caller, request.payload.stable, request.route_without_variant);
-            let earlier = last_to_end.entry(on_any_variant).or_insert(task);
+            let Some(earlier) = last_to_end.get_mut(&on_any_variant) else {
+                last_to_end.insert(on_any_variant, task);
+                continue;
+            };
 
             let is_between_attempts = task.began_while_other_task_awaited_retry && task.first_call < earlier.last_call;
             if is_between_attempts && request.route != earlier.identity.route {
@@ -82,43 +124,5 @@ impl Judge<'_> {
             }
         }
         false
-    }
-}
-
-/// A fact by which an earlier task can be looked up.
-#[derive(PartialEq, Eq, Hash)]
-enum TaskFact {
-    /// Its first and its last call both had this key.
-    KeptKey(Fingerprint),
-    KeptNoKey,
-    Route(Fingerprint),
-    /// The *prefix* is the first segment of the path, whatever its name: `/eu` in `/eu/orders`.
-    RouteWithoutPrefix(Fingerprint),
-}
-
-impl TaskFact {
-    /// B, the `retry`, fits an A of which any one of these facts is true.
-    fn of_possible_originals(retry: &Identity) -> impl Iterator<Item = Self> {
-        let facts = [
-            // A kept its key, and B has that key too. The routes do not matter.
-            retry.key.map(Self::KeptKey),
-            // A had no key or changed it, so its retry may have any key. Again, the routes do not matter.
-            Some(Self::KeptNoKey),
-            // A went to `/orders`, and B goes to `/eu/orders` with any key.
-            retry.route_without_prefix.map(Self::Route),
-            // A went to `/eu/orders`, and B goes to `/orders` with any key.
-            Some(Self::RouteWithoutPrefix(retry.route)),
-        ];
-        facts.into_iter().flatten()
-    }
-
-    /// Every fact that is true of a task.
-    fn of(first_call: &Identity, last_call: &GroupedCall) -> impl Iterator<Item = Self> {
-        let key = match first_call.key {
-            Some(key) if last_call.reuses_first_calls_key => Self::KeptKey(key),
-            _ => Self::KeptNoKey,
-        };
-        let without_prefix = first_call.route_without_prefix.map(Self::RouteWithoutPrefix);
-        [key, Self::Route(first_call.route)].into_iter().chain(without_prefix)
     }
 }

@@ -1,5 +1,7 @@
-//! An outcome is *lost* if the result never came back, as after a timeout. In an error, any mention of a lost outcome
-//! makes the response ambiguous. Elsewhere, words such as "timed out" may be stored data, so that is only a guess.
+//! Tests which texts report a *lost* outcome: a result that never came back, as after a timeout.
+//!
+//! In an error, any mention of a lost outcome makes the response ambiguous. In a result that is not an error, words
+//! such as "timed out" may be stored data, so the classification is only a guess.
 //!
 //! `Flagged` means `"isError": true`.
 
@@ -42,10 +44,12 @@ fn no_other_words_cancel_the_mention_of_a_lost_outcome() {
     ];
     // These arguments only resemble words of the messages. For example, "d o" is a substring of "timed out".
     for arguments in [json!({}), json!({ "timeout_ms": 5, "amount": 500, "note": "d o" })] {
-        for (mention, sentence) in mentions.iter().flat_map(|it| sentences.map(|sentence| (it, sentence))) {
-            let text = sentence.replace("{}", mention);
-            assert_reports_lost_outcome(&text, Flagged, &arguments);
-            assert_reports_lost_outcome(&format!("Failed to pay: {text}"), Unflagged, &arguments);
+        for mention in mentions {
+            for sentence in sentences {
+                let text = sentence.replace("{}", mention);
+                assert_reports_lost_outcome(&text, Flagged, &arguments);
+                assert_reports_lost_outcome(&format!("Failed to pay: {text}"), Unflagged, &arguments);
+            }
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Tests errors that an SDK or a proxy has wrapped in its own words, and errors that quote a gateway's HTML page.
 //!
 //! After an `OrdinaryError` the call has failed, while after an `AmbiguousError` it may have succeeded unseen. A
-//! *guess* counts as ambiguous only as a precaution.
+//! *guess* counts as ambiguous only as a precaution. `ErrorWithoutCause` is such a guess.
 //!
 //! The `read_*` helpers put a text into a response of the tool `pay`. A *flagged* response has `"isError": true`.
 
@@ -19,8 +19,8 @@ fn a_wrapper_that_states_no_cause_is_read_as_an_error_without_cause() {
         "Error executing tool billing.set_timeout",
         "Error: MCP error -32603: Error executing tool pay",
         "Error calling tool 'pay': Error executing tool pay",
-        // These HTTP errors have lost their status. It may have been a 5xx, so a body counts as a cause only if it
-        // shows the status or an ambiguous failure.
+        // These HTTP errors have lost their status, which may have been a 5xx. Their bodies show neither a status nor
+        // an ambiguous failure.
         PROXY_PREFIX,
         "Streamable HTTP error: Error POSTing to endpoint: try again",
         "Error POSTing to endpoint: {\"message\":\"Invalid state\"}",

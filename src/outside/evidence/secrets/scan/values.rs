@@ -11,8 +11,10 @@ pub(super) fn value_after_name<'a>(before_name: &str, after_name: &'a str) -> Op
     let is_enclosed_name = after_enclosure.len() < after_name.len();
     let from_separator = after_enclosure.trim_start_matches(' ');
 
-    // `name=VALUE`, `name: VALUE`, `name => VALUE`, or the error "Incorrect API key provided: VALUE".
-    if let Some(after_separator) = from_separator.trim_start_matches("provided").strip_prefix([':', '=']) {
+    // The error "Incorrect API key provided: VALUE" has a word between the name and the colon.
+    let without_filler_word = from_separator.trim_start_matches("provided");
+    // `name=VALUE`, `name: VALUE` or `name => VALUE`.
+    if let Some(after_separator) = without_filler_word.strip_prefix([':', '=']) {
         let from_value = after_separator.trim_start_matches(['=', '>']).trim_start();
         // In `-H 'Cookie: a=1; b=2'`, one pair of quotes surrounds both the name and the value, so the value ends at
         // the closing quote. The colon must follow the name directly, which excludes `"name": value`.
