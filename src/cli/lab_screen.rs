@@ -40,10 +40,9 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     app.go_live(Box::new(feed));
     let screen_status = terminal::run_tui(runtime_with_saving(app), display)?;
 
-    // The user has quit. Bring the session up to date. A run that had begun to end by itself counts as finished.
+    // The user has quit.
     let mut session = session.borrow_mut();
-    session.poll_ended();
-    let had_finished = session.is_ending();
+    let had_finished = has_finished_by_itself(&mut session);
 
     // End the run now, and cut short any wait, such as for a delayed request.
     session.engine.hurry();
@@ -68,6 +67,12 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     Ok(if is_judged && summary.failure(expected).is_some() { EXIT_FAILED } else { EXIT_OK })
 }
 
+/// Brings the session up to date, and returns whether its run has ended or has begun to end.
+fn has_finished_by_itself(session: &mut Session) -> bool {
+    session.poll_ended();
+    session.is_ending()
+}
+
 /// Gives the screen the lab's events and status text, and passes the user's commands to the lab.
 #[derive(Debug)]
 struct LabFeed {
@@ -80,7 +85,7 @@ impl Feed for LabFeed {
     fn catch_up(&mut self, trace: &mut Trace, run_number: &mut u32) -> Time {
         let mut session = self.session.borrow_mut();
         let is_over = session.poll_ended();
-        // Pass on any signal that arrived before the TUI was listening.
+        // If a signal arrived before the TUI was listening, raise it again so that the TUI receives it.
         self.signals.reraise();
         let now = session.engine.catch_up(trace, run_number);
         // Stop the clock when the run has ended.

@@ -134,18 +134,19 @@ fn print_without_terminal(
     file: Option<(&Path, Kind)>,
     selected_spec: Option<RunSpec>,
 ) -> Result<u8, Failure> {
-    if let Some((_, Kind::Record)) = file {
+    let is_recorded_run = matches!(file, Some((_, Kind::Record)));
+    if is_recorded_run {
         return commands::run(&args.run_selection, Format::Text);
     }
     // Each cell of the summary varies this run: a default one, the file's, or the one that the options select.
-    let base = match (selected_spec, file) {
+    let template = match (selected_spec, file) {
         (None, _) => summary::default_template(&args.summary_axes, None),
         (Some(spec), Some(_)) => spec,
-        // The screen replaces the older strategy `pinned-intent-key` with `pinned-key`, and `selected_spec` was made
-        // for the screen. The printed summary must use the strategy that the user typed, so build the spec again.
+        // For the screen, `--strategy pinned-intent-key` was replaced with `pinned-key`. The summary must use the
+        // strategy that the user typed, so build the spec again. That replacement does not apply to a file.
         (Some(_), None) => args.run_selection.spec_from_presets()?,
     };
-    print(&summary::render(&args.summary_axes, &base, SummaryFormat::Text)?)?;
+    print(&summary::render(&args.summary_axes, &template, SummaryFormat::Text)?)?;
     Ok(EXIT_OK)
 }
 

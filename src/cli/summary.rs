@@ -58,7 +58,7 @@ fn simulate_cells(selected: &SetOptions, template: &RunSpec) -> Result<Vec<Trace
             let spec = column.with_fault(fault.clone());
             let cell_error =
                 |error: &dyn Display| format!("{} under {}: {error}", spec.base_scenario().strategy.name, fault.name);
-            // The file's circumstances were checked with its own strategy, so check them with this column's too.
+            // A circumstance that is valid with the file's strategy may be invalid with this column's.
             let has_circumstances = !spec.circumstances().is_empty();
             if has_circumstances {
                 spec.check().map_err(|errors| cell_error(&errors))?;
@@ -72,7 +72,7 @@ fn simulate_cells(selected: &SetOptions, template: &RunSpec) -> Result<Vec<Trace
 /// One run for each column: the template with each selected strategy. If the template's own strategy was not selected,
 /// the template itself is the last column.
 fn column_specs(selected: &SetOptions, template: &RunSpec) -> Vec<RunSpec> {
-    // The file's name, description and expectations only apply to its own run.
+    // The file's name, description and expected results only apply to its own run.
     let template = template.edited(|parts| {
         parts.base_scenario.name = Text::new("");
         parts.base_scenario.about = None;
@@ -88,24 +88,24 @@ fn column_specs(selected: &SetOptions, template: &RunSpec) -> Vec<RunSpec> {
     columns
 }
 
-/// The template with another preset strategy. Each preset has its own name, so its kind of key can be looked up.
+/// The template with another preset strategy.
 ///
-/// A *bare scenario* uses only the features of earlier releases: it has no circumstance, and no hashed or pinned key.
-/// Its summary must stay as those releases printed it.
+/// A *bare scenario* has no circumstance, and no hashed or pinned key. If the template is bare, the strategy
+/// `pinned-intent-key` runs without a record, as in earlier releases. Otherwise it gets a record, like `pinned-key`.
+/// All other strategies are the same in both cases.
 fn column_spec(template: &RunSpec, strategy: &Strategy) -> RunSpec {
     if template.is_bare_scenario() {
         template.with_strategy_and_its_key(strategy)
     } else {
-        // The only difference is that `pinned-intent-key` gets a record, and so runs as `pinned-key` does.
         template.with_strategy_adding_record(strategy)
     }
 }
 
-/// The template if the user gave no file: the first selected fault, with the first selected strategy other than
-/// `hashed-key` and `pinned-key`. This template adds no extra column or row.
+/// The template if the user gave no file. It is a cell of the first row, so it adds no extra column or row.
 ///
-/// Those two strategies are skipped so that the order of `--strategies` does not change the results. With either, the
-/// template would not be a bare scenario, and `column_spec` would give the column `pinned-intent-key` a record.
+/// A bare cell is preferred, so that the order of `--strategies` does not change the results. For example, with
+/// `--strategies hashed-key,pinned-intent-key`, the second cell is the template. The first is not bare, and would give
+/// `pinned-intent-key` a record.
 pub(super) fn default_template(selected: &SetOptions, contract: Option<Contract>) -> RunSpec {
     let first_cell = RunSpec::from_command_line(selected.first_scenario(contract));
     for strategy in selected.strategies() {
@@ -114,6 +114,6 @@ pub(super) fn default_template(selected: &SetOptions, contract: Option<Contract>
             return cell;
         }
     }
-    // Only `hashed-key` or `pinned-key` is selected, so there is no such column to protect.
+    // No cell is bare, so `pinned-intent-key` is not selected, and any cell will do.
     first_cell
 }

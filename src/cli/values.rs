@@ -115,8 +115,8 @@ impl Which {
         }
         let spec = self.spec_from_presets()?;
         // This is true for both presets. `pinned-key` has a record already, so pinning it again does no harm.
-        let needs_record = Policy::is_pinned_key_preset(&spec.base_scenario().strategy);
-        let spec = if needs_record { spec.edited(SpecParts::pin_key) } else { spec };
+        let is_pinned_preset = Policy::is_pinned_key_preset(&spec.base_scenario().strategy);
+        let spec = if is_pinned_preset { spec.edited(SpecParts::pin_key) } else { spec };
         spec.simulate().map_err(|error| error.to_string())
     }
 

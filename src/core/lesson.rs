@@ -161,7 +161,7 @@ impl Lesson {
         Talk::built_in().into_main_lesson()
     }
 
-    /// The chapters after the end of the built-in lesson. Unlike `extra` chapters, they open only on request.
+    /// The chapters at the end of the built-in talk. Unlike `extra` chapters, they open only on request.
     pub fn advanced() -> Self {
         let advanced = Talk::built_in().into_advanced_lesson();
         let about = "Answers about operation IDs, crashes, key expiry, SDK retries and the service's half of the fix.";

@@ -11,6 +11,8 @@
 //!         response      Transport
 //! ```
 //!
+//! `Transport` here means the network, and not the SDK.
+//!
 //! Attempts and lookups are *client spans*, and the service's handling of either is a *server span*. The store is the
 //! ledger. Each event, in order, adds spans or completes an earlier span.
 
@@ -63,6 +65,7 @@ pub struct Span {
 /// All spans of a run, parents before children. The agents' task spans come first.
 pub fn spans(trace: &Trace) -> Vec<Span> {
     let final_state = Snapshot::at(trace, trace.end());
+    // The builder takes the next attempt or lookup from these whenever an event starts one.
     let attempts = Box::new(final_state.attempts());
     let lookups = Box::new(final_state.lookups());
     let mut builder = SpanBuilder { trace, attempts, lookups, spans: task_spans(trace), index: SpanIndex::default() };

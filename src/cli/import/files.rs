@@ -102,6 +102,8 @@ enum ReadOutcome {
     NotALog,
 }
 
+/// Reads one file into the importer.
+///
 /// | The file holds | If the user named it | If it was found in a directory |
 /// |---|---|---|
 /// | A valid record or log | `Imported` | `Imported` |
@@ -113,9 +115,8 @@ fn read(listed: &ListedFile, importer: &mut Importer, counter: &mut ByteCounter<
     let file = input::open_bytes(path).map_err(|error| file_error(error.into()))?;
     // `decode` decompresses the file if necessary, and converts it to UTF-8.
     let mut text = match import::decode(CountingReader { reader: file, counter }) {
-        // A directory also holds unrelated files, which must not fail the import. So the importer takes a second look.
-        // It reports an error if the file may be a log in an unsupported format, and otherwise skips the file.
-        // `decode` has consumed the reader, so the file is opened again.
+        // Let the importer decide between the last two rows of the table. It needs the raw bytes, and `decode` has
+        // consumed the reader, so open the file again.
         Err(ImportError::Unsupported { .. }) if !listed.is_named_by_user => {
             let file = input::open_bytes(path).map_err(|error| file_error(error.into()))?;
             return read_if_log(path, file, importer);
@@ -125,10 +126,9 @@ fn read(listed: &ListedFile, importer: &mut Importer, counter: &mut ByteCounter<
 
     let mut head = Vec::new();
     text.by_ref().take(HEAD_BYTES).read_to_end(&mut head).map_err(|error| file_error(error.into()))?;
-    // `possible_kinds` recognises a record by its top-level field `run`. But an event in a log may have a field of that
-    // name too. So also require the characters with which every record starts: `{"run":{`.
-    let is_record = input::possible_kinds(head.as_slice()) == [input::Kind::Record] && starts_with_run(&head);
+    let is_record = is_record(&head);
 
+    // Put the inspected bytes back in front of the rest.
     let text = Cursor::new(head).chain(text);
     let name = input::shown(path);
     if is_record {
@@ -148,9 +148,12 @@ fn read_if_log(path: &Path, content: impl Read, importer: &mut Importer) -> Resu
     Ok(if is_log { ReadOutcome::Imported } else { ReadOutcome::NotALog })
 }
 
-fn starts_with_run(head: &[u8]) -> bool {
+/// Whether a file that begins with `head` is a record. `possible_kinds` looks for a top-level field `run`, which a log
+/// may have too. So this also requires the characters with which every record starts.
+fn is_record(head: &[u8]) -> bool {
     const START: &[u8] = br#"{"run":{"#;
-    head.iter().filter(|byte| !byte.is_ascii_whitespace()).take(START.len()).eq(START)
+    input::possible_kinds(head) == [input::Kind::Record]
+        && head.iter().filter(|byte| !byte.is_ascii_whitespace()).take(START.len()).eq(START)
 }
 
 /// Counts the bytes that were read from all files, for the progress bar.

@@ -31,6 +31,7 @@ use crate::tui::lesson::LessonState;
 
 #[derive(Debug, Args)]
 pub(super) struct McpOptions {
+    // An MCP tool's *annotations* are its hints about itself, such as whether it is idempotent.
     /// The mock's tool annotations: true or wrong
     #[arg(long, value_name = "HOW", default_value = "true")]
     pub(super) annotations: Annotations,

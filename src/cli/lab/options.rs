@@ -3,9 +3,10 @@
 //! The lab is either a mock of a service, or a *proxy* for a real one. A mock knows its own effects. A proxy counts
 //! them, as with `--count "GET /orders"`, or infers them from the responses.
 //!
-//! The *client command* follows `--`, as in `retryscope lab -- node pay.js`. The lab runs that command, and the verdict
-//! sets the exit status. With `--mcp-stdio`, there is no client command, because the words after `--` start an MCP
-//! server. Without a client command, the verdict sets the exit status if an option such as `--expect` asks for that.
+//! The words after `--` are normally the *client command*, which the lab runs and tests, as in `retryscope lab -- node
+//! pay.js`. With `--mcp-stdio`, they start an MCP server instead.
+//!
+//! The verdict sets the exit status if there is a client command, or if an option such as `--expect` asks for that.
 
 mod engine;
 mod fault_list;
@@ -41,6 +42,9 @@ const RUN: &str = "Run and output";
 const ALL_FAULTS: &str = "all";
 
 // `--help` prints one line per option. The paragraphs below each first line appear in the man page.
+//
+// The group "counter" holds the options that count a real service's effects, such as `--count`. Only one may be given.
+// The options "client", "within" and "until_report" are fields of `SessionOptions`.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("counter"), disable_help_flag = true)]
 #[command(mut_arg("within", |arg| arg.help_heading(RUN)), mut_arg("until_report", |arg| arg.help_heading(RUN)))]
@@ -139,6 +143,8 @@ pub struct LabOptions {
     #[arg(long, value_name = "FILE", requires = "upstream", help_heading = SERVICE)]
     ca_cert: Option<PathBuf>,
 
+    // With `--any-path`, this option has a second job. `--key request_id` also makes the mock treat that field as an
+    // idempotency key. `--key order` does not, unless the user adds `--contract keyed`.
     /// Header or field that identifies a task
     ///
     /// Its value must be the same in every attempt at a task, and differ between tasks: webhook-id, order,

@@ -84,9 +84,9 @@ impl ChallengeFile {
         challenge.check_texts()?;
         scenario_validity.map_err(|errors| errors.under("scenario"))?;
 
-        // A file in the format of earlier releases has no rules, circumstances, or pinned or hashed keys. It may be one
-        // of the challenges that those releases shipped, which need more than the default rules. `from_challenge`
-        // recognises those. For example, it forbids copied requests in `02-verify-then-retry`.
+        // A file in the format of earlier releases has no rules, circumstances, or pinned or hashed keys.
+        // `from_challenge` recognises the challenges that were shipped in that format, and adds their rules. For
+        // example, it forbids copied requests in `02-verify-then-retry`.
         let fits_earlier_format = rules.is_none() && spec.is_bare_scenario();
         if fits_earlier_format {
             let circumstances_to_find = 0;

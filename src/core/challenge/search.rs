@@ -71,12 +71,13 @@ impl ChallengeSpec {
         let mut search = MoveSearch::default();
         let mut failures = Vec::new();
         for (circumstances, sweep) in sets.into_iter().zip(sweeps) {
-            search.run_count += sweep.plans;
-            search.skipped_runs += sweep.too_long;
             if circumstances.is_empty() {
                 search.problem_without_moves = sweep.baseline_problem();
             }
-            if let Some((plan, outcome)) = sweep.wrong {
+            let SweepResult { plans: run_count, too_long: skipped_runs, wrong: failure, .. } = sweep;
+            search.run_count += run_count;
+            search.skipped_runs += skipped_runs;
+            if let Some((plan, outcome)) = failure {
                 failures.push((Moves { plan, circumstances }, outcome));
             }
         }
@@ -111,13 +112,13 @@ impl ChallengeSpec {
         self.bounds_for(&self.initial_run(), &[], self.rules.move_limit)
     }
 
-    /// `run` in the challenge's fixed circumstances, and under these moves.
+    /// Returns a copy of `run` with the challenge's fixed circumstances and these moves.
     pub fn run_with_moves(&self, run: &RunSpec, moves: &Moves) -> RunSpec {
         self.in_circumstances(run, &moves.circumstances)
             .edited(|parts| parts.base_scenario.fault.plan = moves.plan.clone())
     }
 
-    /// `run` in the challenge's fixed circumstances, which are free, and in the `chosen` ones, which cost a move each.
+    /// Returns a copy of `run` with the challenge's fixed circumstances and the `chosen` ones.
     pub(super) fn in_circumstances(&self, run: &RunSpec, chosen: &[Circumstance]) -> RunSpec {
         let circumstances = [self.initial_run().circumstances(), chosen].concat();
         run.edited(|parts| parts.circumstances = circumstances)
@@ -155,7 +156,7 @@ impl ChallengeSpec {
         bounds.kinds.retain(|kind| !self.rules.forbidden_faults.iter().any(|forbidden| forbidden.covers(*kind)));
         // A level allows only the faults that its listed tricks can cause.
         if self.rules.lists_tricks() {
-            bounds.kinds.retain(|kind| self.rules.tricks.iter().any(|trick| trick.can_cause(*kind)));
+            bounds.kinds.retain(|kind| self.rules.tricks.iter().any(|trick| trick.is_graded_with(*kind)));
         }
         bounds
     }

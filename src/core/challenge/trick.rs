@@ -62,9 +62,9 @@ impl Trick {
         Some(circumstance)
     }
 
-    /// Whether a player can cause this fault with this trick. The search that grades a level tries only such faults.
-    /// `Hold` can also delay a response, but that search never tries late responses.
-    pub(super) const fn can_cause(self, fault: FaultKind) -> bool {
+    /// Whether the search that grades a level tries `fault` in place of this trick. For `Hold`, it tries only late
+    /// requests, although a player can also hold a response.
+    pub(super) const fn is_graded_with(self, fault: FaultKind) -> bool {
         matches!(
             (self, fault),
             (Self::Lose, FaultKind::RequestLost | FaultKind::ResponseLost)
@@ -75,7 +75,7 @@ impl Trick {
 }
 
 impl ChallengeRules {
-    /// The most tricks in one game. Delivering or releasing a message is free.
+    /// The most tricks in one game. `move_limit` counts only tricks, because delivering or releasing is free.
     pub(super) const fn trick_limit(&self) -> usize {
         self.move_limit as usize
     }

@@ -83,8 +83,8 @@ impl RunSpec {
 
     /// Derives the settings from parts that were just read or edited.
     fn of_parts(mut parts: SpecParts) -> Self {
-        // An agent keeps its pinned or hashed key even if an edit has replaced its strategy. The key is dropped only if
-        // that strategy, or the whole agent, was removed.
+        // An agent keeps its pinned or hashed key even if an edit has given it another strategy. The key is dropped
+        // only if the agent is gone, or now shares the first agent's strategy.
         parts.reapply_keys_to_strategies();
         // The preset `pinned-intent-key` needs a record once the model rewords, to resend its first arguments.
         parts.upgrade_pinned_intent_key_if_reworded();

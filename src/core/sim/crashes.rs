@@ -5,6 +5,9 @@
 //!
 //! An agent's *progress* is its memory of its attempts and its report. For example, an agent reports at 00:04 and
 //! crashes at 00:10. If that crash loses its progress, the agent runs the operation again.
+//!
+//! The simulator works on one *current* agent at a time, `self.agent`, and *parks* the others in a list. `self.rules`
+//! holds the run's circumstances, and its pinned or hashed keys. It is `None` if there are none.
 
 use super::Run;
 use super::agent::{Agent, Phase};
@@ -20,7 +23,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         let until = self.now + crash.resume_after;
         self.agent.crashes_at = self.first_crash_after_now();
         self.agent.enter_phase(Phase::Down, until);
-        // A crash ends the agent's *invocation*, its current execution of the tool. Only a run with rules tracks that.
+        // A crash ends the agent's *invocation*, its execution of the tool. Runs without `rules` track no invocations.
         if self.rules.is_some() {
             self.end_invocation_and_log(StepKind::Restarts);
         }
@@ -69,16 +72,11 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     /// The crash that `agent-restarts` adds to the one in the agent's strategy. Either can come first.
     fn additional_crash(&self, agent: AgentId) -> Option<&'a Crash> {
-        // `rules` holds the run's circumstances, and its pinned or hashed keys. It is `None` if there are none.
         self.rules?.for_agent(agent).additional_restart
     }
 }
 
-// The schedule. `Agent::crashes_at` is the time of the agent's next crash that matters, or `Agent::NEVER`.
-//
-// At one instant, messages are handled before crashes. So an agent can report or get new work at 00:04, while its crash
-// at 00:04 is still due. Such a crash can stay scheduled. But once dropped, it is not restored, because the search for
-// the next crash looks only after now.
+// These methods maintain `Agent::crashes_at`, the time of the agent's next crash, or `Agent::NEVER`.
 impl<R: Recorder> Run<'_, R> {
     /// A new agent has only its strategy's crash scheduled. If the circumstance's crash is earlier, that goes first.
     #[cold]
@@ -86,9 +84,9 @@ impl<R: Recorder> Run<'_, R> {
         let agent_count = 1 + self.participants.others().len();
         for id in (0..=u8::MAX).map(AgentId).take(agent_count) {
             let Some(crash) = self.additional_crash(id) else { continue };
-            // The simulator works on one *current* agent at a time, and *parks* the others in a list.
             let agent = if id == self.agent_id { &mut self.agent } else { &mut self.state.agents[id.index()] };
             agent.crashes_at = agent.crashes_at.min(Time::ZERO + crash.at);
+            // The agent's timer must fire in time for the crash.
             agent.wakes_at = agent.wakes_at.min(agent.crashes_at);
         }
         self.refresh_parked_timer();
@@ -98,6 +96,7 @@ impl<R: Recorder> Run<'_, R> {
     /// that it has finished. So only a crash that loses its progress stays scheduled.
     #[cold]
     pub(super) fn skip_harmless_crashes(&mut self) {
+        // Messages are handled before crashes. So if the agent reports at 00:04, a crash at 00:04 is still to come.
         let is_due_now = self.agent.crashes_at <= self.now;
         let is_harmful_crash_due = is_due_now && self.current_crash().is_some_and(loses_progress);
         if !is_harmful_crash_due {
@@ -107,7 +106,8 @@ impl<R: Recorder> Run<'_, R> {
 
     /// Called when an agent that has reported gets work again. All its later crashes matter once more.
     pub(super) fn reschedule_crashes(&mut self) {
-        // `min` keeps a crash that is still scheduled for this very instant.
+        // A crash at this very instant is left as it is: `min` keeps it if it is scheduled, and a skipped one stays
+        // skipped.
         self.agent.crashes_at = self.agent.crashes_at.min(self.first_crash_after_now());
     }
 

@@ -229,13 +229,13 @@ impl Live {
             message_count: 0,
             scenario,
         };
-        live.register_scenario_args();
+        live.copy_trace_args_to_interner();
         live.load_existing_charges();
         live
     }
 
     /// A new trace already holds the scenario's arguments. This copies them to the interner, so both number them alike.
-    fn register_scenario_args(&mut self) {
+    fn copy_trace_args_to_interner(&mut self) {
         let argument_set_count = self.journal.trace.args_known();
         for n in 0..argument_set_count {
             self.interner.register_args(self.journal.trace.args(ArgsId(n)), ArgsId(n));

@@ -1,4 +1,4 @@
-//! The person who resolves a record after a report of unknown.
+//! The person who resolves a pinned key's record after the agent has reported "unknown".
 //!
 //! They wait, and then read the ledger. If the operation has an effect there, they resolve it as completed. Otherwise
 //! they resolve it as failed, and the agent runs it again.
@@ -28,14 +28,17 @@ impl<R: Recorder> Run<'_, R> {
         // The harness also reports unknown if it refuses a retry with another amount. The simulated person is not asked
         // then, because neither "completed" nor "failed" says which amount is right.
         let last_step = self.state.rules_state.harness_steps.last();
-        if last_step.is_some_and(|step| matches!(step.kind, StepKind::BlocksChangedCall(_))) {
+        let has_refused_changed_retry =
+            last_step.is_some_and(|step| matches!(step.kind, StepKind::BlocksChangedCall(_)));
+        if has_refused_changed_retry {
             return;
         }
 
         // A person is asked only once about each operation.
         let now = self.now;
         let operation = self.operation_mut();
-        if operation.version_seen_by_person.is_some() {
+        let was_already_asked = operation.version_seen_by_person.is_some();
+        if was_already_asked {
             return;
         }
         let Some(record) = &operation.record else { return };
@@ -77,7 +80,7 @@ impl<R: Recorder> Run<'_, R> {
 
     /// Makes an agent that has reported start its operation from the beginning.
     fn run_again(&mut self) {
-        // An agent is inactive after its report, unless it still has a crash ahead. It must be counted only once.
+        // Count the agent as active again. It is still active if it awaits a crash that will erase its memory.
         if self.agent.is_inactive() {
             self.active_agents += 1;
         }
@@ -85,7 +88,7 @@ impl<R: Recorder> Run<'_, R> {
         // An *invocation* is one execution of the tool, with all its retries. The agent starts a new invocation.
         self.end_invocation_and_log(StepKind::RunsAgain);
         self.agent.forget_attempts();
-        // The report cancelled any planned crash that could not affect a finished agent. The agent now has work again.
+        // A crash that keeps the agent's memory was cancelled at the report, as harmless. Now it matters again.
         self.reschedule_crashes();
         self.agent.enter_phase(Phase::Starting, self.now);
     }

@@ -43,8 +43,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         let record = self.load_or_create_record(invocation, has_same_material_args);
         let OperationRecord { key, args: saved_args, state, .. } = *record;
 
-        // A new record has this call's arguments, so only a record that was kept can differ. A charge of $99 cannot be
-        // a retry of its charge of $49, so a person has to decide.
+        // If the record says $49, a call for $99 is not a retry, so a person has to decide.
         if !has_same_material_args(saved_args) {
             self.log_step(StepKind::BlocksChangedCall(saved_args));
             return self.report(Report::UnknownEscalate);
@@ -62,6 +61,7 @@ impl<'a, R: Recorder> Run<'a, R> {
                 self.log_event(self.agent_id, EventKind::Remembered);
                 self.report(Report::Completed);
             }
+            // The stored result is a failure.
             RecordDecision::ReturnStoredResult => {
                 self.log_step(StepKind::ReturnsStoredResult(state));
                 self.report(Report::Failed);
@@ -74,15 +74,10 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
     }
 
-    /// The operation's record. This pins a key first if there is none, or if the old one cannot be used again.
+    /// Returns the operation's record, and creates one if there is none.
     ///
-    /// | The old record | Gets a new key |
-    /// |---|---|
-    /// | May have had an effect, or is completed | Never |
-    /// | Is ready and without effect, as after a refused connection | If a material argument has changed |
-    /// | Has failed, as after a rejection | In a new invocation, as after a restart, but not in a retry |
-    ///
-    /// An invocation counts as new until it has the record's key as its `known_key`.
+    /// An old record is replaced only if it has had no effect. For example, the service rejects a request, and the
+    /// agent restarts. The agent then gets a new record with a new key.
     fn load_or_create_record(
         &mut self,
         invocation: Invocation,
@@ -97,6 +92,7 @@ impl<'a, R: Recorder> Run<'a, R> {
             Some(record) => record,
         };
 
+        // Remember the key, so that a retry in this invocation does not replace it after a rejection.
         *self.invocation_mut() = Some(Invocation { known_key: Some(record.key), ..invocation });
         self.operation_mut().record.insert(record)
     }
@@ -104,8 +100,8 @@ impl<'a, R: Recorder> Run<'a, R> {
     /// The key for an operation that has no record yet. Any unique value would do. It is normally the *intent key*, a
     /// hash of the operation ID and the arguments, so `pinned-key` shows the same key as `pinned-intent-key`.
     fn first_key(&self) -> Key {
-        // Another agent may compute the intent key without pinning it. The two keys would then be equal by accident,
-        // and the service would prevent a duplicate that any other pinned value would cause.
+        // Another agent may compute the intent key without pinning it. The two agents must not share a key by accident,
+        // because that would hide a duplicate.
         let would_collide = self.rules.is_some_and(|rules| rules.key_sources().any(KeySource::is_unpinned_intent_key));
         if would_collide { self.unused_key() } else { Key::Intent(self.agent.args) }
     }
@@ -132,7 +128,8 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
         self.log_step(StepKind::Sends(key, args));
 
-        // The key is left out only if the harness expects a service without keys, and the service really stores none.
+        // A harness is set to send only once if it expects a service without keys. If the service really stores none,
+        // the request carries no key.
         let expects_no_key_support = pin.sends_once();
         let omits_key = expects_no_key_support && !self.scenario.contract.stores_keys();
         self.agent.args = args;

@@ -139,7 +139,8 @@ impl<R: Recorder> Run<'_, R> {
         if let Some(operation) = self.state.rules_state.operations.get_mut(task.index()) {
             operation.first_effect.get_or_insert(charge);
         }
-        // A simulated run does not use `nth` and `earlier`. The lab fills them in when it records the event.
+        // Only the lab fills in `nth` (the charge's number within its task) and `earlier` (whether the charge is known
+        // only from a replay).
         self.log_event(agent, EventKind::Committed { charge, request, key: sent.key, task, nth: None, earlier: false });
         charge
     }

@@ -96,6 +96,7 @@ impl KeyEntry {
         if !contract.retention.holds(age) {
             return true;
         }
+        // The test for `Forever` is only a shortcut: such a lock holds at any age.
         let has_lock_expired = contract.lock != Retention::Forever && !contract.lock.holds(age);
         has_lock_expired && self.is_in_progress(contract)
     }
@@ -177,7 +178,9 @@ impl ServiceStore {
     /// Stores a key, replacing any entry that a crash left behind.
     pub(super) fn insert_key(&mut self, entry: KeyEntry) {
         let keys = self.bucket_mut(entry.key);
-        keys.retain(|old| old.key != entry.key || !matches!(old.state, KeyState::CrashedBeforeEffect));
+        let is_left_by_crash =
+            |old: &KeyEntry| old.key == entry.key && matches!(old.state, KeyState::CrashedBeforeEffect);
+        keys.retain(|old| !is_left_by_crash(old));
         keys.push(entry);
     }
 

@@ -91,6 +91,7 @@ impl TraceState {
                 self.remove_arrived(message);
                 self.on_arrived(agent, log.message(message), on_end);
             }
+            // The agent has stopped waiting for this response, and learns nothing from it.
             EventKind::ArrivedToNobody(message) => self.remove_arrived(message),
             EventKind::AttemptStarted { attempt, .. } => {
                 agent_state.latest_attempt = Some(self.attempt_count);
@@ -176,6 +177,7 @@ impl TraceState {
                 let Some(charge) = found else { return };
                 self.learn_charge(agent, charge);
                 let evidence = if found_several { Belief::Several } else { Belief::Done };
+                // Beliefs rise in the order `Waiting`, `Refused`, `Unknown`, `Done`, `Several`.
                 self.agents[agent.index()].knowledge.raise_belief_to(evidence);
             }
             Payload::LookupFailed { to: lookup } => self.end_lookup(agent, lookup, LookupEnd::Failed, on_end),
@@ -253,6 +255,7 @@ impl TraceState {
     }
 
     fn learn_charge(&mut self, agent: AgentId, charge: ChargeId) {
+        // A second charge tells the agent of a duplicate only if both belong to the same task.
         let may_be_of_other_task = self.new_charges.has_real_client_charged_several_tasks();
         self.agents[agent.index()].knowledge.see_charge(charge, may_be_of_other_task);
     }

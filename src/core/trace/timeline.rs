@@ -3,8 +3,11 @@
 //! The lists hold what a view shows: attempts, lookups, charges (the ledger's entries), and the *actions* that it lists
 //! for each agent and for the service. Appending an event only processes that event.
 //!
-//! The checkpoints make it cheap to jump to any time. For example, the state after 200 events is the checkpoint after
-//! 192 events, with the next 8 applied to it.
+//! An action's `Prominence` tells a view how much space it needs. A routine action, such as a backoff, is `Minor`. Any
+//! other is `Major`, or `Detailed` if it needs an extra line to show a key or a charge.
+//!
+//! The *state* says, for example, which attempts are open. Its checkpoints make it cheap to jump to any time: the state
+//! after 200 events is the checkpoint after 192 events, with the next 8 applied to it.
 
 mod actions;
 mod expiries;
@@ -94,6 +97,7 @@ impl Timeline {
         while let Some(event) = log.events.get(self.events_processed) {
             // Tests read this counter, to check that a frame does not reprocess the whole run.
             count_work(1);
+            // The callback is told of each attempt or lookup that this event ends.
             self.latest_state.apply(log, event, |ended| match ended {
                 EndedWait::Attempt(index, end) => self.attempts[index].ended = Some((event.at, end)),
                 EndedWait::Lookup(index, end) => self.lookups[index].ended = Some((event.at, end)),
@@ -133,8 +137,8 @@ impl Timeline {
 
     pub(super) fn keyed_attempt_count(&self, agent: AgentId, until: Time) -> usize {
         let actions = up_to(&self.agent_actions[agent.index()], until, |action| action.at);
-        // Each attempt with a key needs one extra line, and no other action of an agent needs any.
-        actions.last().map_or(0, |last| last.extra_lines_so_far())
+        // An agent's only `Detailed` actions are its attempts with a key.
+        actions.last().map_or(0, |last| last.detailed_count_so_far())
     }
 
     /// The state after the first `events` events.
@@ -212,8 +216,8 @@ impl Timeline {
             }
             EventKind::Paused { .. } => self.add_agent_action(event, this_event, Prominence::Minor),
             EventKind::Resending { attempt, .. } => {
-                // If an SDK resends after a response such as a 500, that response has marked the attempt as ended. The
-                // agent never sees it, so the attempt goes on.
+                // Reopen the attempt. A response such as a 500 has marked it as ended, but the SDK hides that response
+                // from the agent, and resends.
                 if let Some(latest) = self.latest_state.agents[agent.index()].latest_attempt
                     && self.attempts[latest].number == attempt
                 {
@@ -238,6 +242,7 @@ impl Timeline {
         }
 
         match message.payload {
+            // An attempt takes its arguments from its first request.
             Payload::Request { attempt, args, copy_of: None, .. } => {
                 if let Some(open) = self.latest_state.find_open_attempt(event.agent, attempt) {
                     self.attempts[open.timeline_index].args.get_or_insert(args);

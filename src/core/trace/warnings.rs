@@ -7,7 +7,8 @@
 
 use super::{Event, EventKind, Message, Payload, Refusal, Trace, steps};
 use crate::model::fault::{
-    CallFault, LookupFault, LookupOutcome, MessageDelivery, Outage, Pause, RequestDelivery, ServiceOutcome,
+    CallFault, LookupFault, LookupOutcome, MessageDelivery, Outage, Pause as FixedBackoff, RequestDelivery,
+    ServiceOutcome,
 };
 use crate::model::number;
 use crate::model::strategy::{Crash, Jitter};
@@ -74,6 +75,8 @@ impl Trace {
     /// | A server error | The request arrives, and causes no error | "the service never processes it" |
     /// | A lost response | The request is lost | "there is no response to it" |
     /// | Only a redelivery after a lease | The response is in time | "it is acknowledged within its lease" |
+    ///
+    /// A *lease* is how long a message broker waits for a response before it delivers the request again.
     fn unused_call_fault(&self, fault: &CallFault) -> Option<String> {
         if *fault == CallFault::none(fault.call) {
             return None;
@@ -176,8 +179,8 @@ impl Trace {
         Some(format!("The outage from {from} to {until} has no effect: nothing reaches the service in that time."))
     }
 
-    /// A `Pause` fixes the length of the n-th random backoff. Pause 3 is unused if the run has two random backoffs.
-    fn unused_pause(&self, entry: &Pause) -> Option<String> {
+    /// A fault can fix the length of the n-th random backoff. An entry for the third is unused if the run has only two.
+    fn unused_pause(&self, entry: &FixedBackoff) -> Option<String> {
         let events = self.events();
         let neighbours = events.iter().zip(events.iter().skip(1));
         let random_backoffs =

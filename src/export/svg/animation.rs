@@ -31,7 +31,7 @@ const LAST_FRAME_MS: u32 = 6_000;
 /// The part of `LAST_FRAME_MS` that comes before the run first plays.
 const LEAD_IN_MS: u32 = 3_000;
 
-/// The rows for the title and the caption. A fifth would leave the stage too short to show which waits are long.
+/// The rows for the title and the caption. A fifth would take a row that the stage needs.
 const HEADER_ROWS: u16 = 4;
 /// The classes of the title (`t`) and of an event's caption (`e`).
 const HEADER_STYLE: &str = ".t,.e{font-family:system-ui,-apple-system,'Segoe UI',Helvetica,Arial,sans-serif}\

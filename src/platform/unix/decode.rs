@@ -108,9 +108,10 @@ impl Decoder {
             (State::String(string), _) => self.continue_string(string, byte),
             (State::StringEscape(string), _) => self.after_escape_in_string(string, byte),
             (State::Paste { text }, _) => self.continue_paste(text, byte),
+            (State::Idle, _) => self.start(byte),
 
             // In the states below, a control character aborts the sequence, so that Ctrl-C still works.
-            (State::Idle, _) | (_, ..b' ') => self.start(byte),
+            (_, control @ ..b' ') => self.start(control),
             (State::Csi { parameters }, _) => self.continue_csi(parameters, byte),
             (State::EscapeO, _) => key_for_final_byte(byte).map(unmodified_key),
             (State::LinuxFunctionKey, b'A'..=b'E') => Some(unmodified_key(KeyCode::F(byte - b'A' + 1))),
@@ -165,6 +166,7 @@ impl Decoder {
             b']' | b'P' | b'_' | b'^' | b'X' => {
                 self.wait_in(State::String(ControlString { kind: byte, text: Vec::new() }))
             }
+            // Alt with the first byte of a multi-byte UTF-8 character.
             0xc2..0xf5 => self.wait_in(State::Utf8 { bytes: vec![byte], has_alt: true }),
             // Two ESCs in a row: the first was the Escape key, and the second may start a sequence.
             ESC => {

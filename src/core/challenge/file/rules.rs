@@ -81,6 +81,7 @@ impl RulesFile {
             forbidden_faults,
             discouraged_faults: self.discouraged_faults,
             key_lifetimes,
+            // A file cannot state this rule. Only the older challenge `06-fix-without-keys` gets it.
             reference_fix_avoids_lookup_by_arguments: false,
         })
     }
@@ -105,8 +106,9 @@ impl RulesFile {
 
     /// The faults that a solution must not use.
     ///
-    /// A file with `tricks` states none, because its list already limits the player. But a list without any fault,
-    /// such as `["crash"]`, implies `AllFaults`, so that the move limit and the grader leave no room for faults.
+    /// A file with `tricks` states no forbidden faults, because its list already limits the player. But a list without
+    /// any fault, such as `["crash"]`, implies `AllFaults`, so that the move limit and the grader leave no room for
+    /// faults.
     fn stated_or_implied_exclusions(&self) -> Vec<Exclusion> {
         let lists_tricks_but_no_fault = !self.tricks.is_empty() && !self.tricks.iter().any(|trick| trick.is_fault());
         if lists_tricks_but_no_fault { vec![Exclusion::AllFaults] } else { self.forbidden_faults.clone() }

@@ -4,7 +4,8 @@
 //! proceed, or use a trick to lose, hold or copy it. A held message occupies one of the player's two *hands*, and later
 //! stops offer to release it.
 //!
-//! A [`PlanSlot`] names a message as a fault plan does, such as `Request(1)`.
+//! A [`PlanSlot`] names a message as a fault plan does, such as `Request(1)`. `Game::fates` holds the player's decision
+//! about each slot so far.
 
 use super::slot::PlanSlot;
 use super::{Game, HANDS, LATENCY_MIN, Move, StopReason};
@@ -86,6 +87,7 @@ impl Game {
         match trick {
             Trick::Lose => slot.is_some(),
             Trick::Hold => self.free_hand().is_some() && slot.is_some_and(|slot| self.may_hold(slot)),
+            // A copy starts out held, so it needs a hand.
             Trick::Copy => self.free_hand().is_some() && matches!(slot, Some(PlanSlot::Request(_))),
             Trick::Crash => !self.has_reported(first_agent),
             Trick::SecondWorker => {
@@ -146,8 +148,8 @@ impl Game {
         past.any(|event| event.agent == agent && matches!(event.what, EventKind::Reported(_)))
     }
 
-    /// Whether the player has nothing more to decide about a message. Only a notification has no slot, and it needs
-    /// no decision.
+    /// Whether the player has nothing more to decide about a message. A message without a slot, such as an MCP
+    /// notification, needs no decision.
     pub(super) fn has_player_decided_on(&self, message: &Message) -> bool {
         PlanSlot::of_message(message, &self.trace).is_none_or(|slot| self.fates.contains_key(&slot))
     }

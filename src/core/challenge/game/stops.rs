@@ -9,7 +9,8 @@
 //! | 00:30 | `BetweenMessages` | The agent has timed out. If the player releases the request, it arrives at 00:31. |
 //! | Before the retry | `BeforeSecondCall` | The player can let the model reword its call, if the challenge has that trick. |
 //!
-//! `time_to_halfway()` and `time_from_halfway()` are both half of the latency. They differ only in rounding.
+//! A message travels for `time_to_halfway()` before its stop, and for `time_from_halfway()` after it. Together they
+//! equal the latency.
 
 use super::slot::PlanSlot;
 use super::{Game, StopReason};
@@ -99,8 +100,8 @@ impl Game {
             return None;
         }
         let target_plan = &self.challenge.spec().base_scenario().fault.plan;
-        let entry_in_plan = PlanSlot::of_message(held, &self.trace)?;
-        let target_arrival = held.sent_at + entry_in_plan.delay_in(target_plan, self.latency())?;
+        let slot = PlanSlot::of_message(held, &self.trace)?;
+        let target_arrival = held.sent_at + slot.delay_in(target_plan, self.latency())?;
         Some(target_arrival.back(self.time_from_halfway()))
     }
 }

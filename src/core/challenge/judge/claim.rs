@@ -4,7 +4,7 @@
 //!
 //! - The search *by plans* simulates every combination of the *moves* (faults and circumstances) that the challenge
 //!   offers. Each circumstance, such as a crash, happens at one fixed time.
-//! - If the challenge lists its tricks, the player can also choose the moment of a crash. For such a challenge, a
+//! - If the challenge lists its tricks, a crash is played during the run, at a moment that the player chooses. So a
 //!   second search plays every possible game. A game is *won* if it breaks the strategy.
 //!
 //! The claim is accepted only if each search finishes without breaking the strategy.

@@ -5,7 +5,11 @@
 //! agent crashes, and asks a person after its last attempt.
 //!
 //! For example, a naive retry fails under a single move, and the player sees a run in which it charges twice.
-//! A fix that solves the challenge goes on to [`best_mark`].
+//!
+//! The grader also tries *exhaustion*, in which every attempt fails. That can take more faults than the challenge
+//! allows, so a failure under exhaustion does not reject the fix. It only adds a warning to the feedback.
+//!
+//! If a fix solves the challenge, [`best_mark`] decides whether it also earns the best mark.
 
 mod best_mark;
 
@@ -52,8 +56,7 @@ impl ChallengeSpec {
                 let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", failure.describe()));
                 return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(failure) };
             }
-            // For example, every response is lost, and the fifth attempt charges again because its key has expired.
-            // That can take more faults than the challenge allows, so the feedback only mentions this failure.
+            // A failure under exhaustion does not reject the fix.
             under_exhaustion => under_exhaustion,
         };
 
@@ -62,6 +65,7 @@ impl ChallengeSpec {
             return Grade::unsolved(why_ask_a_person(spec).to_owned()).into();
         }
 
+        // The best mark also depends on runs with everyday faults, such as a 503, so those must be complete too.
         let has_skipped_long_runs = extra_runs.is_partial() || self.ordinary_runs(spec).is_partial();
         if has_skipped_long_runs {
             return Grade::unsolved("Unknown: some runs had too many events. Allow fewer attempts.".to_owned()).into();
@@ -77,7 +81,7 @@ impl ChallengeSpec {
         submitted.at == given.at && submitted.resume_after == given.resume_after
     }
 
-    /// The runs that go beyond the moves: agent crashes, and *exhaustion*, in which every attempt fails.
+    /// The runs that go beyond the moves: agent crashes and exhaustion.
     fn crash_and_exhaustion_runs(&self, spec: &RunSpec) -> ExtraRuns {
         ExtraRuns::for_challenge(spec, &self.search_bounds())
     }
@@ -94,23 +98,20 @@ impl ChallengeSpec {
 
     /// What the grading of a fix has not tested, such as "more faults, other crashes, reworded retries".
     pub fn describe_untested(&self, fix: &RunSpec) -> String {
-        let mut hazards: Vec<String> =
+        let mut untested: Vec<String> =
             self.rules.forbidden_faults.iter().map(|excluded| excluded.name_in_untested_list().to_owned()).collect();
         let bounds = self.search_bounds();
 
         // Every optional circumstance counts as tested, because the moves have tried it.
         let fix_with_all_circumstances = self.in_circumstances(fix, &self.rules.offered_circumstances);
         let extra_runs = ExtraRuns::for_challenge(fix, &bounds);
-        hazards.push(coverage::untested_in_brief(&fix_with_all_circumstances, &bounds, &extra_runs));
-        hazards.join(", ")
+        untested.push(coverage::untested_in_brief(&fix_with_all_circumstances, &bounds, &extra_runs));
+        untested.join(", ")
     }
 }
 
-/// The one run with a duplicate or a false report by which all of `runs` are judged.
-///
-/// [`ExtraRuns::failure`] prefers a failure that the client can prevent, and then the earliest run. Crashes are run
-/// before exhaustion, so they normally come first. As a known limit, a failure under exhaustion that the client can
-/// prevent hides a failure after a crash that only the service can prevent.
+/// Picks one run that ends in a duplicate or a false report. A failure after a crash has priority over a failure under
+/// exhaustion.
 fn main_failure(runs: &ExtraRuns) -> Option<Failure> {
     use OutcomeKind::{FalseFailure, FalseSuccess, LoudDuplicate, QuietDuplicate};
     runs.failure(&[QuietDuplicate, LoudDuplicate, FalseSuccess, FalseFailure].map(Forbid::Kind))

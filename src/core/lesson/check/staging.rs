@@ -16,6 +16,9 @@
 //! "stop": {…}             Pauses the run on the way, and waits for the speaker.
 //! ```
 //!
+//! `Beat` has longer names for some fields of the file: `model` is `attempt_captions`, `fix` is `fix_name`, `setup` is
+//! `headline_while_playing`, and `lanes` is `has_progress_bar`.
+//!
 //! Every `path` here is the position in the file that an error names, such as `chapters[0].beats[2]`.
 
 use super::Resolver;

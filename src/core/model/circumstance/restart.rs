@@ -1,5 +1,9 @@
 //! Applies the circumstance `agent-restarts`, by adding a crash to the strategies of a scenario.
 //!
+//! A strategy has room for one `Crash`, which the scenario file may already have set. The restart is a `Crash` too. It
+//! *fits* if the strategy has none yet, or if the two overlap and can be merged. Otherwise the simulator schedules the
+//! restart separately.
+//!
 //! `Scenario::strategy` belongs to the first agent. An agent in `Scenario::others` whose `strategy` is `None`
 //! *inherits* that strategy, and so crashes whenever the first agent does.
 //!
@@ -23,14 +27,17 @@ pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart
         }
 
         let should_restart = all_agents && other.starts_at <= restart.at;
+        #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
         match (&mut other.strategy, should_restart) {
+            // The agent will inherit the restart.
+            (None, true) => {}
             // The agent must not inherit the restart, so it gets a copy of the strategy as it is now.
             (None, false) => other.strategy = Some(scenario.strategy.clone()),
-            // A circumstance such as `second-worker` added this agent after the time of the file's crash, and so gave
-            // it a copy without that crash. The restart always fits into such a copy.
-            (Some(copy_without_crash), true) => add_restart_if_it_fits(copy_without_crash, restart),
-            // The agent either inherits the restart as it should, or is spared by having its own copy.
-            (None, true) | (Some(_), false) => {}
+            // The agent already has a copy, so add the restart there. For example, `second-worker` gives a worker that
+            // starts at 10 s a copy without the first agent's crash at 3 s. A restart at 20 s goes into that copy.
+            (Some(copy), true) => add_restart_if_it_fits(copy, restart),
+            // The agent already has a copy, which the restart does not reach.
+            (Some(_), false) => {}
         }
     }
 
@@ -38,8 +45,7 @@ pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart
     add_restart_if_it_fits(&mut scenario.strategy, restart);
 }
 
-/// A strategy holds only one crash, and the file may have given the first agent's strategy one already. If the restart
-/// lasts from 3 s to 8 s:
+/// For example, if the restart lasts from 3 s to 8 s:
 ///
 /// | The strategy's crash before | Its crash afterwards |
 /// |---|---|
@@ -74,8 +80,8 @@ impl Circumstance {
         }
 
         let strategy_crash = settings.strategy.crash.as_ref()?;
-        let has_crash_at_another_time = !strategy_crash.overlaps(restart);
-        if has_crash_at_another_time { Some(restart) } else { None }
+        let restart_fits = strategy_crash.overlaps(restart);
+        if restart_fits { None } else { Some(restart) }
     }
 }
 
@@ -90,7 +96,8 @@ impl Crash {
         self.at <= other.restarts_at() && other.at <= self.restarts_at()
     }
 
-    /// Two overlapping crashes as one. The agent keeps its key only if both crashes let it, and likewise its progress.
+    /// Joins two overlapping crashes. If either loses the key, so does the result. The same goes for `progress`, the
+    /// agent's memory of its attempts.
     fn merged(&self, other: &Self) -> Self {
         let at = self.at.min(other.at);
         let restarts_at = self.restarts_at().max(other.restarts_at());

@@ -81,7 +81,8 @@ impl SpecParts {
         // The key `per-intent` is ambiguous: the harness could resend its first key, or compute one from the new words.
         for agent in 0..=self.base_scenario.others.len() {
             let strategy = self.strategy_of(agent);
-            if !self.key_source_of(agent).is_known_after_rewording(strategy) {
+            let has_ambiguous_key = !self.key_source_of(agent).is_known_after_rewording(strategy);
+            if has_ambiguous_key {
                 return Some(format!(
                     "with the key per-intent of the strategy {}, which does not say what becomes of new words; \
                      allowed: a strategy with the key \"pinned\" or \"hashed\". To pin its key, write \"strategy\": {}",

@@ -82,10 +82,10 @@ const DURATIONS_MAX: usize = 16;
 pub fn search(scenario: &Scenario, faults: &[Fault]) -> Result<Search, TooManyEvents> {
     let trace = simulate(scenario)?;
     let changes = candidates(&trace);
-    let mut trial = Trial { simulator: Simulator::default(), scenario, faults };
+    let mut tester = RemedyTester { simulator: Simulator::default(), scenario, faults };
 
     let singles: Vec<Vec<Change>> = changes.iter().map(|change| vec![*change]).collect();
-    let remedies = trial.ranked_remedies(&singles);
+    let remedies = tester.ranked_remedies(&singles);
     if !remedies.is_empty() {
         return Ok(Search { tried: singles.len(), fields: 1, faults: faults.len(), remedies });
     }
@@ -95,17 +95,17 @@ pub fn search(scenario: &Scenario, faults: &[Fault]) -> Result<Search, TooManyEv
         let to_other_fields = changes[index + 1..].iter().filter(|second| second.field() != first.field());
         pairs.extend(to_other_fields.map(|second| vec![*first, *second]));
     }
-    let remedies = trial.ranked_remedies(&pairs);
+    let remedies = tester.ranked_remedies(&pairs);
     Ok(Search { tried: singles.len() + pairs.len(), fields: 2, faults: faults.len(), remedies })
 }
 
-struct Trial<'a> {
+struct RemedyTester<'a> {
     simulator: Simulator,
     scenario: &'a Scenario,
     faults: &'a [Fault],
 }
 
-impl Trial<'_> {
+impl RemedyTester<'_> {
     /// The candidates that work, best first.
     fn ranked_remedies(&mut self, sets: &[Vec<Change>]) -> Vec<Remedy> {
         let mut remedies: Vec<Remedy> = sets.iter().filter_map(|changes| self.try_changes(changes)).collect();
@@ -267,6 +267,7 @@ fn candidates(trace: &Trace) -> Vec<Change> {
 fn timeouts(trace: &Trace) -> Vec<SimDuration> {
     let timeout = trace.scenario().strategy.timeout.as_ms();
     let starts = times_of(trace, |what| matches!(what, EventKind::AttemptStarted { .. }));
+    // `ArrivedToNobody` is a response that arrives after the agent has stopped waiting.
     let arrivals = times_of(trace, |what| matches!(what, EventKind::Arrived(_) | EventKind::ArrivedToNobody(_)));
     let waits = ordered_pairs(&starts, &arrivals).map(|(start, arrival)| arrival - start);
 

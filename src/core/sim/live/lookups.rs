@@ -50,14 +50,15 @@ impl Live {
         self.run_lookup_step(lookup, |simulator| simulator.dispatch(arrival));
     }
 
-    /// Lets the simulator send or answer a lookup, and announces it if the lookup or its result is lost.
+    /// Lets the simulator send or answer a lookup, and queues `LookupLost` if the lookup or its result is lost.
     fn run_lookup_step(&mut self, lookup: MessageId, action: impl FnOnce(&mut Run<'_, Journal>)) {
-        // The simulator finds only the oldest match, but the trace must show what the client gets. So give the matches
-        // that `on_lookup` has saved to the journal, which writes the trace. A client that has disconnected has none.
+        // `self.journal` writes the trace. Tell it what the client will get, because the simulator itself finds only
+        // the oldest match. There are no matches yet if the lookup is only being sent.
         self.journal.client_lookup_result = self.open_lookups.get(&lookup).map(|open| {
             let Found { count, first: first_page } = &open.found;
             LookupSummary { first_match: first_page.first().copied(), has_several_matches: *count > 1 }
         });
+        // Only a write request has a call number.
         self.run_step(NO_CALL, action);
 
         if self.journal.step_losses.has_lost_message && self.open_lookups.contains_key(&lookup) {

@@ -4,7 +4,7 @@
 //! A *call* is a client's request with any copies that the network makes. This is a call under `lost-ack`:
 //!
 //! 1. `forward` queues `Outgoing::Work`, and the proxy sends the request to the upstream.
-//! 2. The proxy reports the request's effect to `commit_upstream`, in `effects`.
+//! 2. The proxy reports the request's effect to `commit_upstream`, in the module `effects`.
 //! 3. The proxy passes the response to `respond_upstream`, and the simulated network loses it.
 //! 4. The client disconnects. Nothing of its call is left, so `Outgoing::Over` tells the proxy to forget the call.
 //!
@@ -28,6 +28,9 @@ pub(super) struct Upstream {
     /// The call of each request that was forwarded and has no response yet.
     calls_by_request: BTreeMap<MessageId, u32>,
 }
+
+/// The simulated network and service, during one call of `Live::run_step`. The `Journal` gets their events.
+type Step<'a> = Run<'a, Journal>;
 
 /// How the upstream responded to a request. The first three variants are successes other than a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -175,9 +178,6 @@ impl Live {
         }
     }
 }
-
-/// The simulated network and service, during one call of `Live::run_step`. The `Journal` gets their events.
-type Step<'a> = Run<'a, Journal>;
 
 impl Step<'_> {
     /// Logs the failure, refusal or replay that a response shows, and sends the response.

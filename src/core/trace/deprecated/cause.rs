@@ -77,8 +77,8 @@ fn compare_keys(trace: &Trace, duplicate: &Charge, original: &Charge) -> Duplica
 
     // A log may not show which key a request had. Each such key gets its own id, but all get the same placeholder as
     // their text. Two different ids with the same text therefore stand for keys that may have been equal.
-    let has_same_text = key_words(trace, duplicate.key) == key_words(trace, original.key);
-    if has_same_text { DuplicateKey::Unknown } else { DuplicateKey::New(key) }
+    let are_both_placeholders = key_words(trace, duplicate.key) == key_words(trace, original.key);
+    if are_both_placeholders { DuplicateKey::Unknown } else { DuplicateKey::New(key) }
 }
 
 /// Collects the links for one charge, which `agent` requested.
@@ -243,7 +243,8 @@ impl<'a> Chain<'a> {
             };
             let (tool, _) = self.trace.tool_call_of(self.agent);
             let sentence = format!("It is the first attempt{of_agent}: {} needs one {tool} call.", task.id);
-            return self.add_link(at, LinkKind::Decision, "The task", sentence);
+            self.add_link(at, LinkKind::Decision, "The task", sentence);
+            return;
         };
 
         self.add_retry_decision(&previous);

@@ -1,15 +1,7 @@
 //! Counts a run's charges, timeouts and reports.
 //!
-//! A tally has a fixed size, with a count in `by_task` for each task of a simulation. A real client of the lab can have
-//! thousands of tasks, so its scenario lists only one, and `by_task[0]` holds the count of its worst task. Verdicts
-//! come from `by_task`. `charged_each` instead accounts for every charge, so do not judge a real client by it.
-//!
-//! | Run | Charges of three tasks | `charged_each` | `by_task` of `Trace::tally` starts with |
-//! |---|---|---|---|
-//! | Simulation | 1, 2, 1 | 1, 2, 1 | 1, 2, 1 |
-//! | Real client | 1, 1, 1 | 3 | 1 |
-//! | Real client | 1, 2, 0 | 3 | 2, because a duplicate is worst |
-//! | Real client | 1, 0, 1 | 2 | 0, because a task without a charge is worse than a task with one |
+//! In a simulation, each task has its own count of charges. A *real client*, such as a program that the lab tests, can
+//! have thousands of tasks, and a tally has a fixed size. So it keeps the count of only that client's worst task.
 
 use super::{OutcomeKind, Verdict};
 use crate::model::{AgentId, Participants, Scenario, TaskId, Time};
@@ -35,9 +27,9 @@ pub struct Tally {
     /// When the first agent reported. The other agents' times are left out, because they would double the size of a
     /// tally, and searches copy millions of tallies.
     reported_at: Time,
-    /// The number of charges of each task that the scenario lists, indexed by [`TaskId`].
+    /// The number of charges of each task, indexed by [`TaskId`]. Each agent has one task, so `AGENTS_MAX` is enough.
     ///
-    /// A real client's scenario lists a single task, which stands for the client's worst. See [`Trace::tally`].
+    /// A real client uses only entry 0, for its worst task. See [`Trace::tally`].
     pub by_task: [u16; Scenario::AGENTS_MAX],
 }
 
@@ -52,7 +44,8 @@ impl Recorder for Tally {
                 let charged = &mut self.by_task[task.index()];
                 *charged = charged.saturating_add(1);
             }
-            // For a real client, keep the highest count. Only its charges have `nth`, which is 2 for a task's second.
+            // Only a real client's charges have `nth`. It is 2 for the second charge of a task, so the highest `nth` is
+            // the highest count of any task.
             EventKind::Committed { nth: Some(nth), .. } => {
                 self.charges += 1;
                 let charges_of_task = u16::try_from(nth).unwrap_or(u16::MAX);
@@ -76,18 +69,25 @@ impl Recorder for Tally {
 }
 
 impl Trace {
-    /// The run's counts. For a real client with several tasks, `by_task[0]` has the charges of the worst task.
+    /// The run's counts. For a real client with several tasks, `by_task[0]` has the charges of the worst task:
+    ///
+    /// | Charges of three tasks | `by_task[0]` |
+    /// |---|---|
+    /// | 1, 1, 1 | 1 |
+    /// | 1, 0, 1 | 0, because a missing charge is worse than one charge |
+    /// | 1, 2, 0 | 2, because a duplicate is worst |
     pub fn tally(&self) -> Tally {
         let mut tally = self.timeline().tally;
         // The events give the highest count of any task. They cannot show that another task has no charge at all.
         let worst_task_charges = &mut tally.by_task[WORST_REAL_TASK];
-        if *worst_task_charges == 1 && self.observed().is_some_and(|observed| observed.tasks_missing > 0) {
+        let has_uncharged_task = || self.observed().is_some_and(|observed| observed.tasks_missing > 0);
+        if *worst_task_charges == 1 && has_uncharged_task() {
             *worst_task_charges = 0;
         }
         tally
     }
 
-    /// Whether a real client was charged for more tasks than the scenario lists.
+    /// Whether a real client was charged for more tasks than the single one that its scenario lists.
     pub fn has_more_tasks(&self) -> bool {
         let tally = self.tally();
         // For three real tasks with one charge each, `charges` is 3, but `by_task` counts one task and sums to 1.

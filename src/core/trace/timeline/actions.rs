@@ -1,6 +1,6 @@
 //! The *actions* that a view lists for an agent or for the service. Each carries running totals of the space needed:
 //!
-//! | Action | Prominence | Major actions so far | Extra lines so far |
+//! | Action | Prominence | Major actions so far | Detailed actions so far |
 //! |---|---|---|---|
 //! | Attempt 1 starts, with a key. | `Detailed` | 1 | 1 |
 //! | The agent backs off. | `Minor` | 1 | 1 |
@@ -27,7 +27,7 @@ impl Action {
         self.told
     }
 
-    pub(super) const fn extra_lines_so_far(self) -> usize {
+    pub(super) const fn detailed_count_so_far(self) -> usize {
         self.with_more
     }
 }
@@ -53,12 +53,12 @@ pub(super) enum Prominence {
 }
 
 pub(super) fn push_action(actions: &mut Vec<Action>, at: Time, subject: ActionSubject, prominence: Prominence) {
-    let (majors_before, extra_lines_before) =
-        actions.last().map_or((0, 0), |last| (last.majors_so_far(), last.extra_lines_so_far()));
-    let (majors, extra_lines) = match prominence {
-        Prominence::Minor => (majors_before, extra_lines_before),
-        Prominence::Major => (majors_before + 1, extra_lines_before),
-        Prominence::Detailed => (majors_before + 1, extra_lines_before + 1),
+    let (majors_before, detailed_before) =
+        actions.last().map_or((0, 0), |last| (last.majors_so_far(), last.detailed_count_so_far()));
+    let (majors, detailed) = match prominence {
+        Prominence::Minor => (majors_before, detailed_before),
+        Prominence::Major => (majors_before + 1, detailed_before),
+        Prominence::Detailed => (majors_before + 1, detailed_before + 1),
     };
-    actions.push(Action { at, done: subject, told: majors, with_more: extra_lines });
+    actions.push(Action { at, done: subject, told: majors, with_more: detailed });
 }

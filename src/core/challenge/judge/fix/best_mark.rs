@@ -3,6 +3,9 @@
 //! - Stop resending a safe margin before its key expires. If keys are kept for 24 h, it may resend for 23 h.
 //! - Survive the *ordinary events*: everyday faults such as a reset connection, a 503 or a 429.
 //! - Ask a person as rarely as the *reference fix*, the best policy that the grader can find, and make as few calls.
+//!
+//! A *correct* fix has already survived agent crashes, and all *moves*: the faults and circumstances that the challenge
+//! offers.
 
 use std::cmp::Reverse;
 
@@ -26,8 +29,10 @@ enum Shortfall {
 }
 
 impl ChallengeSpec {
-    /// Grades a fix that was correct in `run_count` runs. `exhaustion_failure` is a wrong run in which every attempt
-    /// fails. The feedback mentions that run, but the grade does not depend on it.
+    /// Grades a fix that was correct in `run_count` runs.
+    ///
+    /// The fix may still do harm if every attempt fails, and `exhaustion_failure` is such a run. That can take more
+    /// faults than the challenge allows, so it adds a warning without lowering the grade.
     pub(super) fn grade_correct_fix(
         &self,
         spec: &RunSpec,
@@ -49,6 +54,7 @@ impl ChallengeSpec {
 
         let grade =
             if shortfall.is_none() { Grade::best(score, feedback) } else { Grade::short_of_best(score, feedback) };
+        // No move breaks a correct fix. If an ordinary event does, return that run with the grade.
         let failure_outside_moves = match shortfall {
             Some(Shortfall::FailsOrdinaryEvent(failure)) => Some(*failure),
             _ => None,
@@ -98,26 +104,25 @@ impl ChallengeSpec {
         offers_safe_lifetime && lifetime::key_lifetime_lacks_margin(spec)
     }
 
-    /// A wrong run among the ordinary events that the rules do not exclude.
+    /// A run in which an ordinary event causes a duplicate or a false report.
     fn ordinary_failure(&self, spec: &RunSpec) -> Option<Failure> {
         main_failure(&self.ordinary_runs(spec))
     }
 
     /// The score of a policy, such as "never asks a person, and makes at most 3 calls".
     fn describe_score(&self, score: Score) -> String {
-        // Both words mean one simulated run. Challenges with circumstances or key lifetimes call it a "case".
-        let unit = if self.rules.offers_circumstances_or_lifetimes() { "case" } else { "run" };
+        let word_for_run = if self.rules.offers_circumstances_or_lifetimes() { "case" } else { "run" };
         let Score { escalations, cost: most_calls } = score;
         let asks = match escalations {
             0 => "never asks a person".to_owned(),
-            count => format!("asks a person in {}", counted(count, unit)),
+            count => format!("asks a person in {}", counted(count, word_for_run)),
         };
         format!("{asks}, and makes at most {}", counted(most_calls, "call"))
     }
 }
 
-/// How well a candidate for the reference fix does. The candidates are the *standard policies*, with each usual key,
-/// lookup and number of attempts.
+/// How well a candidate for the reference fix does. The candidates are the *standard policies*, which combine the usual
+/// kinds of key, kinds of lookup and numbers of attempts.
 #[derive(Clone, Copy)]
 struct RatedFix {
     score: Score,
@@ -137,20 +142,25 @@ impl ChallengeSpec {
         let mut rated: Vec<(RatedFix, RunSpec)> = policies.filter_map(|spec| Some((self.rate(&spec)?, spec))).collect();
         rated.sort_by_key(|(fix, _)| (Reverse(fix.survives_ordinary_events), fix.score));
 
-        // The full search is slow, so it starts with the best policy and stops at the first correct one.
+        // Trying all moves is slow, so start with the best policy, and stop at the first correct one.
         for (fix, spec) in rated {
-            let extra_runs = self.crash_and_exhaustion_runs(&spec);
-            let has_skipped_long_runs = extra_runs.is_partial();
-            if has_skipped_long_runs {
-                continue;
-            }
-            // As for the player, a wrong run in which every attempt fails does not count against the fix.
-            let fails_after_crash = main_failure(&extra_runs).is_some_and(|failure| is_after_crash(&failure));
-            if !fails_after_crash && self.is_correct_under_all_moves(&spec) {
+            if self.survives_crashes(&spec) && self.is_correct_under_all_moves(&spec) {
                 return Some(fix);
             }
         }
         None
+    }
+
+    /// Applies the same crash test as for a player's fix. A policy does not pass if a run was too long to simulate.
+    fn survives_crashes(&self, spec: &RunSpec) -> bool {
+        let extra_runs = self.crash_and_exhaustion_runs(spec);
+        let has_skipped_long_runs = extra_runs.is_partial();
+        if has_skipped_long_runs {
+            return false;
+        }
+        // `main_failure` gives priority to crashes, so no other failure can hide one.
+        let fails_after_crash = main_failure(&extra_runs).is_some_and(|failure| is_after_crash(&failure));
+        !fails_after_crash
     }
 
     /// Rates a standard policy. `None` if a quick check shows that it cannot be the reference fix.

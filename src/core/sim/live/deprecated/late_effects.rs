@@ -63,10 +63,7 @@ impl Live {
             }
             has_weak_guess |= self.is_weak_guess(candidate);
             self.commit_new_effect(candidate.request, candidate.call);
-            // The line above has charged the candidate's task, so this finds that task.
-            if let Some(task) = self.charged_task_of(candidate.call) {
-                credited_tasks.insert(task);
-            }
+            credited_tasks.extend(self.charged_task_of(candidate.call));
         }
 
         if has_weak_guess || credited_tasks.iter().any(|task| self.has_likely_rival(*task)) {
@@ -104,7 +101,7 @@ impl Live {
             Reason::SuccessWithoutEffect => true,
             // Nothing points to B's request at all.
             Reason::Fallback => true,
-            // A possible replay repeats a charged request, so the first `if` above normally covers it.
+            // B's request repeats a request that has a charge, and may have taken effect again.
             Reason::PossibleReplay => false,
         }
     }

@@ -1,7 +1,8 @@
 //! Deprecated: records the response of a real service, the *upstream*, and guesses the request's effects.
 //!
-//! The caller may count the service's effects, for example by listing its orders after each response. An order can
-//! also appear later. So a request that may still have such a *late effect* is kept as a *candidate* for its cause.
+//! The *caller* is the proxy that uses this API. It may count the service's effects, for example by listing the orders
+//! after each response. An order that appears only in a later count is a *late effect*. `self.heuristics` keeps the
+//! *candidates*: the requests that may still have such an effect.
 //!
 //! For example, `POST /orders` succeeds. If the count rises by 1, the ledger gains a charge. If the count stays the
 //! same, the ledger gains nothing, and the request becomes a candidate.
@@ -56,7 +57,7 @@ impl Live {
         };
         self.record_effects(request, call, effects, outcome);
 
-        // The ledger now includes this request's effects, so this finds a new charge before any earlier one.
+        // The charge that the response may name: its own, or the one that it replays.
         let charge = match effects {
             Effects::Known(_) | Effects::CountFailed => self.own_or_replayed_charge(call, outcome),
             Effects::InDoubt { .. } => None,
@@ -78,8 +79,7 @@ impl Live {
     /// The number of new effects, judged by the response alone.
     fn infer_effects(&self, call: u32, outcome: UpstreamOutcome) -> Effects {
         match outcome {
-            // An error may hide an effect. A rejection or a replay normally adds none, but this API was released with
-            // the same cautious verdict and warning for all three.
+            // An error may hide an effect. Rejections and replays get the same doubt, as in earlier releases.
             UpstreamOutcome::Refused(_) | UpstreamOutcome::Failed | UpstreamOutcome::Replayed => {
                 Effects::InDoubt { reason: FAILURE_MAY_HAVE_EFFECT }
             }
@@ -106,7 +106,6 @@ impl Live {
         }
 
         // If the service replays its response to a request from before this run, the ledger lacks the original effect.
-        // Adding that effect does not withdraw a doubt, so a caller that never counts gets both warnings.
         if outcome == UpstreamOutcome::Replayed && !effects.is_at_least_one() && self.original_predates_run(call) {
             let predates_run = true;
             self.commit_upstream(request, call, predates_run);
@@ -149,19 +148,23 @@ impl Live {
 
 /// Why a request may still have a late effect. `None` if no such effect is expected.
 fn reason_for_late_effect(outcome: UpstreamOutcome, effects: Effects, charge: Option<ChargeId>) -> Option<Reason> {
-    match outcome {
-        UpstreamOutcome::Done | UpstreamOutcome::New | UpstreamOutcome::Unclear => match (charge, effects) {
-            (Some(_), Effects::Known(1..)) => None,
-            // The charge is an earlier one. The service may have replayed it, or made another that is not visible yet.
-            (Some(_), _) => Some(Reason::PossibleReplay),
-            (None, Effects::CountFailed) => Some(Reason::CountUnavailable),
-            (None, _) => Some(Reason::SuccessWithoutEffect),
-        },
-        // These responses promise no new effect. But without a count, even a 500 may hide one.
-        UpstreamOutcome::Replayed | UpstreamOutcome::Refused(_) | UpstreamOutcome::Failed => {
-            if effects == Effects::CountFailed { Some(Reason::CountUnavailable) } else { None }
-        }
+    let has_count_failed = effects == Effects::CountFailed;
+    let suggests_new_effect =
+        matches!(outcome, UpstreamOutcome::Done | UpstreamOutcome::New | UpstreamOutcome::Unclear);
+    if !suggests_new_effect {
+        // Even a 500 may hide an effect, which only a count would have shown.
+        return if has_count_failed { Some(Reason::CountUnavailable) } else { None };
     }
+    if charge.is_none() {
+        // The request has succeeded, but the ledger has nothing for it yet.
+        return Some(if has_count_failed { Reason::CountUnavailable } else { Reason::SuccessWithoutEffect });
+    }
+    if effects.is_at_least_one() {
+        // The effect has already appeared.
+        return None;
+    }
+    // The charge is an earlier one. The service may have replayed it, or made another that is not visible yet.
+    Some(Reason::PossibleReplay)
 }
 
 /// The response that the trace shows. If it names a charge that this request did not add, it is shown as a replay.
