@@ -210,7 +210,7 @@ impl App {
             )
         };
         // Only a few places of a full stack are kept, so the search ends before it reaches the top place.
-        if let Some(depth) = (1..=self.top_depth()).find(|depth| !is_kept(*depth)) {
+        if let Some(depth) = (1..self.top_depth()).find(|depth| !is_kept(*depth)) {
             self.stack.0.remove(depth);
         }
     }
