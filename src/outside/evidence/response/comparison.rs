@@ -89,7 +89,7 @@ impl Response {
     }
 
     /// Whether only a further id has changed, of either kind.
-    pub(crate) fn differs_only_in_secondary_id(&self, other: &Self) -> bool {
+    pub(crate) fn differs_only_in_further_id(&self, other: &Self) -> bool {
         matches!(self.id_change(other), IdChange::Tracing | IdChange::Secondary)
     }
 

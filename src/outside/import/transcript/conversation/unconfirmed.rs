@@ -57,7 +57,7 @@ fn object_ids_show_effects(first: &Write, repeat: &Write) -> bool {
     match response.same_object(repeat_response) {
         // Both results have the same main id, such as ticket 7, so the first call had already made that ticket. But the
         // other ids must agree too: results with one `authorId` and two `commentId`s describe two comments.
-        Some(true) => !response.differs_only_in_secondary_id(repeat_response),
+        Some(true) => !response.differs_only_in_further_id(repeat_response),
         // They name tickets 7 and 8. If the tool creates things, each call made one.
         Some(false) => first.access == Access::Create,
         // A result has no id.
