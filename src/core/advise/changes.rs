@@ -17,14 +17,14 @@ use crate::search::fix::Fix;
 pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     let fixed = Scenario { strategy: fix.strategy.clone(), ..scenario.clone() };
     let questions = questions();
+    let matching_answer_index = Question::given;
 
     let mut instructions = Vec::new();
     let mut new_answers = Vec::new();
     let mut has_key_instruction = false;
     for question in &questions {
-        // `given` finds the answer that describes a scenario.
-        let Some(new_answer_index) = question.given(&fixed) else { continue };
-        let old_answer_index = question.given(scenario);
+        let Some(new_answer_index) = matching_answer_index(question, &fixed) else { continue };
+        let old_answer_index = matching_answer_index(question, scenario);
         if old_answer_index == Some(new_answer_index) {
             continue;
         }

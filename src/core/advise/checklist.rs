@@ -103,7 +103,7 @@ fn needs_operation_id(run: &RunSpec) -> bool {
 fn record_precautions(run: &RunSpec) -> Vec<String> {
     let [name_the_operation, pin_the_key, ..] = recipe::STEPS;
     match run.key_source().pin_options() {
-        // Without a list, every argument is material, even a description that the model rewords.
+        // If the user lists no material arguments, all are material, even a description that the model rewords.
         Some(PinOptions { material: None, .. }) if harness_may_resend_key(run) => vec![
             name_the_operation.into(),
             "State the material arguments, or every reworded retry goes to a person.".into(),
@@ -134,7 +134,7 @@ fn is_task_given_to_another_agent(scenario: &Scenario) -> bool {
 }
 
 /// When to stop resending. If the service keeps keys for 24 h, that is after 23 h, so that the last request has an hour
-/// to arrive. If a pinned key has a shorter lifetime, that applies instead.
+/// to arrive. If a pinned key's own time limit for resends (`key_lifetime`) is shorter, that applies instead.
 fn key_expiry_precaution(run: &RunSpec) -> String {
     let Some(longest_safe) = lifetime::longest_safe_resend_period(run) else {
         // The scenario keeps keys forever, which few real services do.

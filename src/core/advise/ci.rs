@@ -17,11 +17,12 @@ use crate::search::{Bounds, Delays, FaultKind, Forbid};
 const NARROW_SEARCH_FAULTS: [FaultKind; 3] = [FaultKind::RequestLost, FaultKind::ErrorAfter, FaultKind::ResponseLost];
 
 /// A search runs its plans in batches, called chunks. After this many chunks, it stops if it has found a failure.
-const CHUNKS_PER_STEP: usize = 32;
+const CHUNKS_BETWEEN_FAILURE_CHECKS: usize = 32;
 
-/// A run of `retryscope explore` that the recommended policy passes.
+/// A `retryscope explore` command that the recommended policy passes.
 #[derive(Clone, Debug)]
 pub struct CiSearch {
+    /// Which faults the search injects, and how many at most.
     bounds: Bounds,
     /// Whether the command has `--no-copies`, which takes copied requests out of `bounds`.
     skips_copies: bool,
@@ -95,7 +96,7 @@ impl CiSearch {
         let never_cancelled = || false;
         let mut has_more_work = true;
         while has_more_work && search.failure().is_none() {
-            has_more_work = search.advance(CHUNKS_PER_STEP, never_cancelled);
+            has_more_work = search.advance(CHUNKS_BETWEEN_FAILURE_CHECKS, never_cancelled);
         }
 
         if search.failure().is_some() {

@@ -19,6 +19,7 @@ use crate::search::fix::Fix as CheckedPolicy;
 use crate::search::safety::sweep;
 
 pub(super) struct RecipeTrial {
+    /// What has to change for the client to be safe. `Remedy::None` if even the recipe does not pass the check.
     pub(super) remedy: Remedy,
     /// The changed client, if it is not enough on its own. It is still the policy to use against today's service.
     pub(super) stopgap: Option<CheckedPolicy>,

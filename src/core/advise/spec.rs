@@ -6,7 +6,7 @@
 //! The check works on the *searched* spec, which is a copy of the user's run with two changes:
 //!
 //! - It has no fault or expected outcome, because the check injects faults of its own.
-//! - A service with no lock and no processing time takes 2 s, so that two requests can overlap.
+//! - If the service does not lock its keys and has no processing time, it gets 2 s, so that two requests can overlap.
 
 mod runs;
 mod stated_fault;
@@ -30,7 +30,7 @@ use stated_fault::add_failure_under_stated_fault;
 pub struct SpecAdvice {
     /// The run exactly as the user gave it.
     spec: RunSpec,
-    /// The outcomes of the current policy (`now`), its remedy (`mend`), and a stopgap (`meanwhile`). This released type
+    /// The outcomes of the current policy, what has to change, and a policy to use until then. This released type
     /// cannot hold a pinned key or a circumstance, so `spec` is kept beside it.
     results: Advice,
     /// Besides fault plans, the safety check tries some extra runs, such as an agent crash. `results` does not keep
@@ -70,9 +70,10 @@ impl SpecAdvice {
     pub fn with_fix(mut self, stop: &AtomicBool, progress: &AtomicU64) -> Self {
         if !self.results.is_safe() && !stop.load(Ordering::Relaxed) {
             let trial = recipe::try_recipe(&self.spec, stop, progress);
-            self.results.mend = trial.remedy;
+            let Advice { mend: remedy, meanwhile: stopgap, .. } = &mut self.results;
+            *remedy = trial.remedy;
             // If the service has to change too, the stopgap is the best that the client can do until then.
-            self.results.meanwhile = trial.stopgap;
+            *stopgap = trial.stopgap;
         }
         self
     }

@@ -2,7 +2,8 @@
 //!
 //! [`Changes`] recommends every part of the recipe that the client lacks, and improvements to the service. One run
 //! seldom needs them all, so [`find`] simulates the run again to learn which changes *correct* it. A run is corrected
-//! if its outcome becomes right, or an honest unknown.
+//! if it ends with one effect and a report of "completed" (it is *right*), or with no duplicate and a report of
+//! "unknown" (an *honest unknown*).
 //!
 //! For example, a client retries after a lost response, and its service ignores keys. The client also has a cache that
 //! mistakes equal arguments for the same operation.

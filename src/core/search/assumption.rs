@@ -110,7 +110,7 @@ impl AssumptionKind {
                 matches!(outcome, OutcomeKind::FalseSuccess)
             }
             Self::FailedIsTrue | Self::FailedIsFinal => matches!(outcome, OutcomeKind::FalseFailure),
-            // "The service accepts this client's requests." A rejected request has no effect, and does no harm.
+            // If this assumption fails, the service rejects the requests, so they have no effect.
             Self::RequestsAccepted => false,
             Self::SameArguments
             | Self::ResendsConnect
@@ -154,7 +154,8 @@ pub fn of(spec: &RunSpec) -> Vec<Assumption> {
     all
 }
 
-/// The assumptions that a simulated run contradicts, beginning with the cause of its first harm.
+/// The assumptions that a simulated run contradicts, beginning with the cause of its first duplicate or false
+/// report.
 pub fn contradicted_by(run: &Trace) -> Vec<Assumption> {
     let worst_outcome = run.worst();
     let causes = cause::causes_of_harm(run, worst_outcome, &of(run.spec()));

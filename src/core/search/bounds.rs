@@ -158,8 +158,8 @@ pub enum Delays {
     Listed(Vec<SimDuration>),
 }
 
-/// The longest delay of any message. This is normally `None`: a message may then arrive at any time until the run ends,
-/// one horizon after its last report.
+/// The limit on the delay of any message. It is normally `None`: a message may then arrive at any time until the run
+/// ends, one horizon after its last report.
 ///
 /// A run in which a person decides unknown outcomes needs a fixed limit, so that the person can wait until every
 /// request has arrived. The horizon serves as that limit: if it is 120 s, no delay exceeds 120 s.

@@ -1,4 +1,5 @@
-//! Fault probabilities and the delay distribution: the input of [`odds`](super::odds).
+//! Fault probabilities and the delay distribution: the input of [`odds`](super::odds), which computes how likely each
+//! outcome is.
 
 mod file;
 
@@ -94,7 +95,8 @@ impl Chances {
         self.likely(of_lookup).map(|(_, probability)| probability).sum()
     }
 
-    /// The lookup or call faults with a non-zero probability, in the order of [`FaultKind::ALL`].
+    /// The faults with a non-zero probability, in the order of [`FaultKind::ALL`]. They are those of a lookup if
+    /// `of_lookup` is set, and otherwise those of a call.
     pub fn likely(&self, of_lookup: bool) -> impl Iterator<Item = (FaultKind, f64)> {
         let all = FaultKind::ALL.into_iter().filter(move |kind| kind.is_of_lookup() == of_lookup);
         all.map(|kind| (kind, self.of(kind))).filter(|(_, probability)| *probability > 0.0)

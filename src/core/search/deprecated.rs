@@ -138,6 +138,7 @@ impl Chances {
         Ok(chances)
     }
 
+    /// Sets one probability. If the sum then exceeds 1, this returns an error, but the new value stays.
     #[deprecated = "use `Chances::new`"]
     pub fn set(&mut self, kind: FaultKind, probability: f64) -> Result<(), String> {
         if !(0.0..=1.0).contains(&probability) {

@@ -5,8 +5,11 @@
 //! If none passes, [`least_wrong`] picks the candidate that comes closest.
 //!
 //! A [`sweep`] runs one candidate under every plan within the bounds, such as at most 3 faults in 4 calls. The
-//! candidate *passes* if no plan has an outcome that `is_forbidden`, which is usually [`is_unsafe`] or [`is_wrong`].
+//! candidate *passes* if no plan has an outcome that `is_forbidden`, such as a duplicate.
 //! It must also be able to complete if there is no fault, or else always giving up would count as a fix.
+//!
+//! There are two usual choices for `is_forbidden`. [`is_unsafe`] forbids a duplicate and a false report of "completed".
+//! [`is_wrong`] also forbids a false report of "failed".
 //!
 //! A `stop` flag cancels a search, whose result must then be discarded. Runs beyond the bounds, such as an agent crash,
 //! are in [`safety`](super::safety).
@@ -44,7 +47,7 @@ pub struct Fix {
 
 /// The passing candidate that is smallest by [`Fix::size`], if any.
 ///
-/// A lookup that compares arguments (`looks_alike`) is the last resort. In real use, it could mistake another
+/// A lookup that compares arguments is the last resort. In real use, it could mistake another
 /// operation's effect for its own, and no plan tests that.
 pub fn smallest_fix(
     scenario: &Scenario,
@@ -53,7 +56,10 @@ pub fn smallest_fix(
     stop: &AtomicBool,
 ) -> Option<Fix> {
     let passing_fixes = passing_candidates(scenario, bounds, is_forbidden, stop);
-    passing_fixes.into_iter().min_by_key(|fix| (fix.strategy.verify.looks_alike(), fix.size(&scenario.strategy)))
+    passing_fixes.into_iter().min_by_key(|fix| {
+        let lookup_compares_arguments = fix.strategy.verify.looks_alike();
+        (lookup_compares_arguments, fix.size(&scenario.strategy))
+    })
 }
 
 /// Every candidate that passes.

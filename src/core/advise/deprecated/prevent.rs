@@ -68,7 +68,7 @@ pub fn prevent(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
 /// Tries variants of the policy, such as another key, lookup or number of attempts.
 fn try_small_change(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
     let is_forbidden = forbidden_in_search(scenario);
-    // Give a service without a lock some processing time, so that the search can find two requests that overlap.
+    // If the service does not lock a key during its work, make that work take time, so that two requests can overlap.
     let searched = with_time_for_requests_to_overlap(scenario);
     let fixes_that_pass_search =
         safety::variants::passing_safety_check(&searched, &bounds(scenario), is_forbidden, stop);

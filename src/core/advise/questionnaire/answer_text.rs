@@ -1,4 +1,4 @@
-//! Words a scenario's answer to one question of `retryscope advise`.
+//! Writes the text of a scenario's answer to one question of `retryscope advise`.
 //!
 //! Each question lists a few answers. For "How long does the service keep a key?", one is "24 hours", which stands for
 //! the patch `{"contract": {"retention": "24h"}}`. A scenario with that retention gets that text. A file can also

@@ -7,13 +7,15 @@ use crate::model::spec::RunSpec;
 use crate::search::extra::priority::needs_service_change;
 use crate::search::fix::{SweepResult, is_wrong as is_duplicate_or_false_report};
 
-/// Adds the run under the stated fault to the search's `results`, if that run fails.
+/// Adds the run under the stated fault to the safety check's `results`, if that run fails. If the run has too many
+/// events to simulate, marks the results as inconclusive.
 ///
 /// The user sees one failure as the example. It is the first of these that exists:
 ///
-/// 1. A failure from the search that the client can prevent, such as a duplicate after a lost response.
+/// 1. A failure from the check that the client can prevent, such as a duplicate after a lost response. In this
+///    case, the stated fault is not simulated.
 /// 2. This run, because the user asked about its fault.
-/// 3. A failure from the search that only the service can prevent.
+/// 3. A failure from the check that only the service can prevent.
 pub(super) fn add_failure_under_stated_fault(results: &mut SweepResult, stated_run: &RunSpec) {
     let stated_plan = &stated_run.base_scenario().fault.plan;
     if stated_plan.is_empty() {
@@ -34,9 +36,9 @@ pub(super) fn add_failure_under_stated_fault(results: &mut SweepResult, stated_r
         return;
     }
 
-    // Add the plan to the totals only if it is certainly new. A search that found failures may have counted it already.
-    let search_found_no_failure = results.example_failure().is_none();
-    if search_found_no_failure {
+    // Add the plan to the totals only if it is certainly new. A check that found failures may have counted it already.
+    let check_found_no_failure = results.example_failure().is_none();
+    if check_found_no_failure {
         results.plans += 1;
         results.count_failing_plan();
     }

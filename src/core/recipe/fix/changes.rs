@@ -6,7 +6,7 @@
 //!    only the file's own fault. For example, a retry without a key would fix a lost request, but charge twice after
 //!    a lost response.
 //! 2. The service fixes each weakness through which that client could still cause a duplicate or a false report.
-//! 3. If step 1 forbade the client to resend, it may now resend.
+//! 3. If the client was told to send only once, the service's changes may now allow it to resend.
 //!
 //! For example, with a service that ignores keys, the client sends once, then the service starts to honour keys, and
 //! only then does the client resend its pinned key.
@@ -24,6 +24,7 @@ use crate::recipe::lifetime;
 /// Everything that has to change in a file's client and service.
 #[derive(Clone, Debug)]
 pub struct Changes {
+    /// The run that the file describes, before any change.
     run: RunSpec,
     client: Vec<ClientChange>,
     service: Vec<ServiceChange>,
@@ -100,7 +101,7 @@ impl Changes {
         &self.service
     }
 
-    /// [`Self::client_changes`] as steps of a fix, which can be chained with the service's steps.
+    /// [`Self::client_changes`] as *steps*. A step is a change to either side, so one list can hold both kinds.
     pub(super) fn client_steps(&self) -> impl Iterator<Item = FixChange> {
         self.client.iter().copied().map(FixChange::Client)
     }

@@ -2,6 +2,9 @@
 //!
 //! If the client can fix the run alone, the sentence says whether the service's keys allow a retry. If the service has
 //! to change, it says what the client can do until then.
+//!
+//! A run is *right* if it has one effect and reports "completed". To count as *corrected*, it may also report
+//! "unknown", provided that it has no duplicate.
 
 use super::changes::{Changes, SendOnceReason};
 use super::client;

@@ -10,8 +10,8 @@ use crate::model::contract::{InProgress, KeyRecording, Keys, Repeat, Retention};
 use crate::model::spec::{RunSpec, SpecParts};
 use crate::model::{Contract, SimDuration};
 
-/// The least processing time that is assumed for a service without a lock. With a processing time of zero, two
-/// requests could never overlap.
+/// The least processing time that is assumed for a service that does not lock a key while its request runs. With a
+/// processing time of zero, two requests could never overlap.
 pub(crate) const UNLOCKED_PROCESSING_MIN: SimDuration = SimDuration::secs(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,7 +41,7 @@ impl ServiceChange {
         changed == *run
     }
 
-    /// Changes the contract, and ends a circumstance that would undo the change.
+    /// Changes the contract, and removes any circumstance that would override the change, such as `keys-ignored`.
     pub(crate) fn apply(self, parts: &mut SpecParts) {
         parts.circumstances.retain(|circumstance| Self::remedy_for(circumstance) != Some(self));
 

@@ -1,4 +1,7 @@
 //! Makes changes to a run, and tells by simulation whether they correct it.
+//!
+//! The best outcomes are *right* (one effect, reported as "completed"), an *honest unknown* (no duplicate, reported as
+//! "unknown") and an *honest failure* (no effect, reported as "failed"), in that order.
 
 use super::client::ClientChange;
 use super::service::ServiceChange;
@@ -37,7 +40,7 @@ pub(super) fn is_corrected_by(run: &RunSpec, changes: &[FixChange]) -> bool {
     ends_no_worse_than(&with_fix(run, changes), limit)
 }
 
-/// The match lists every circumstance, so that whoever adds one has to decide.
+/// The match lists every circumstance, so that whoever adds one has to choose its worst acceptable outcome.
 const fn worst_acceptable_outcome(circumstance: &Circumstance) -> OutcomeKind {
     match circumstance {
         // No client can complete an operation that the service rejects.
@@ -61,7 +64,7 @@ const fn worst_acceptable_outcome(circumstance: &Circumstance) -> OutcomeKind {
 /// Whether the run's outcome is no worse than `limit`, even once a request still in flight at its end has arrived.
 /// False if the run has too many events to tell.
 pub(super) fn ends_no_worse_than(spec: &RunSpec, limit: OutcomeKind) -> bool {
-    // First reject what a cheap simulation without a trace can reject.
+    // A simulation without a trace is cheap, so use one first to rule out a bad outcome.
     let is_within_limit = spec.outcome_with(&mut Simulator::default()).is_ok_and(|(_, worst)| worst <= limit);
     if !is_within_limit {
         return false;
@@ -110,7 +113,8 @@ fn rename_changed(parts: &mut SpecParts, before: &SpecParts) {
     });
 }
 
-/// The name of a fixed strategy. It states the key's lifetime unless that is the default, as in `pinned-for-270s`.
+/// The name of a fixed strategy. It says for how long the key may be resent, unless that is the default, as in
+/// `pinned-for-270s`.
 fn fixed_strategy_name(key: &KeySource) -> Text {
     match key.pin_options() {
         Some(pin) if pin.sends_once() => Text::new("send-once"),

@@ -87,7 +87,7 @@ fn blamed_by_origin(duplicate: Duplicate, assumptions: &[Assumption]) -> Vec<Ass
 
 /// Simulates a run again while some assumptions hold, to find the causes of the harm that no origin explains.
 struct Resimulation<'a> {
-    run: RunSpec,
+    spec: RunSpec,
     harm: OutcomeKind,
     assumptions: &'a [Assumption],
 }
@@ -96,11 +96,11 @@ impl<'a> Resimulation<'a> {
     fn new(run: &Trace, harm: OutcomeKind, assumptions: &'a [Assumption]) -> Self {
         // Assumptions are enforced by editing the scenario's fields, so turn circumstances into fields if possible.
         // For example, `key-expires` becomes a retention of 20 s.
-        Self { run: run.spec().with_circumstances_inlined(), harm, assumptions }
+        Self { spec: run.spec().with_circumstances_inlined(), harm, assumptions }
     }
 
     fn causes(&self) -> Vec<AssumptionKind> {
-        if !self.has_unexplained_harm(&self.run) {
+        if !self.has_unexplained_harm(&self.spec) {
             return Vec::new();
         }
 
@@ -131,7 +131,7 @@ impl<'a> Resimulation<'a> {
 
     /// Whether the harm disappears if these assumptions are made to hold.
     fn is_cured_by(&self, holding: &[AssumptionKind]) -> bool {
-        let changed = self.run.edited(|parts| holding.iter().for_each(|kind| kind.enforce(parts)));
+        let changed = self.spec.edited(|parts| holding.iter().for_each(|kind| kind.enforce(parts)));
         !self.has_unexplained_harm(&changed)
     }
 

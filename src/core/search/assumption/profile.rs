@@ -96,7 +96,8 @@ impl AgentProfile {
         self.key_source().pin_options()
     }
 
-    /// Whether the key is pinned with a lifetime of zero, which tells the harness not to resend after a timeout.
+    /// Whether the key is pinned, and its time limit for resends is zero. The harness then does not resend after a
+    /// timeout.
     pub(super) fn sends_once(&self) -> bool {
         self.pin_options().is_some_and(PinOptions::sends_once)
     }
@@ -161,7 +162,7 @@ fn run_of_one_agent(spec: &RunSpec, agent: AgentId) -> RunSpec {
             Scenario { task: task.clone(), others: Vec::new(), expect: None, ..Scenario::clone(settings) };
         let strategy = Strategy { crash: None, ..strategy.clone() };
         parts.set_policy(Policy { strategy, key: spec.key_source_of(agent).clone() });
-        // A preset's name on other settings would be misleading.
+        // If the settings no longer match their preset, they must not keep its name.
         rename_changed_presets(&mut parts.base_scenario);
         // `settings` already has the values that circumstances set, such as a shorter retention. If a witness needs an
         // event, such as a restart, it adds that itself.

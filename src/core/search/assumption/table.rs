@@ -19,6 +19,7 @@ use crate::model::SimDuration;
 /// An assumption of one agent.
 pub(super) struct AssumptionRow {
     pub(super) kind: AssumptionKind,
+    /// The condition in words, which completes the verdict "Safe, if …".
     pub(super) clause: String,
     /// The duration that the clause states, if it states one.
     pub(super) time_limit: Option<SimDuration>,
@@ -93,8 +94,8 @@ fn key_retention(agent: &AgentProfile) -> Option<AssumptionRow> {
     Some(AssumptionRow::with_time_limit(AssumptionKind::RequestTime, margin, clause))
 }
 
-/// The time from the last resend of a pinned key until the service forgets the key. With a `key_lifetime` of 23 h and a
-/// `retention` of 24 h, that is 1 h.
+/// The time from the last resend of a pinned key until the service forgets the key. If the harness resends for 23 h
+/// (`key_lifetime`) and the service keeps keys for 24 h (`retention`), that is 1 h.
 ///
 /// `None` if the agent resends no pinned key, or if it may resend until the key has expired.
 fn time_from_last_resend_to_expiry(agent: &AgentProfile, retention: SimDuration) -> Option<SimDuration> {

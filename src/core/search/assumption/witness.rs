@@ -19,7 +19,7 @@ use crate::model::{Fault, FaultPlan, Scenario, SimDuration};
 use crate::search::bounds::{Bounds, FaultKind};
 use crate::search::extra::exhaustion::MessageCount;
 use crate::search::extra::{Trigger, with_fault_plan};
-use crate::search::fix::is_wrong;
+use crate::search::fix::is_wrong as is_duplicate_or_false_report;
 use crate::sim::TooManyEvents;
 use crate::trace::{OutcomeKind, Trace};
 
@@ -35,6 +35,7 @@ pub(super) enum InjectedFault {
     LostRequest,
     RefusedConnection,
     LateRequest(SimDuration),
+    /// The network delivers the request a second time, this long after the first.
     CopyAfter(SimDuration),
     ErrorBeforeEffect,
     ErrorAfterEffect,
@@ -81,7 +82,7 @@ pub(super) fn capped_to_max_duration(time: SimDuration) -> SimDuration {
 pub(in crate::search) struct Witness {
     spec: RunSpec,
     plan: FaultPlan,
-    /// What a report names as the trigger if this run fails, such as `Trigger::ServiceCrash`.
+    /// How a report describes this run if it fails. For example, `Trigger::ServiceCrash` is "a service crash".
     pub(in crate::search) trigger: Trigger,
     affects_verdict: bool,
 }
@@ -118,6 +119,7 @@ impl Witness {
         self.with_fault_on_calls([call], fault)
     }
 
+    /// Stops at the first call beyond `LAST_CALL`.
     pub(super) fn with_fault_on_calls(mut self, calls: impl IntoIterator<Item = u32>, fault: InjectedFault) -> Self {
         for call in calls.into_iter().take_while(|call| *call <= LAST_CALL) {
             fault.apply(self.plan.call_mut(Call::new(call)));
@@ -264,7 +266,7 @@ impl JudgedRun {
 
     /// Whether any agent has caused a duplicate or made a false report.
     pub(in crate::search) fn is_wrong(&self) -> bool {
-        self.outcomes.iter().copied().any(is_wrong)
+        self.outcomes.iter().copied().any(is_duplicate_or_false_report)
     }
 
     pub(in crate::search) fn has_no_effect(&self) -> bool {

@@ -2,7 +2,7 @@
 //!
 //! For example, a policy may assume that a request without a clear response had no effect. In the witness
 //! `Witness::of_profile(profile).with_fault_on_call(1, LostResponse)`, the agent runs alone, and the response to its
-//! first request is lost.
+//! first request is lost. A *profile* sums up the settings of one agent and its service.
 //!
 //! A witness can fail to expose a weakness, for example if the timeout is shorter than a round trip. So most
 //! assumptions have several, with the simplest first. The modules build them from the pieces at the end of this file.

@@ -8,7 +8,7 @@
 //! ```
 //!
 //! A check searches all faults within its bounds, and then adds extra runs. Among those are the *ordinary events*: a
-//! fixed list of everyday faults, such as a 503.
+//! fixed list of everyday faults, such as a 503. In the code, a kind of fault is called a *hazard*.
 
 use strum::VariantArray as _;
 

@@ -28,8 +28,8 @@ pub struct Moment {
 pub struct Risk {
     scenario: Scenario,
     bounds: Bounds,
-    /// What an observer sees of the run itself.
-    observable: Vec<(Time, ObservableEvent)>,
+    /// What the client and the service see of the run itself.
+    original_events: Vec<(Time, ObservableEvent)>,
     moments: Vec<Moment>,
     /// The plans that are still to be searched.
     stack: Vec<PlanNode>,
@@ -52,12 +52,19 @@ impl Risk {
         let before_end = events.iter().filter(|event| !matches!(event.what, EventKind::Ended { .. }));
         let mut moments: Vec<Moment> = before_end.map(|event| Moment { at: event.at, ends }).collect();
         moments.dedup_by_key(|moment| moment.at);
-        let observable = all_observable(&events).collect();
+        let original_events = all_observable(&events).collect();
 
         // Keep the run's own backoff delays. `pauses: 0` stops the search from varying them.
         let mut root = PlanNode::default();
         root.plan.pauses.clone_from(&scenario.fault.plan.pauses);
-        Ok(Self { scenario, bounds: Bounds { pauses: 0, ..bounds }, observable, moments, stack: vec![root], walked: 0 })
+        Ok(Self {
+            scenario,
+            bounds: Bounds { pauses: 0, ..bounds },
+            original_events,
+            moments,
+            stack: vec![root],
+            walked: 0,
+        })
     }
 
     /// Takes up to `steps` search steps, polling `stopped` before each, and returns whether work remains.
@@ -74,11 +81,11 @@ impl Risk {
             // already counted.
             if let NodeResult::Distinct(tally) = result
                 && let Some(diverges_at) =
-                    first_difference(self.observable.iter().copied(), all_observable(&walk.node_events))
+                    first_difference(self.original_events.iter().copied(), all_observable(&walk.node_events))
             {
-                let kind = tally.worst(&participants);
+                let outcome = tally.worst(&participants);
                 for moment in self.moments.iter_mut().take_while(|moment| moment.at < diverges_at) {
-                    moment.ends.add(kind);
+                    moment.ends.add(outcome);
                 }
             }
             self.walked += 1;

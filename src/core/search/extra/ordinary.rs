@@ -106,7 +106,8 @@ fn plans(spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
     let mut plans = vec![FaultPlan::default()];
     plans.extend(on_first_call);
     plans.extend(on_second_call.iter().cloned());
-    // A retry or a lookup needs a cause, so also try each of their faults after a loss on call 1.
+    // A client retries or looks up only after a problem. So also lose the request or response of call 1, and then
+    // try each fault on call 2 and on the lookup.
     for loss in [FaultKind::RequestLost, FaultKind::ResponseLost] {
         for next in on_second_call.iter().chain(&on_lookup) {
             let mut plan = single_fault_plan(loss, first, SimDuration::ZERO);

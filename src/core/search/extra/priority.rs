@@ -38,7 +38,7 @@ impl FailureRank {
 /// | The client times out during the work. | Can work on two requests with one key at the same time |
 /// | The service crashes. | (any service) |
 /// | A request is delivered twice. | Stores no keys, has forgotten the key, or can work on both at the same time |
-/// | A request or its copy is late by more than the margin. | Lets its keys expire |
+/// | A request or its copy is late by more than the margin. | Keeps keys long enough for a resend, but not forever |
 pub(crate) fn needs_service_change(settings: &Scenario, plan: &FaultPlan) -> bool {
     let contract = &settings.contract;
     let retries_during_work = contract.processing > settings.strategy.timeout;

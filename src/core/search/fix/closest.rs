@@ -15,7 +15,7 @@ use crate::trace::OutcomeKind;
 
 /// A fallback if no candidate passes: the one that does best without faults, and then has the fewest failures.
 ///
-/// Ties go to fewer escalations, then to fewer calls, and only then to the smaller change.
+/// Ties go to fewer plans that ask a person, then to fewer calls, and only then to the smaller change.
 pub fn least_wrong(
     scenario: &Scenario,
     bounds: &Bounds,
@@ -61,7 +61,8 @@ enum WithoutFaults {
     /// Some run ends without giving up, normally by reporting "completed". That report may be false, if the caller
     /// does not forbid false reports.
     DoesNotGiveUp,
-    TakesEffectButEscalates,
+    TakesEffectButAsksPerson,
+    /// It has a forbidden outcome, reports "failed", or asks a person without having had an effect.
     Broken,
 }
 
@@ -76,7 +77,7 @@ impl WithoutFaults {
         let takes_effect = !swept.does_nothing;
         match gives_up_with {
             None => Self::DoesNotGiveUp,
-            Some(OutcomeKind::HonestUnknown) if takes_effect => Self::TakesEffectButEscalates,
+            Some(OutcomeKind::HonestUnknown) if takes_effect => Self::TakesEffectButAsksPerson,
             Some(_) => Self::Broken,
         }
     }

@@ -61,7 +61,7 @@ pub(in crate::search) fn run_ranked_plans<R: Ord>(
     rank: impl Fn(&FaultPlan, OutcomeKind) -> R,
 ) -> SweepResult {
     let participants = spec.participants();
-    let mut swept = SweepResult::default();
+    let mut results = SweepResult::default();
     let mut faultless = FaultlessRuns::default();
 
     // The closure gets each plan with its simulated run. `totals` holds the run's effect counts and reports.
@@ -72,7 +72,7 @@ pub(in crate::search) fn run_ranked_plans<R: Ord>(
 
         let agent_outcomes = || totals.kinds(&participants);
         let has_outcome = |outcome| agent_outcomes().any(|kind| kind == outcome);
-        swept.count_plan(count_calls(events), has_outcome);
+        results.count_plan(count_calls(events), has_outcome);
 
         if plan.is_empty() {
             let gave_up_with = agent_outcomes().find(|kind| gives_up(*kind));
@@ -82,11 +82,11 @@ pub(in crate::search) fn run_ranked_plans<R: Ord>(
 
         let forbidden = agent_outcomes().filter(|kind| is_forbidden(*kind)).min_by_key(|kind| rank(plan, *kind));
         let Some(outcome) = forbidden else { return ControlFlow::Continue(()) };
-        swept.count_failing_plan();
+        results.count_failing_plan();
 
         let sort_key = |plan: &FaultPlan, kind| (rank(plan, kind), plan.len(), plan.describe().len());
-        if swept.example_failure().is_none_or(|(shown, kind)| sort_key(plan, outcome) < sort_key(shown, *kind)) {
-            swept.set_example_failure(plan, outcome);
+        if results.example_failure().is_none_or(|(shown, kind)| sort_key(plan, outcome) < sort_key(shown, *kind)) {
+            results.set_example_failure(plan, outcome);
         }
         if until == SweepUntil::FirstFailure { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
@@ -94,11 +94,12 @@ pub(in crate::search) fn run_ranked_plans<R: Ord>(
     // A circumstance such as `second-worker` is skipped if the run would have too many agents. Like a skipped plan,
     // that makes the result inconclusive.
     let skipped_circumstances = spec.unsimulated_circumstances().len() as u64;
+    let outcome_if_always_giving_up = if faultless.any_completed { None } else { faultless.gave_up_with };
     SweepResult {
         too_long: skipped_plans + skipped_circumstances,
-        never_works: if faultless.any_completed { None } else { faultless.gave_up_with },
+        never_works: outcome_if_always_giving_up,
         does_nothing: faultless.any_lacks_effect,
-        ..swept
+        ..results
     }
 }
 

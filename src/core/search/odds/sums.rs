@@ -22,9 +22,9 @@ impl Odds<CompensatedSum> {
                 self.escalations.add(weight);
             }
         }
-        let targets = || events.iter().filter_map(Target::sent_in);
-        self.calls.add(weight * targets().filter(|target| !target.is_lookup()).count() as f64);
-        self.lookups.add(weight * targets().filter(|target| target.is_lookup()).count() as f64);
+        let calls_and_lookups = || events.iter().filter_map(Target::sent_in);
+        self.calls.add(weight * calls_and_lookups().filter(|sent| !sent.is_lookup()).count() as f64);
+        self.lookups.add(weight * calls_and_lookups().filter(|sent| sent.is_lookup()).count() as f64);
     }
 
     pub(super) fn totals(&self) -> Odds {

@@ -1,4 +1,4 @@
-//! Words a [`Prevention`]: the changes that would have saved a run that went wrong, and what they achieve.
+//! Describes a [`Prevention`]: the changes that would have saved a run that went wrong, and what they achieve.
 //!
 //! A summary has two parts, such as "The same run then ends with 1 charge." and "That is safe in all 500 simulated
 //! runs." The first is about the original fault, and the second about a search of other faults.

@@ -77,7 +77,7 @@ impl Changes {
         }
         let fixed_client = self.spec_with_client_changes();
         let pin = fixed_client.key_source().pin_options()?;
-        // A pin without a list treats every argument as material, so there is nothing to name.
+        // If no material arguments are listed, every argument is material, so there is nothing to name.
         let names = Vec::from_iter(pin.material.clone()?);
         if names.is_empty() {
             return None;

@@ -1,4 +1,7 @@
 //! Makes a [`ClientChange`] in the editable [`SpecParts`] of a run, so that the advice can be simulated.
+//!
+//! A pinned key's *lifetime* is how long the harness may resend it. To *escalate* is to report unknown and ask a
+//! person.
 
 use super::ClientChange;
 use super::drift::keep_arguments;
@@ -43,7 +46,8 @@ impl ClientChange {
                 }
             }),
             Self::DropLookupByArguments => parts.change_policies(|strategy, _key| {
-                if strategy.verify.looks_alike() {
+                let looks_up_by_arguments = strategy.verify.looks_alike();
+                if looks_up_by_arguments {
                     drop_lookup(strategy);
                 }
             }),
@@ -108,7 +112,7 @@ fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &PinOptions) {
     // `KeyPolicy` has no variant for a pinned key, and `PerIntent` is the closest.
     strategy.key = KeyPolicy::PerIntent;
 
-    // A pinned key does not follow the arguments when they drift.
+    // A pinned key is not recomputed when the arguments drift.
     if let Some(drift) = &mut strategy.drift {
         drift.key_follows = false;
         let retry_equals_first_call = drift.args.is_empty();

@@ -40,7 +40,8 @@ pub(super) fn resends_connect(agent: &AgentProfile) -> Option<AssumptionRow> {
 /// Whether a record that is ready despite a charge can lead to a duplicate or a false report.
 ///
 /// A plain resend is not counted. If the service has the key, it recognises the resend. Without keys, the SDK's own
-/// resend could already charge again, so the agent has the assumption `NoHiddenEffect` for that.
+/// resend could charge again, so the agent already assumes that a request without a clear response had no
+/// effect (`NoHiddenEffect`).
 fn is_harmed_if_wrongly_ready(agent: &AgentProfile, pin: &PinOptions) -> bool {
     may_pin_new_key(agent, pin) || may_resend_forgotten_key(agent) || reports_failed_while_ready(agent)
 }

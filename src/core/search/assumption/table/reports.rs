@@ -22,7 +22,7 @@ pub(super) fn assumption_for_failed(agent: &AgentProfile) -> Option<AssumptionRo
         return None;
     }
     // A service may reject a retry that has the same key but changed arguments. A false "failed" after that rejection
-    // is left out here, because the assumption `SameArguments` covers it.
+    // is left out here, because another assumption covers it: that no retry changes the arguments (`SameArguments`).
     let rejection = ReportOccasion::After(Setback::Rejection);
     let occasions = describe_if_any(occasions_for(agent, Reaction::Fail).filter(|occasion| *occasion != rejection))?;
     Some(AssumptionRow::new(AssumptionKind::FailedIsTrue, format!("nothing has taken effect after {occasions}")))

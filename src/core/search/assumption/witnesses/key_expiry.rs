@@ -4,7 +4,8 @@
 //! agent crashes after a charge and resends its key a day later, the service charges again.
 //!
 //! This file builds such runs as witnesses. By default, a duplicate or a false report in one makes the verdict of
-//! `explore` "Not safe". A far-fetched witness opts out, and is only shown as an *illustration*. Calls count from 1.
+//! `explore` "Not safe". A far-fetched witness does not affect the verdict, and only illustrates a risk.
+//! Calls count from 1.
 
 use super::{saturating_sub, time_until_agent_crash, with_restart_after_downtime};
 use crate::model::{AgentId, SimDuration};
@@ -44,8 +45,8 @@ fn restarts_after_expiry(profile: &AgentProfile, retention: SimDuration) -> [Wit
 
 /// The network delivers a second copy of call 1 after the key has expired.
 ///
-/// This witness need not opt out, because the check ends each run at its horizon. With the default horizon of 1 h, a
-/// retention of 5 min is "Not safe". With a retention of 24 h, the copy never arrives, and so does no harm.
+/// This witness need not be marked as far-fetched, because the safety check ends each run at its horizon. With the
+/// default horizon of 1 h, a retention of 5 min is "Not safe". With a retention of 24 h, the copy never arrives.
 fn copy_after_expiry(profile: &AgentProfile, retention: SimDuration) -> Witness {
     Witness::of_profile(profile).with_fault_on_call(1, CopyAfter(retention + profile.service.processing))
 }

@@ -4,7 +4,8 @@
 //! its response is lost, the retry charges again.
 //!
 //! This file builds such runs as witnesses. By default, a duplicate or a false report in one makes the verdict of
-//! `explore` "Not safe". A far-fetched witness opts out, and is only shown as an *illustration*. Calls count from 1.
+//! `explore` "Not safe". A far-fetched witness does not affect the verdict, and only illustrates a risk.
+//! Calls count from 1.
 
 use super::{
     FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_THAT_PREVENT_AN_EFFECT, ONE_MS, ONE_SECOND, longest_plausible_processing,

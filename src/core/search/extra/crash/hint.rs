@@ -15,7 +15,7 @@ use super::{strategy_of, with_own_crash};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{AgentId, Scenario, SimDuration};
-use crate::search::fix::is_wrong;
+use crate::search::fix::is_wrong as is_duplicate_or_false_report;
 
 /// The hint for a run that went wrong because `agent` crashed. `None` if saving does not help.
 pub(in crate::search) fn hint(crashed_run: &RunSpec, agent: AgentId) -> Option<String> {
@@ -75,5 +75,5 @@ fn is_harmless(spec: &RunSpec, agent: AgentId, crash: &Crash) -> bool {
     } else {
         with_own_crash(spec, agent, Some(crash.clone()))
     };
-    with_hint.simulate().is_ok_and(|trace| !trace.kinds().into_iter().any(is_wrong))
+    with_hint.simulate().is_ok_and(|trace| !trace.kinds().into_iter().any(is_duplicate_or_false_report))
 }

@@ -1,6 +1,7 @@
 //! Recovers a failing run from the summary of a safety check, so that a report can describe that run.
 //!
-//! A [`SweepResult`] stores only the plan and the outcome of its example. The plan may not be the whole cause:
+//! A [`SweepResult`] stores only the plan and the outcome of one failing run, its *example*. The plan may not be the
+//! whole cause:
 //!
 //! | Stored example | The plan alone gives | So the failing run is |
 //! |---|---|---|
