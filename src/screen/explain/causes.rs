@@ -52,7 +52,7 @@ pub(crate) enum StageAnchor {
     Arrow(MessageId),
     /// An event's line in the Agent column.
     Agent(Event),
-    /// A harness step's line in the Agent column.
+    /// The line of a decision by the harness or a person, such as blocking a repeat.
     Step(HarnessStep),
     /// The line in the Agent column from which a request leaves.
     Sender(MessageId),
@@ -77,7 +77,7 @@ impl<'a> RunHistory<'a> {
             return self.explain_outcome();
         };
         let latest = self.explain_duplicate(duplicate);
-        Explanation { headline: self.headline_of_repeats(duplicate).unwrap_or(latest.headline), ..latest }
+        Explanation { headline: self.headline_for_all_duplicates(duplicate).unwrap_or(latest.headline), ..latest }
     }
 
     /// Answers two questions: why was the task sent again, and why did the service not recognise the repeat?

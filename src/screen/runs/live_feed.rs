@@ -13,7 +13,9 @@ pub struct Live {
     pub(crate) feed: Box<dyn Feed>,
     /// The number of the lab's current run.
     pub(crate) run_number: u32,
+    /// The lab's present time. The clock on screen can show an earlier time.
     pub(crate) now: Time,
+    /// Whether the clock on screen keeps up with `now`. False after the user pauses or seeks.
     pub(crate) follows_traffic: bool,
     /// The fault that the user last armed.
     pub(crate) armed_fault: Option<ArmedFault>,

@@ -8,7 +8,7 @@ use std::time::Duration;
 pub struct Pace {
     /// The hold before anything moves.
     pub(super) lead_in: Duration,
-    /// The crossing of a message with the network's usual latency.
+    /// How long a message with the network's usual latency takes to cross the stage.
     pub(super) message_crossing: Duration,
     /// The most that a wait may take. A longer one, such as a timeout of 30 s, is fast-forwarded to fit.
     pub(super) wait_max: Duration,
@@ -41,7 +41,7 @@ pub(super) enum Picture {
     Diagram,
     /// Text that is typed, also during holds.
     Chat,
-    /// Only counts and the playhead.
+    /// Only the counts of effects, and the position on the progress bar.
     Table,
 }
 

@@ -1,4 +1,6 @@
 //! Several runs that are shown side by side.
+//!
+//! Each [`Row`] is one whole run with its name, and not a row of the screen.
 
 use std::sync::Arc;
 

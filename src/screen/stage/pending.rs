@@ -4,7 +4,7 @@
 //! flight. The status then reads "1 charge so far".
 //!
 //! The answer uses only the events up to the time on screen. A request is pending even if the service will recognise
-//! its key, because anything else would give the outcome away.
+//! its key, because calling the count final would tell the audience that the request is harmless.
 
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::model::AgentId;
@@ -14,9 +14,9 @@ use retryscope_core::trace::{Belief, EventKind, MessageId, Payload, Snapshot, Tr
 use super::scene::Scene;
 use crate::runs::clock::event_count_until;
 
-/// Only this many of the latest events, and of the harness's latest steps, are read. This bounds the cost of a frame.
-/// Work or a wait that began before them is overlooked, so it does not make the count pending.
-const RECENT: usize = 48;
+/// Only this many of the latest events, and of the harness's latest decisions (`steps`), are read. This bounds the cost
+/// of a frame. Work or a wait that began before them is overlooked, so it does not make the count pending.
+const RECENT_ITEMS_MAX: usize = 48;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Pending {
@@ -42,10 +42,10 @@ impl Pending {
         if let Some(request) = requests_in_flight(snapshot).next() {
             return Some(Self::Request(request));
         }
-        let is_open = trace.agents().any(|agent| is_agent_working(trace, snapshot, agent))
+        let is_anyone_working = trace.agents().any(|agent| is_agent_working(trace, snapshot, agent))
             || is_service_processing(trace, snapshot)
             || awaits_person(trace, snapshot);
-        is_open.then_some(Self::Operation)
+        is_anyone_working.then_some(Self::Operation)
     }
 }
 
@@ -69,13 +69,13 @@ fn is_agent_working(trace: &Trace, snapshot: &Snapshot<'_>, agent: AgentId) -> b
 
 fn is_service_processing(trace: &Trace, snapshot: &Snapshot<'_>) -> bool {
     let mut recent =
-        (0..event_count_until(trace, snapshot.at)).rev().take(RECENT).filter_map(|index| trace.event(index));
+        (0..event_count_until(trace, snapshot.at)).rev().take(RECENT_ITEMS_MAX).filter_map(|index| trace.event(index));
     // `Began` says that the service has started work on a request, and when that work will end.
     recent.any(|event| matches!(event.what, EventKind::Began { until, .. } if until > snapshot.at))
 }
 
 fn awaits_person(trace: &Trace, snapshot: &Snapshot<'_>) -> bool {
     let steps = steps::all(trace);
-    let mut recent = steps[..steps.partition_point(|step| step.at <= snapshot.at)].iter().rev().take(RECENT);
+    let mut recent = steps[..steps.partition_point(|step| step.at <= snapshot.at)].iter().rev().take(RECENT_ITEMS_MAX);
     recent.any(|step| matches!(step.kind, StepKind::WaitsForPerson(until) if until > snapshot.at))
 }

@@ -44,13 +44,13 @@ fn has_pixel(character: char, x: usize, y: usize) -> bool {
     pixels(character).split(' ').nth(y).is_some_and(|row| row.chars().nth(x) == Some('#'))
 }
 
-fn columns_of(character: char) -> u16 {
+fn character_width(character: char) -> u16 {
     capped_u16(pixels(character).find(' ').unwrap_or(0))
 }
 
 /// The width of a text, with a blank column between its characters.
 pub(crate) fn columns(text: &str) -> u16 {
-    text.chars().map(|character| columns_of(character) + 1).sum::<u16>().saturating_sub(1)
+    text.chars().map(|character| character_width(character) + 1).sum::<u16>().saturating_sub(1)
 }
 
 /// Draws a text at the top left of an area, clipped to it. An unknown character is a question mark.
@@ -63,7 +63,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, te
         let mut cells = String::new();
         for character in text.chars() {
             // The last column is the gap after the character.
-            for x in 0..=usize::from(columns_of(character)) {
+            for x in 0..=usize::from(character_width(character)) {
                 let top = if has_pixel(character, x, 2 * row) { UPPER_HALF } else { 0 };
                 let bottom = if has_pixel(character, x, 2 * row + 1) { LOWER_HALF } else { 0 };
                 cells.push(appearance.quarters(top | bottom));
@@ -85,7 +85,7 @@ mod tests {
         assert_eq!(all.iter().map(|character| pixels(*character)).collect::<BTreeSet<_>>().len(), all.len());
         for character in all {
             let widths: Vec<u16> = pixels(character).split(' ').map(|row| capped_u16(row.len())).collect();
-            assert_eq!(widths, [columns_of(character); 7], "{character}");
+            assert_eq!(widths, [character_width(character); 7], "{character}");
         }
     }
 }

@@ -13,7 +13,7 @@ use retryscope_core::trace::{OutcomeKind, Report, Trace};
 use super::lines::LineBuilder;
 use crate::theme::{Appearance, Glyph, StyleRole, Theme};
 
-// These two have no colours of their own, and borrow those of other roles.
+// A `StyleRole` selects a colour of the theme. These two failures have no role of their own, so they borrow one.
 const HONEST_FAILURE: StyleRole = StyleRole::Request;
 const REPORTED_FAILURE: StyleRole = StyleRole::Unknown;
 

@@ -54,7 +54,8 @@ impl<'a> RunHistory<'a> {
                     let initiator = if self.person_decision_between(previous, retry).is_some() {
                         RetryInitiator::Person
                     } else if let Some(restart) = restart {
-                        // A repeated turn has the same events as a crash. Only the harness's steps tell them apart.
+                        // A repeated turn has the same events as a crash. Only `steps`, the log of the harness's
+                        // decisions, tells them apart.
                         let repeats_turn = steps::repeats_turn(self.trace, restart.agent, restart.at);
                         if repeats_turn { RetryInitiator::RepeatedTurn } else { RetryInitiator::Restart }
                     } else {

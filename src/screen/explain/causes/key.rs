@@ -17,12 +17,12 @@ impl RunHistory<'_> {
 
     fn clause_about_keys(self, original: &Charge, duplicate: &Charge) -> String {
         let trace = self.trace;
-        let is_recording = trace.observed().is_some();
+        let is_observed_run = trace.observed().is_some();
         let is_known_to_ignore_keys = trace.knows_contract() && !trace.scenario().contract.stores_keys();
 
         let clause = match (original.key, duplicate.key) {
             // Neither request had a key.
-            (None, None) if is_recording => "no key was seen that would have marked the repeat",
+            (None, None) if is_observed_run => "no key was seen that would have marked the repeat",
             (None, None) if is_known_to_ignore_keys => {
                 "the requests had no key, and this service would not have honoured one"
             }

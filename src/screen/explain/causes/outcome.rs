@@ -55,7 +55,7 @@ impl RunHistory<'_> {
     fn explain_right_outcome(self, agent: AgentId) -> Explanation {
         let outcome = self.outcome_sentence(agent, OutcomeKind::Right);
         let mut causes = self.obstacle_causes(agent, OutcomeKind::Right);
-        let person_decision = self.decision_of_person(agent);
+        let person_decision = self.person_decision_cause(agent);
 
         let Some(shortcut) = self.shortcut_cause(agent, OutcomeKind::Right) else {
             causes.extend(person_decision);
@@ -64,7 +64,7 @@ impl RunHistory<'_> {
 
         let headline = shortcut.sentence.clone();
         // Say what led to the shortcut. For example, a resent key explains a replay.
-        causes.extend(self.resent_pinned_key(agent));
+        causes.extend(self.resent_key_cause(agent));
         causes.push(person_decision.unwrap_or(shortcut));
         Explanation { headline, detail: outcome, causes: latest_causes(causes) }
     }
@@ -75,7 +75,7 @@ impl RunHistory<'_> {
         let obstacles = self.obstacle_causes(agent, kind);
         // A shortcut can also mislead, as when the service replays another operation's charge.
         let shortcut = self.shortcut_cause(agent, kind);
-        let person_decision = self.decision_of_person(agent);
+        let person_decision = self.person_decision_cause(agent);
         let reason_for_report = self.reason_for_report(agent, kind, shortcut.as_ref());
 
         let main_cause = person_decision.as_ref().or(shortcut.as_ref()).or(obstacles.last());

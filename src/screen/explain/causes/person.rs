@@ -33,8 +33,8 @@ impl<'a> RunHistory<'a> {
             .any(|event| event.what == EventKind::Sent(*request))
     }
 
-    /// The person's decision about an agent's operation, if they have made one.
-    pub(super) fn decision_of_person(self, agent: AgentId) -> Option<Cause> {
+    /// Describes the person's latest decision about an agent's operation, if they have made one.
+    pub(super) fn person_decision_cause(self, agent: AgentId) -> Option<Cause> {
         let decision = steps::latest_person_decision(self.trace, agent, self.snapshot.at)?;
         let clause = match (decision.kind, self.trace.spec().person_wait_time()) {
             // The person found the effect and the pinned key's record accepted their decision.

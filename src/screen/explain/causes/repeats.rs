@@ -13,7 +13,7 @@ const EFFECTS_EXAMINED: usize = 16;
 impl RunHistory<'_> {
     /// Why the tasks reached the service more than once. `None` if fewer than two duplicates are found, because the
     /// latest duplicate's own headline is then enough.
-    pub(super) fn headline_of_repeats(self, latest_duplicate: &Charge) -> Option<String> {
+    pub(super) fn headline_for_all_duplicates(self, latest_duplicate: &Charge) -> Option<String> {
         // An effect with `nth == 0` was in the ledger before the run started.
         let effects_of_run = self.snapshot.ledger.iter().filter(|charge| charge.nth > 0);
         let effects: Vec<&Charge> = effects_of_run.take(EFFECTS_EXAMINED).collect();

@@ -53,7 +53,7 @@ pub(super) fn listing(contract: &Contract) -> Vec<Statement<ServiceLineId>> {
         lines.extend(key_checks(contract));
         lines.extend(effect_and_key(contract));
     } else {
-        lines.push(line(ServiceLineId::Effect, &effect(contract)));
+        lines.push(line(ServiceLineId::Effect, &effect_statement(contract)));
     }
     lines.push(line(ServiceLineId::Respond, "return response"));
     lines
@@ -92,7 +92,7 @@ fn key_checks(contract: &Contract) -> Vec<Statement<ServiceLineId>> {
     lines
 }
 
-fn effect(contract: &Contract) -> String {
+fn effect_statement(contract: &Contract) -> String {
     let duration =
         if contract.processing.is_zero() { String::new() } else { format!("  # {}", contract.processing.human()) };
     format!("response = ledger.add(args){duration}")
@@ -100,7 +100,7 @@ fn effect(contract: &Contract) -> String {
 
 /// The lines that commit the effect and save the key. Their order matters if the service crashes.
 fn effect_and_key(contract: &Contract) -> Vec<Statement<ServiceLineId>> {
-    let effect = effect(contract);
+    let effect = effect_statement(contract);
     let save = match contract.stores {
         StoredOutcomes::Successes => "keys.save(key, response)",
         StoredOutcomes::Everything => "keys.save(key, response or error)",

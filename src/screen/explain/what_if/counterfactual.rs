@@ -105,7 +105,7 @@ impl RunFacts<'_> {
     /// Simulates the run again with changed inputs.
     fn simulate_with(self, change: impl FnOnce(&mut SpecParts)) -> Option<Trace> {
         let spec = self.trace.spec().edited(|parts| {
-            // The result that the file expects is that of the unchanged run.
+            // A scenario file can state the result that it expects. That applies only to the unchanged run.
             parts.base_scenario.expect = None;
             change(parts);
         });

@@ -1,4 +1,5 @@
-//! Chooses which caption is shown when. In a run that had to be shortened, some captions come late or are skipped.
+//! Chooses which caption is shown when. If playback is sped up to fit a time limit, some captions come late or are
+//! skipped.
 //!
 //! A *turning point* is an event that gets a caption, such as a timeout. A caption's `instant` is the simulated time
 //! that it describes, and its `start` is how far into the playback it appears.
@@ -21,9 +22,9 @@ pub(super) struct ScheduledCaption {
     pub(super) instant: Time,
 }
 
-/// The captions of the turning points, in order.
+/// The captions of the turning points, in order. `segments` are the successive periods of the playback.
 pub(super) fn schedule(segments: &[Segment]) -> Vec<ScheduledCaption> {
-    let duration = segments.last().map_or(Duration::ZERO, Segment::playing_end);
+    let playback_end = segments.last().map_or(Duration::ZERO, Segment::playing_end);
 
     let mut captions: Vec<ScheduledCaption> = Vec::new();
     let mut turning_points = segments.iter().filter(|segment| segment.kind == SegmentKind::Caption).peekable();
@@ -31,7 +32,7 @@ pub(super) fn schedule(segments: &[Segment]) -> Vec<ScheduledCaption> {
         let earliest = captions.last().map_or(Duration::ZERO, |previous| previous.start + READING_MIN);
         let start = segment.playing_start.max(earliest);
         let is_outdated = turning_points.peek().is_some_and(|next| next.playing_start <= start);
-        let has_time_to_be_read = start + READING_MIN <= duration;
+        let has_time_to_be_read = start + READING_MIN <= playback_end;
         if !is_outdated && has_time_to_be_read {
             captions.push(ScheduledCaption { start, instant: segment.last_event_at });
         }

@@ -25,7 +25,8 @@ pub(super) fn fit_to_pace(segments: &mut [Segment], pace: &Pace) {
     let holding = length_of(&[SegmentKind::Event, SegmentKind::Caption]);
     let moving = length_of(&[SegmentKind::Steady, SegmentKind::FastForward]);
 
-    // If the run is too long, its holds shrink first. They may keep a fifth of the time, so that it still has a rhythm.
+    // If the run is too long, its holds shrink first. They may keep a fifth of the time, so that playback still pauses
+    // at events.
     let available = pace.playing_time_max.saturating_sub(fixed);
     let holding_max = available.saturating_sub(moving).max(available / 5);
     let fitted_holding = holding.min(holding_max);

@@ -58,10 +58,10 @@ fn with_duplicating_request(scene: &Scene<'_>, reason: String) -> String {
     let result = if duplicate.nth == 2 { format!("a second {noun}") } else { format!("another {noun}") };
 
     // A missing or different key is to blame only if the service is known to store keys.
-    let keys_decide = !scene.is_real_client() && trace.scenario().contract.stores_keys();
+    let is_known_to_store_keys = !scene.is_real_client() && trace.scenario().contract.stores_keys();
     match (original.key, duplicate.key) {
-        (None, None) if keys_decide => format!("Without an idempotency key, {name} made {result}."),
-        (Some(Key::Attempt(..)), Some(Key::Attempt(..))) if keys_decide && original.key != duplicate.key => {
+        (None, None) if is_known_to_store_keys => format!("Without an idempotency key, {name} made {result}."),
+        (Some(Key::Attempt(..)), Some(Key::Attempt(..))) if is_known_to_store_keys && original.key != duplicate.key => {
             format!("The requests had different keys, so {name} made {result}.")
         }
         _ => format!("{reason} {} made {result}.", capital(&name)),

@@ -30,13 +30,13 @@ pub(super) fn describe_moment(scene: &Scene<'_>) -> String {
         return words;
     }
 
-    let happening = trace.events_at(snapshot.at);
-    if happening.is_empty() {
+    let events_now = trace.events_at(snapshot.at);
+    if events_now.is_empty() {
         return describe_activity(scene);
     }
 
     // The client's last action is more informative than the end of the recording.
-    let is_only_the_end = happening.iter().all(|event| matches!(event.what, EventKind::Ended { .. }));
+    let is_only_the_end = events_now.iter().all(|event| matches!(event.what, EventKind::Ended { .. }));
     let previous_event_time = trace.event_before(snapshot.at);
     match previous_event_time {
         Some(previous_at) if is_only_the_end => headline_in(trace, previous_at, scene),

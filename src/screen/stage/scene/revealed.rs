@@ -13,7 +13,8 @@ use retryscope_core::trace::{Event, EventKind, Message};
 use super::Scene;
 
 impl Scene<'_> {
-    /// The time up to which events are drawn: the picture's end if the future is shown, and otherwise the clock's time.
+    /// The time up to which events are drawn: normally the clock's time. A scene that `shows_future` also draws later
+    /// events, up to the time at which its diagram ends.
     pub(crate) const fn revealed_until(&self) -> Time {
         if self.shows_future { self.picture_end } else { self.snapshot.at }
     }

@@ -18,8 +18,9 @@ pub(super) fn choose_columns(area: Rect, timeline_width: u16, scene: &Scene<'_>,
     let page_supplies_calls = options.scripted_calls > 0;
     let quotes_model = page_supplies_calls || trace.agents().any(|agent| changes_arguments(trace, agent));
 
-    // A phone has no room for both long entries and the agents' names on the arrows. The model's words always win.
-    // A pinned key's entries, such as `harness resends`, win only if there is one agent, whose arrows need no name.
+    // On a phone, a wide Agent column leaves no room for the agents' names on the arrows. The column is always widened
+    // to quote the model. For a pinned key's entries, such as `harness resends`, it is widened only if there is one
+    // agent, whose arrows need no name.
     let is_single_pinned_agent = trace.spec().key_source().pin_options().is_some() && trace.agents().len() == 1;
     if is_phone(area) && (quotes_model || is_single_pinned_agent) {
         return ColumnAreas::for_long_entries_on_phone(area, timeline_width, quotes_model);

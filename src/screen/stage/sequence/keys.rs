@@ -20,7 +20,7 @@ use super::Stage;
 use super::diagram::Highlight;
 use crate::runs::schedule::FRAME_INTERVAL;
 
-/// A row in which a request with a key crosses, leaves or lands.
+/// A row that has the arrow of a request with a key. A slow request has two: its departure and its arrival.
 #[derive(Clone, Copy)]
 struct KeyRow<'a> {
     row_index: usize,

@@ -39,8 +39,8 @@ fn scroll_limit(diagram: &Diagram, scene: &Scene<'_>) -> usize {
     if diagram.ends_midway || is_growing(scene) {
         return usize::MAX;
     }
-    // Scrolling stops at the end of the lesson page. If there is no page, or the speaker has stepped beyond its end,
-    // scrolling stops at the end of the whole picture, `scene.picture_end`.
+    // A lesson page plays its run only up to the time `page_end`, so scrolling stops there. If there is no page, or the
+    // speaker has stepped beyond that time, scrolling stops at the end of the whole picture, `scene.picture_end`.
     let end = match scene.page_end {
         Some(page_end) if scene.snapshot.at <= page_end => page_end,
         _ => scene.picture_end,

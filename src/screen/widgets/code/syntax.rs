@@ -43,7 +43,7 @@ pub(super) fn with_highlighted_code(mut builder: LineBuilder, line: &CodeLine) -
         // In generated code, `op` is the record that holds a pinned key.
         let is_key = is_outside_string && matches!(token, "key " | "key, " | "op ");
         let style = if line.is_marked || is_key {
-            // Keys and marked lines look like inline code.
+            // The idempotency key, and any line that the speaker has marked, look like inline code.
             appearance.code_style()
         } else if is_outside_string && role == StyleRole::Text && KEYWORDS.contains(&token.trim_end()) {
             // Keywords borrow the colour of requests.

@@ -21,11 +21,11 @@ impl<'a> RunHistory<'a> {
         requests.dedup_by_key(|request| request.id);
 
         let obstacles = requests.into_iter().filter_map(|request| self.obstacle(request));
-        obstacles.map(|obstacle| obstacle.cause()).chain(self.failed_last_lookup(agent)).collect()
+        obstacles.map(|obstacle| obstacle.cause()).chain(self.last_lookup_cause(agent)).collect()
     }
 
     /// A lookup that left the agent without a result, just before its report.
-    fn failed_last_lookup(self, agent: AgentId) -> Option<Cause> {
+    fn last_lookup_cause(self, agent: AgentId) -> Option<Cause> {
         self.events_at_report(agent).find_map(|event| {
             let found_nothing = matches!(event.what, EventKind::Arrived(id)
                 if matches!(self.trace.message(id).payload, Payload::Finding { found: None, .. }));
@@ -36,7 +36,7 @@ impl<'a> RunHistory<'a> {
     }
 
     /// The cause for a last attempt in which the harness resent a key that it had pinned earlier.
-    pub(super) fn resent_pinned_key(self, agent: AgentId) -> Option<Cause> {
+    pub(super) fn resent_key_cause(self, agent: AgentId) -> Option<Cause> {
         let request = self.last_request(agent)?;
         let sends_record =
             steps::at(self.trace, agent, request.sent_at).any(|step| matches!(step.kind, StepKind::Sends(..)));

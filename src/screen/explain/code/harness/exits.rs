@@ -41,7 +41,8 @@ pub(super) fn with_record(strategy: &Strategy, pin: &PinOptions) -> Vec<(Harness
     let return_failed = code_for(Reaction::Fail);
     let mut lines = Vec::new();
 
-    // After an attempt, a failure without proof falls through to the line on which the strategy escalates.
+    // The first line returns "failed" if there is proof that nothing took effect. Without proof, the same results reach
+    // the second line, which escalates: it asks a person.
     if let Some(condition) = proven_failure_condition(strategy, pin) {
         lines.push((HarnessLineId::Fail, format!("if {condition}: {return_failed}")));
     }

@@ -62,7 +62,7 @@ impl Stage<'_> {
 
     fn is_arrow_visible(&self, message: &Message, arrow: Arrow, row_index: usize, row: &Row) -> bool {
         let has_been_sent = self.scene.shows_departure(message);
-        // A request is withheld if its key would give away the answer to a lesson's question.
+        // While a lesson asks the audience to predict a request's key, that request's arrow is not drawn.
         if !has_been_sent || self.is_key_withheld(message) {
             return false;
         }

@@ -53,17 +53,17 @@ impl ColumnAreas {
         effects: usize,
     ) {
         let arrow = scene.appearance.arrowhead(UP);
-        let forms = |with_noun: String, count| {
+        let texts = |with_noun: String, count| {
             [format!("{arrow} {with_noun} earlier"), format!("{arrow} {count} earlier"), format!("{arrow} {count}")]
         };
         if attempts > 0 {
-            write_on_top_border(frame, self.agent, scene.appearance, &forms(counted(attempts, "attempt"), attempts));
+            write_on_top_border(frame, self.agent, scene.appearance, &texts(counted(attempts, "attempt"), attempts));
         } else {
             write_on_top_border(frame, self.agent, scene.appearance, &[format!("{arrow} earlier"), arrow.to_owned()]);
         }
         if effects > 0 {
             let with_noun = scene.trace.scenario().task.effect().counted(effects);
-            write_on_top_border(frame, self.ledger, scene.appearance, &forms(with_noun, effects));
+            write_on_top_border(frame, self.ledger, scene.appearance, &texts(with_noun, effects));
         }
     }
 
@@ -74,10 +74,10 @@ impl ColumnAreas {
     }
 }
 
-/// Writes the first form that fits at the right end of a column's top border.
-fn write_on_top_border(frame: &mut Frame<'_>, column: Rect, appearance: Appearance, forms: &[String]) {
+/// Writes the first of the alternative `texts` that fits, at the right end of a column's top border.
+fn write_on_top_border(frame: &mut Frame<'_>, column: Rect, appearance: Appearance, texts: &[String]) {
     let room = usize::from(column.width.saturating_sub(TITLE_WIDTH));
-    if let Some(text) = first_fitting(forms, room) {
+    if let Some(text) = first_fitting(texts, room) {
         let corner_x = column.right() - 1;
         let padded_width = capped_u16(width(text)) + 2;
         let x = corner_x - padded_width;

@@ -6,7 +6,7 @@ use retryscope_core::model::{AgentId, Time};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::stage::sequence) struct AgentActivities {
     /// One bit for each agent that waits for a response.
-    waiting: u64,
+    waiting_bits: u64,
     /// Always `Idle` in a run with several agents.
     pub(super) of_sole_agent: AgentActivity,
 }
@@ -25,29 +25,29 @@ pub(in crate::stage::sequence) enum AgentActivity {
 }
 
 impl AgentActivities {
-    pub(super) const ALL_IDLE: Self = Self { waiting: 0, of_sole_agent: AgentActivity::Idle };
+    pub(super) const ALL_IDLE: Self = Self { waiting_bits: 0, of_sole_agent: AgentActivity::Idle };
 
     pub(super) fn set(&mut self, agent: AgentId, activity: AgentActivity, agent_count: usize) {
         if matches!(activity, AgentActivity::Waiting { .. }) {
-            self.waiting |= Self::bit(agent);
+            self.waiting_bits |= Self::bit(agent);
         } else {
-            self.waiting &= !Self::bit(agent);
+            self.waiting_bits &= !Self::bit(agent);
         }
         if agent_count == 1 {
             self.of_sole_agent = activity;
         }
     }
 
-    /// An agent's bit in `waiting`. The 64th agent and all later ones share the last bit.
+    /// An agent's bit in `waiting_bits`. The 64th agent and all later ones share the last bit.
     fn bit(agent: AgentId) -> u64 {
         1 << agent.index().min(63)
     }
 
     pub(super) const fn any_awaits_response(self) -> bool {
-        self.waiting != 0
+        self.waiting_bits != 0
     }
 
     pub(in crate::stage::sequence) fn awaits_response(self, agent: AgentId) -> bool {
-        self.waiting & Self::bit(agent) != 0
+        self.waiting_bits & Self::bit(agent) != 0
     }
 }

@@ -13,8 +13,10 @@
 //! *pending*. Here that is the ledger's entry in row 1, and all of row 2.
 //!
 //! The stage shows every row and entry whose time the clock has reached. To hide the pending ones while the clock says
-//! 00:31, the cut postpones them to 00:31.001. Arrows need no change here, because the drawing code already skips a
-//! message that is sent after the stop.
+//! 00:31, the cut postpones them to 00:31.001.
+//!
+//! An arrow has no time of its own to postpone, so the drawing code hides a pending arrow itself. This file checks
+//! arrows only to find out which rows are pending.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::EventKind;
@@ -34,11 +36,11 @@ impl PendingParts {
         self.agent_entry || self.arrow || self.ledger_entry
     }
 
-    /// Whether every part of `row` is pending. False for a row without parts.
-    const fn cover_whole_row(&self, row: &Row) -> bool {
+    /// Whether every part of `row` is pending, as in row 2 above. False for a row without parts.
+    const fn is_whole_row_pending(&self, row: &Row) -> bool {
         let shows_agent_entry = row.agent_cell.is_some() && !self.agent_entry;
         let shows_arrow = row.arrow.is_some() && !self.arrow;
-        // The ledger's entry needs no check. It happens last, so it is pending whenever another part is.
+        // The ledger's entry happens last in its row. So if any part is pending, that entry cannot be showing.
         self.any() && !shows_agent_entry && !shows_arrow
     }
 }
@@ -55,7 +57,8 @@ impl Diagram {
             let row = &mut self.rows[index];
 
             // Postpone a row that is wholly pending, so that the clock's marker on the time axis stays above it.
-            if is_below_stop || pending.cover_whole_row(row) {
+            if is_below_stop || pending.is_whole_row_pending(row) {
+                // A row covers the period from `at` to `until`, so both ends move.
                 postpone_if_now(&mut row.at, now);
                 postpone_if_now(&mut row.until, now);
             }

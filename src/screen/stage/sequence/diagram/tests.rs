@@ -82,13 +82,17 @@ fn diagrams(trace: &Trace) -> impl Iterator<Item = Diagram> {
 
 /// The diagram for a stage of this height, if no other run has to share its spacing.
 fn fitted_alone(trace: &Trace, height: usize, now: Time) -> Diagram {
-    Diagram::fitted(input(trace), PartToFit::SharedWith(&[]), height, now)
+    let no_other_runs = &[];
+    Diagram::fitted(input(trace), PartToFit::SharedWith(no_other_runs), height, now)
 }
 
-/// The rows of each wait.
-fn rows_by_wait(diagram: &Diagram) -> Vec<Vec<Wait>> {
-    let rows: Vec<Wait> = diagram.rows.iter().filter_map(Row::wait).collect();
-    rows.chunk_by(|one, next| one.from == next.from).map(<[Wait]>::to_vec).collect()
+/// A `Wait` value describes only one row. Its `from` and `until` are those of the whole wait.
+type WaitRow = Wait;
+
+/// Groups the rows by the wait that they belong to. The picture above gives one group, with 00:10 and 00:20.
+fn rows_by_wait(diagram: &Diagram) -> Vec<Vec<WaitRow>> {
+    let rows: Vec<WaitRow> = diagram.rows.iter().filter_map(Row::wait).collect();
+    rows.chunk_by(|one, next| one.from == next.from).map(<[WaitRow]>::to_vec).collect()
 }
 
 proptest! {
@@ -166,17 +170,18 @@ proptest! {
     }
 
     #[test]
-    fn a_record_is_three_adjacent_rows_and_hides_no_wait(trace in trace()) {
-        // A lesson page that supplies the text of two calls draws a pinned key's record like this:
+    fn a_new_record_is_directly_above_its_attempt_and_a_resend_has_a_free_row_below(trace in trace()) {
+        // A lesson page can supply the text of the model's calls (`scripted_calls`). With two such calls, the Agent
+        // column draws a pinned key's record as a box:
         //
         //     model writes "March invoice"
         //     ┏━ harness saves ━━ key 25D8 ┓   `Top`
         //     ┃ acme  $49  "March invoice" ┃   `Saved`
         //     ┗━ under invoice-7 ━━━━━━━━━━┛   `Bottom`
-        //     harness then sends it            an attempt whose record `is_new`
+        //     harness then sends it            the first attempt: `is_new` is true
         //     ...
-        //     harness resends the saved call   a later attempt
-        //       acme  $49  "March invoice"     drawn over the next row
+        //     harness resends the saved call   a resend: `is_new` is false
+        //       acme  $49  "March invoice"     the saved arguments, which have no row of their own
         let options = RowOptions { scripted_calls: 2, draws_record_box: true, ..RowOptions::default() };
         for diagram in diagrams_of(LayoutInput { options, ..input(&trace) }) {
             let entry = |index: usize| diagram.rows[index].agent_cell.map(|cell| cell.entry);
@@ -189,7 +194,7 @@ proptest! {
                     let three_rows_above = (index - 3..index).map(entry);
                     prop_assert!(three_rows_above.eq(expected));
                 } else {
-                    // The saved arguments must not cover an entry or `waits 30 s`.
+                    // The saved arguments are drawn over the next row, so it must hold no entry and no `waits 30 s`.
                     prop_assert_eq!(entry(index + 1), None);
                     prop_assert!(!diagram.rows[index + 1].can_show_wait_duration());
                 }
@@ -208,16 +213,17 @@ proptest! {
 
     #[test]
     fn spacing_never_adds_rows_beyond_the_stage(trace in trace(), height in 1_usize..60) {
-        // Skip a run whose events would fill more than two stages. Such a run is never laid out whole.
-        let Some(compact) = Diagram::compact(input(&trace), height) else { return Ok(()) };
+        // `compact` lays out the whole run with the least spacing. It uses `height` only to return `None` for a run
+        // that is far too long, which this test skips.
+        let Some(least_spaced) = Diagram::compact(input(&trace), height) else { return Ok(()) };
         let fitted = fitted_alone(&trace, height, Time::ZERO);
         // If the run is too tall even with the least spacing, it must not get any taller.
-        prop_assert!(fitted.rows.len() <= height.max(compact.rows.len()));
+        prop_assert!(fitted.rows.len() <= height.max(least_spaced.rows.len()));
     }
 }
 
 #[test]
-fn a_window_of_a_long_run_has_the_rows_of_the_whole_run() {
+fn a_part_of_a_long_run_has_the_rows_of_the_whole_run() {
     let file = r#"{"strategy": {"name": "patient", "key": "none", "maxAttempts": 200, "timeout": "5s"},
         "fault": {"name": "long", "plan": [{"call": 1, "request": {"delay": "700s"}}, {"down": {"from": "1s", "until": "1h"}}]}}"#;
     let trace = simulate(&Scenario::from_json(file).unwrap()).unwrap();
@@ -238,7 +244,7 @@ fn a_window_of_a_long_run_has_the_rows_of_the_whole_run() {
         };
         assert_eq!(on_screen(&part), on_screen(&whole), "at {now}");
 
-        // The delayed first request keeps its lane, even if it left before the window starts.
+        // The delayed first request keeps its lane, even if it left before the part starts.
         let is_in_flight =
             |lane: &Lane| lane.message.index() == 0 && lane.landing_row.is_none_or(|row| part.rows[row].at > now);
         assert_eq!(part.lanes.iter().any(is_in_flight), now.as_ms() < 700_000, "at {now}");

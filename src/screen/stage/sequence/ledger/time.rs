@@ -1,7 +1,7 @@
 //! Does a ledger entry show its own time, and in which form?
 //!
-//! It does if the time axis shows another. For example, a request leaves at 00:31, and the service handles it in the
-//! same row at 00:33.
+//! It does if the time axis, at the left of the stage, shows a different time for its row. For example, a request
+//! leaves at 00:31, and the service handles it in the same row at 00:33.
 //!
 //! ```text
 //! │ch_1 acme $49, key 25D8   00:33.250│   exact, in a wide column
@@ -27,8 +27,8 @@ impl Stage<'_> {
     pub(super) fn entry_time(&self, row_index: usize) -> Option<String> {
         let row = &self.diagram.rows[row_index];
         let at = row.ledger?.at;
-        // In the row of the present, the axis shows the running clock in place of the row's time. Once that clock has
-        // passed the entry, the entry needs its own time.
+        // In the row that playback has reached, the axis shows the running clock in place of the row's time. Once that
+        // clock has passed the entry, the entry needs its own time.
         let axis_shows_clock = row_index == self.present_row && !self.scene.is_finished();
         let has_clock_passed_entry = axis_shows_clock && at < self.scene.snapshot.at;
         if at == row.at && !has_clock_passed_entry {

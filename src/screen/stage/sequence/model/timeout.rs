@@ -18,8 +18,8 @@ use crate::widgets::lines::first_fitting;
 const TIMEOUT_ERRORS: [&str; 2] = ["reads \"Error: request timed out\"", "reads \"Error: timed out\""];
 
 impl Stage<'_> {
-    /// Whether to show the model reading this attempt's timeout. It is shown if the lesson page scripts the text of the
-    /// next call, or if that call is the first with changed arguments.
+    /// Whether to show the model reading this attempt's timeout. It is shown if the lesson page supplies the text of
+    /// the next call, or if that call is the first with changed arguments.
     pub(in crate::stage::sequence) fn shows_model_reading_timeout(&self, agent: AgentId, attempt: u32) -> bool {
         let trace = self.scene.trace;
         let strategy = trace.strategy_of(agent);

@@ -2,7 +2,7 @@
 //!
 //! | Source | Attempt 1 | Attempt 2 |
 //! |---|---|---|
-//! | The lesson page's *script*, if it has a text for the attempt | `memo: "May"` | `memo: "June"` |
+//! | The *script*: a text for the attempt that a lesson page supplies | `memo: "May"` | `memo: "June"` |
 //! | Otherwise, the run's arguments | `description: "March invoice"` | `description: "Bill for March"` |
 
 use retryscope_core::internal::spec::{HasSpec as _, changes_only_prose};

@@ -45,8 +45,9 @@ impl Stage<'_> {
             label = label.with_optional(FieldRank::High, StyleRole::Text, forms);
         }
 
-        // Given all the forms, a label would shorten the wording to make room for every other argument. Only the first
-        // argument, here `acme`, is worth that, so the label gets a single form.
+        // A `Label` chooses among its forms to fit its row, so it would shorten the wording to make room for every
+        // other argument. The wording should shrink only for the first argument, here `acme`. So choose its form here,
+        // and give the label no alternatives.
         match self.fitted_wording(&wording_forms, first_argument_columns) {
             Some(wording) => label.with_required(StyleRole::RECORD, [wording]),
             None => label,

@@ -4,8 +4,8 @@
 //! attempt 1 ▰▰▰▰▱▱ 18 s left
 //! ```
 //!
-//! It appears in the attempt's own row. Once that row has scrolled out of view, it becomes the agent's status, beside
-//! the clock.
+//! It appears in the attempt's own row. Once that row has scrolled out of view, the countdown moves down beside the
+//! clock, where it is called the agent's *status*.
 
 use retryscope_core::model::AgentId;
 use retryscope_core::model::text::width;
@@ -23,7 +23,7 @@ const GAUGE_CELLS_MAX: usize = 30;
 const GAUGE_CELLS_BESIDE_WORD: usize = 8;
 
 impl Stage<'_> {
-    /// Fits a row's label into `columns`, followed by a countdown if its attempt is pending.
+    /// Fits a row's label into `columns`, followed by a countdown if its attempt still awaits a response.
     pub(in crate::stage::sequence) fn with_countdown(
         &self,
         label: Label,
@@ -71,8 +71,9 @@ impl Stage<'_> {
             return label.fit_to_width(columns);
         }
 
-        // A page that compares calls reserves room for a gauge: `new key ▰▰▱ 18 s`. Without one, its label and the
-        // time would read as one phrase: `makes a new key 18 s`. Elsewhere, the gauge gets only what the label leaves.
+        // A lesson page that compares the keys or arguments of calls reserves room for a gauge: `new key ▰▰▱ 18 s`.
+        // Without a gauge, its label and the time would read as one phrase: `makes a new key 18 s`. Elsewhere, the
+        // gauge gets only what the label leaves.
         let reserved_for_gauge = if self.compares_calls() { " ".len() + GAUGE_CELLS_MIN } else { 0 };
 
         // attempt 1 ▰▰▰▰▱▱ 18 s
@@ -97,7 +98,7 @@ impl Stage<'_> {
 
     /// A space and `cells` cells. The full cells show the share of the timeout that is left, rounded up.
     fn gauge(&self, attempt: PendingAttempt, cells: usize) -> String {
-        // Unlike the text, the gauge also moves between two ticks of the clock.
+        // Unlike the text, the gauge moves smoothly between whole seconds.
         let left_ms = attempt.deadline.since(self.scene.animated_until()).as_ms();
         let full = (left_ms * cells as u64).div_ceil(attempt.timeout().as_ms().max(1));
         let full = usize::try_from(full).unwrap_or(cells).min(cells);

@@ -1,6 +1,7 @@
 //! Which rows does a wait have, and which times does the axis show beside them?
 //!
-//! All waits of a run have one scale. At 10 s a row, the wait from 00:02 to 00:30 has two rows:
+//! A *wait* is a period without events. All waits of a run have one *scale*, the time that a row stands for. At 10 s a
+//! row, the wait from 00:02 to 00:30 has two rows:
 //!
 //! ```text
 //! 00:02  response lost
@@ -73,7 +74,7 @@ impl WaitScale {
         })
     }
 
-    /// The finest scale with the same cap that `fits`, and draws `longest_wait` in at most `row_budget` rows.
+    /// The finest scale with the same `row_cap` that `fits`, and draws `longest_wait` in at most `row_budget` rows.
     pub(super) fn finest_fitting(
         self,
         longest_wait: SimDuration,

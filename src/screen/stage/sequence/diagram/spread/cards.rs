@@ -53,7 +53,8 @@ impl Cards {
     }
 }
 
-/// Inserts blank rows above the last exchange, so that a request stays together with the model's call above it.
+/// Inserts blank rows above the last *exchange*, the group of rows for one attempt. Moving the whole group keeps a
+/// request together with the model's call above it.
 ///
 /// This assumes one card for each exchange. Every attempt and every retry by the SDK has an exchange of its own, but
 /// the network's copy of a request does not. The stage never uses cards on a page that shows such a copy.

@@ -31,21 +31,21 @@ struct Comparison {
     large_sign: char,
     beside_large_sign: &'static str,
     /// Alternative texts for a single row, longest first.
-    one_line: &'static [&'static str],
+    single_row_texts: &'static [&'static str],
 }
 
 const SAME: Comparison = Comparison {
     role: StyleRole::IDEMPOTENCY_KEY,
     large_sign: '=',
     beside_large_sign: "the same key",
-    one_line: &["= the same key", "= same key", "same key"],
+    single_row_texts: &["= the same key", "= same key", "same key"],
 };
 const DIFFERENT: Comparison = Comparison {
     role: StyleRole::Title,
     large_sign: NOT_EQUAL,
     beside_large_sign: "a different key",
     // In normal type, `≠ a different key` would read as "not a different key".
-    one_line: &["a different key", "different key", "other key"],
+    single_row_texts: &["a different key", "different key", "other key"],
 };
 
 impl Stage<'_> {
@@ -75,7 +75,7 @@ impl Stage<'_> {
         let indent = if names::is_resend_or_copy(trace, second.message.id) { branch_columns } else { 0 };
         let [_, line] = split_at_column(line, indent);
         let clear_of_border = Rect { width: line.width.saturating_sub(1), ..line };
-        if let Some(text) = first_fitting(comparison.one_line, clear_of_border.width.into()) {
+        if let Some(text) = first_fitting(comparison.single_row_texts, clear_of_border.width.into()) {
             write_centered(frame, clear_of_border, text, style);
         }
     }

@@ -79,24 +79,30 @@ impl Stage<'_> {
             is_late_copy && lane.row_below_departure() == areas.row_index
         });
         if has_late_copy_just_departed {
+            // The last call makes the word optional, so that it is left out if it does not fit, instead of being cut.
             let label =
                 self.empty_label().with_required(StyleRole::Late, [names::COPY.short]).with_all_fields_optional();
             write_line(frame, areas.after_lanes, &label.fit_to_width(areas.after_lanes.width).into_line());
         }
     }
 
-    /// The lanes follow the agent's symbol at equal distances.
+    /// The screen column of a lane. The lanes follow the agent's symbol `●` at equal distances:
+    ///
+    /// ```text
+    /// │ ● ┃ ┃ no key │   in a wide area, `gap` is 1
+    /// │●┃┃ no key│       in a narrow area, `gap` is 0
+    /// ```
     pub(super) fn narrow_lane_x(&self, lane: &Lane) -> u16 {
         let content_area = self.columns.content_area();
-        // A run with a margin also has a blank column between its lanes: `│ ● ┃ ┃`. Otherwise it has neither: `│●┃┃`.
-        let margin = padding(content_area);
-        let symbol_x = content_area.x + margin;
-        let gap_between_lanes = margin;
-        let distance = 1 + gap_between_lanes;
+        let gap = padding(content_area);
+        let symbol_x = content_area.x + gap;
+        let columns_per_lane = 1 + gap;
 
-        let lane_columns = content_area.width.saturating_sub(margin + LANE_TO_WORDS_COLUMNS + WORD_COLUMNS);
-        let lanes_that_fit = (lane_columns / distance).max(LANES_MIN);
-        symbol_x + distance * (capped_u16(lane.position) + 1).min(lanes_that_fit)
+        let columns_for_lanes = content_area.width.saturating_sub(gap + LANE_TO_WORDS_COLUMNS + WORD_COLUMNS);
+        let lanes_that_fit = (columns_for_lanes / columns_per_lane).max(LANES_MIN);
+        // The leftmost lane has `position` 0 and number 1.
+        let lane_number = capped_u16(lane.position) + 1;
+        symbol_x + columns_per_lane * lane_number.min(lanes_that_fit)
     }
 
     /// Several lanes can start in one row, as when the network duplicates a request.
