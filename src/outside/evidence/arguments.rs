@@ -155,8 +155,8 @@ impl Arguments {
             return true;
         }
 
-        // A rewording needs one matching field. If a retry rewrites all its prose but keeps its `client_order_id`, only
-        // the payloads with their IDs have such a field.
+        // Compare them with their IDs too. A payload only counts as reworded if at least one field still matches. If a
+        // retry rewrites all its prose, an unchanged `client_order_id` may be that field.
         rewording::may_be_rewording(&self.compared().to_map(), &other.compared().to_map())
     }
 }

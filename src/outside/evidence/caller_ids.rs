@@ -14,8 +14,8 @@
 //!
 //! The name of an ID has a *subject* and an *ending*. In `clientOrderId`, they are `client order` and `id`.
 //!
-//! The rules are guesses. They may link a retry to a failed call, but a repeated value never counts as protection
-//! against duplicates.
+//! The rules are guesses. They only help to find the retry of a failed call. If the retry has the same made-up ID,
+//! retryscope does not assume that the service deduplicates by that ID.
 
 use super::{fields, words};
 
@@ -120,7 +120,7 @@ fn split_id_name(name: &str) -> Option<(Vec<String>, &'static str)> {
 
     let mut subject = words::split(name);
     let last = subject.pop()?;
-    // `X-Client-Id` and `-d client_id` have a letter before their name.
+    // `X-Client-Id` and `-d client_id` start with a single letter, which is not part of the subject.
     subject.retain(|word| word.len() > 1);
     Some((subject, ID_ENDINGS.into_iter().find(|ending| *ending == last)?))
 }

@@ -55,7 +55,8 @@ pub fn is_volatile(name: &str) -> bool {
     role(name) == FieldRole::Volatile
 }
 
-/// Whether a field of a response usually describes the exchange, as `reqId` and `"request": {"id": 1}` do.
+/// Whether a field of a response usually identifies the request or its trace, rather than a stored object. Examples are
+/// `reqId` and `"request": {"id": 1}`.
 pub(super) fn is_for_tracing(name: &str) -> bool {
     let letters = normalized(name);
     let subject = letters.strip_suffix("id").unwrap_or(&letters);
@@ -74,12 +75,16 @@ pub(super) fn is_card_token(name: &str) -> bool {
     normalized(name) == "cardtoken"
 }
 
-/// The part that a field plays in a payload's identity.
+/// How a field counts when two payloads are compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FieldRole {
+    /// An idempotency key.
     Key,
+    /// Usually changes with each attempt, as `timestamp` does.
     Volatile,
+    /// May be reworded in a retry, as `note` may.
     FreeText,
+    /// Any other field, such as `amount`.
     Argument,
 }
 
@@ -122,7 +127,7 @@ pub(super) fn role(name: &str) -> FieldRole {
     }
 }
 
-/// Whether a header holds a secret, which must stay out of reports and records.
+/// Whether a header holds a secret, which must stay out of reports and saved runs.
 pub fn is_credential(name: &str) -> bool {
     const PARTS: [&str; 8] = ["auth", "cookie", "apikey", "accesskey", "token", "secret", "password", "session"];
     let letters = normalized(name);

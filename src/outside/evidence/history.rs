@@ -31,7 +31,7 @@ use super::{Fingerprint, Source};
 ///
 /// | Pass | The later call | Certain link | Uncertain link |
 /// |---|---|---|---|
-/// | 1 | Has the same operation ID, or the same place in a job | `SameOperationId`, `JobRerun` | |
+/// | 1 | Has the same operation ID, or is the same step of a job that ran twice | `SameOperationId`, `JobRerun` | |
 /// | 2 | Has the same key | `SameKey` | |
 /// | 3 | Has the same payload and scope | `SamePayloadAfterFailure`, `SamePayloadWithoutFailure` | `PossibleRetry` |
 /// | 4 | Is next in the scope, and nothing tells it apart | `NextCallAfterFailure` | |

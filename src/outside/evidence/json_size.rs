@@ -1,7 +1,8 @@
 //! Limits how much JSON is parsed into one tree.
 //!
 //! A parsed object takes over 600 bytes however small it is, so 30 MB of rows such as `{"id":1}` would take gigabytes.
-//! A limit in bytes cannot prevent that without refusing long texts, which are cheap.
+//! So the limits count objects and values. A limit in bytes would also refuse JSON with one long string, which takes
+//! little extra memory.
 
 use serde::de::DeserializeOwned;
 
@@ -75,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn objects_and_values_count_but_text_does_not() {
+    fn objects_and_values_count_but_string_contents_do_not() {
         let list = |item: &str, count: usize| format!("[{}]", vec![item; count].join(","));
         for (json, expected) in [
             (list("{}", OBJECTS_MAX), false),

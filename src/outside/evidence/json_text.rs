@@ -11,7 +11,8 @@ use serde::de::{MapAccess, Visitor};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-/// How many levels of a body are searched or rewritten. Each level reads its text again.
+/// The nesting limit for callers that descend into a body, as with [`parse_to_depth`]. They need a limit, because the
+/// text of a nested value is parsed again at each level.
 pub(crate) const DEPTH_MAX: usize = 32;
 
 /// A member of an object. Both texts are slices of the object's text.
@@ -52,9 +53,10 @@ pub(crate) fn parse_to_depth(json: &str, depth: usize) -> Value {
     }
 }
 
-/// Serialises `value` compactly with sorted members, keeping each unchanged number as it was spelled.
+/// Serialises a `value` that was parsed from `original`, and may have been edited since.
 ///
-/// `original` is the text from which `value` was parsed. It is empty for a value that was added since.
+/// Unlike [`set`], this keeps only the spelling of unchanged numbers. It sorts the members and drops the spacing, so
+/// `{"b": 49.50, "a": 1}` becomes `{"a":1,"b":49.50}`. For a member or item that an edit added, `original` is `""`.
 pub(crate) fn write_keeping_number_spelling(value: &Value, original: &str) -> String {
     match value {
         Value::Object(fields) => {
@@ -92,7 +94,7 @@ pub(crate) fn get<'a>(json: &'a str, path: &[String]) -> Option<&'a str> {
 ///
 /// Returns `None` if the path is empty, or if the text or a value on the way is not an object.
 ///
-/// | `json` | `path` | With `Some("7")` | With `None` |
+/// | `json` | `path` | `value` is `Some("7")` | `value` is `None` |
 /// |---|---|---|---|
 /// | `{"k": 1, "a": 2}` | `k` | `{"k": 7, "a": 2}` | `{"a": 2}` |
 /// | `{"a": 2}` | `k` | `{"a": 2,"k":7}` | `{"a": 2}` |
@@ -100,7 +102,8 @@ pub(crate) fn get<'a>(json: &'a str, path: &[String]) -> Option<&'a str> {
 pub(crate) fn set(json: &str, path: &[String], value: Option<&str>) -> Option<String> {
     let (name, inner_path) = path.split_first()?;
     let members = members(json)?;
-    if inner_path.is_empty() && value.is_none() {
+    let removes_this_member = inner_path.is_empty() && value.is_none();
+    if removes_this_member {
         return Some(without_member(json, &members, name));
     }
 

@@ -72,12 +72,12 @@ use super::tasks::Tasks;
 /// How effects become known.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Counting {
-    /// The lab's mock service reports each with its call, through [`Ledger::record_effect`].
+    /// The lab's mock service reports each effect with the call that caused it, through [`Ledger::record_effect`].
     #[default]
     PerCall,
     /// The service's total is sampled, through [`Ledger::record_count`] and [`Ledger::finish_delivery`].
     Total,
-    /// They are inferred from responses.
+    /// Effects are inferred from responses.
     Responses,
 }
 
@@ -171,7 +171,7 @@ impl Ledger {
         Self { earlier_run_tasks: self.earlier_run_tasks, ..Self::new(self.counting) }
     }
 
-    /// Sets how many effects the run should have. Call it before the first call.
+    /// Sets how many effects the run should have. Do this before the first [`Self::add_call`].
     pub(crate) const fn set_expectation(&mut self, expectation: Option<Expectation>) {
         self.expectation = expectation;
         // Under `--expect 2`, two equal orders may be intended, so an equal payload alone no longer shows a retry.
@@ -198,7 +198,7 @@ impl Ledger {
         let is_new_task = task == self.task_results.len();
         if is_new_task {
             self.task_results.push(TaskResult::default());
-            self.changed_retries.check_new_task(task, &self.tasks.all);
+            self.changed_retries.record_new_task(task, &self.tasks.all);
         }
         task
     }
@@ -219,7 +219,7 @@ impl Ledger {
         self.has_client_failed = true;
     }
 
-    /// Records that the user's settling time has passed, so that no further effects are expected.
+    /// Records that the lab has waited for the time given with `--settle`, so no further effects are expected.
     pub const fn mark_settled(&mut self) {
         self.has_waited_for_late_effects = true;
     }

@@ -1,8 +1,8 @@
-//! Hashes of a request that leave out more and more detail, for finding requests that may be repeats of each other.
+//! A request's *outline* has hashes that leave out more and more detail. They find requests that may repeat each other.
 //!
 //! For example, a job runs twice, and sends `{"amount": 20, "run_id": UUID}` with a new UUID each time. The requests
-//! differ in `without_clock_readings`, but agree in `without_run_ids`. Such a likeness can put a verdict in doubt, but
-//! never proves one.
+//! differ in `without_clock_readings`, but agree in `without_run_ids`. That suggests a repeat, so it can make the
+//! verdict unknown. On its own, it never proves a duplicate.
 //!
 //! A *volatile* field, such as `attempt`, is known by its name to change with each attempt. A *clock reading* is a
 //! value that equals the time of sending, in a field of any name.

@@ -26,7 +26,7 @@ impl Fingerprint {
     }
 }
 
-/// Parses JSON traffic, without the limits of scenario files. Drops a JSON-RPC `id`, which numbers the attempt.
+/// Parses a JSON body. Removes any JSON-RPC `id`, because a new `id` would make a retry differ from its first attempt.
 ///
 /// Returns `None` if the body is not JSON, or has more than 250,000 objects or 2,000,000 values.
 pub fn parse(body: &[u8]) -> Option<Value> {

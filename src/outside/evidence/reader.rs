@@ -128,7 +128,7 @@ enum Basis {
     Stated,
 }
 
-/// In the order of doubt.
+/// If the parts of a response disagree, the later variant wins. For example, a timeout outweighs a success.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ResponseKind {
     /// No sign of an error.
@@ -201,10 +201,10 @@ pub(crate) enum Reason {
     // `ResponseKind::AmbiguousError`.
     /// A wrapper has replaced the real error, which may have been a timeout.
     ErrorWithoutCause,
-    /// The client may take it for a success, but it proves none: an undecodable body, or a 301 or 302, which may lead
-    /// to the result or to a login page.
+    /// The body cannot be decoded, or the status is a 301 or 302, which may lead to the result or to a login page. The
+    /// client may take such a response for a success, but nothing proves that.
     Unreadable,
-    /// It is too deep or too long to be read whole.
+    /// The response is too deep or too long to be read whole.
     TooLargeToRead,
     /// The tool ran, and an SDK rejects its result.
     InvalidOutput,

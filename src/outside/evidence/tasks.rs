@@ -128,7 +128,7 @@ impl Tasks {
         let task_index = self.find_or_start_task(identity);
         let key_or_operation_id = identity.key_or_operation_id();
         if let Some(key) = key_or_operation_id {
-            self.note_key_use(key, task_index);
+            self.record_key_use(key, task_index);
         }
 
         let task = &mut self.all[task_index];
@@ -192,7 +192,7 @@ impl Tasks {
         call.has_ended = true;
         let GroupedCall { task, key_or_operation_id, .. } = *call;
         if let Some(key) = key_or_operation_id {
-            self.note_ending_under_key(key, ending);
+            self.record_ending_under_key(key, ending);
         }
 
         let task = &mut self.all[task];

@@ -1,7 +1,7 @@
 //! Compares two texts by their words, ignoring letter case and the punctuation around each word.
 //!
-//! For example, "Order 17 has shipped." and "order 18 has shipped" share three of their four words, and have a replaced
-//! number.
+//! For example, "Order 17 has shipped." and "order 18 has shipped" share three of their four words, but the number
+//! after "order" is replaced. `retryscope import` uses such facts to tell a reworded retry from a new request.
 
 use std::collections::BTreeSet;
 
@@ -19,8 +19,8 @@ pub(super) struct TextPair<'a> {
 
 impl<'a> TextPair<'a> {
     pub(super) fn new(first: &'a str, second: &'a str) -> Self {
-        let first_words = vocabulary(first);
-        let second_words = vocabulary(second);
+        let first_words = distinct_words(first);
+        let second_words = distinct_words(second);
         Self {
             first,
             second,
@@ -62,7 +62,7 @@ impl<'a> TextPair<'a> {
 
 /// The word before each number that `text` has and `other` lacks. For a number at the very start, the word is `""`.
 fn words_before_unshared_numbers(text: &str, other: &str) -> BTreeSet<String> {
-    let other_words = vocabulary(other);
+    let other_words = distinct_words(other);
     let mut preceding_words = BTreeSet::new();
     let mut previous = String::new();
     for word in normalized_words(text) {
@@ -74,7 +74,7 @@ fn words_before_unshared_numbers(text: &str, other: &str) -> BTreeSet<String> {
     preceding_words
 }
 
-fn vocabulary(text: &str) -> BTreeSet<String> {
+fn distinct_words(text: &str) -> BTreeSet<String> {
     normalized_words(text).collect()
 }
 

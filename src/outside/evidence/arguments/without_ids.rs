@@ -8,41 +8,41 @@ use serde_json::Value;
 use crate::evidence::caller_ids::CallName;
 use crate::evidence::fields;
 
-/// `None` if the payload has no made-up ID. `call_name` is a tool, a route or a subcommand.
-pub(super) fn without_made_up_ids(payload: &Value, call_name: &str) -> Option<Value> {
-    let call = CallName::new(call_name);
-    has_made_up_id(&call, payload).then(|| strip_value(&call, payload))
+/// `None` if the payload has no made-up ID. `tool_or_route` may also be a shell subcommand.
+pub(super) fn without_made_up_ids(payload: &Value, tool_or_route: &str) -> Option<Value> {
+    let call_name = CallName::new(tool_or_route);
+    has_made_up_id(&call_name, payload).then(|| strip_value(&call_name, payload))
 }
 
-fn has_made_up_id(call: &CallName, value: &Value) -> bool {
+fn has_made_up_id(call_name: &CallName, value: &Value) -> bool {
     match value {
-        Value::Object(members) => {
-            members.iter().any(|(name, member)| is_made_up_member(call, name, member) || has_made_up_id(call, member))
-        }
-        Value::Array(items) => items.iter().any(|item| has_made_up_id(call, item)),
-        Value::String(text) => pairs(text).any(|pair| call.is_made_up_id(pair.name, pair.value)),
+        Value::Object(members) => members
+            .iter()
+            .any(|(name, member)| is_made_up_member(call_name, name, member) || has_made_up_id(call_name, member)),
+        Value::Array(items) => items.iter().any(|item| has_made_up_id(call_name, item)),
+        Value::String(text) => pairs(text).any(|pair| call_name.is_made_up_id(pair.name, pair.value)),
         _ => false,
     }
 }
 
-fn strip_value(call: &CallName, value: &Value) -> Value {
+fn strip_value(call_name: &CallName, value: &Value) -> Value {
     match value {
         Value::Object(members) => {
-            let kept = members.iter().filter(|(name, member)| !is_made_up_member(call, name, member));
-            kept.map(|(name, member)| (name.clone(), strip_value(call, member))).collect()
+            let kept = members.iter().filter(|(name, member)| !is_made_up_member(call_name, name, member));
+            kept.map(|(name, member)| (name.clone(), strip_value(call_name, member))).collect()
         }
-        Value::Array(items) => items.iter().map(|item| strip_value(call, item)).collect(),
-        Value::String(text) => strip_text(call, text).into(),
+        Value::Array(items) => items.iter().map(|item| strip_value(call_name, item)).collect(),
+        Value::String(text) => strip_text(call_name, text).into(),
         other => other.clone(),
     }
 }
 
-fn strip_text(call: &CallName, text: &str) -> String {
+fn strip_text(call_name: &CallName, text: &str) -> String {
     let mut kept = String::new();
     let mut copied_until = 0;
     for pair in pairs(text) {
         // A signed query gets a new timestamp and signature with its new ID.
-        if call.is_made_up_id(pair.name, pair.value) || fields::is_volatile(pair.name) {
+        if call_name.is_made_up_id(pair.name, pair.value) || fields::is_volatile(pair.name) {
             kept += &text[copied_until..pair.value_start];
             copied_until = pair.value_start + pair.value.len();
         }
@@ -50,8 +50,8 @@ fn strip_text(call: &CallName, text: &str) -> String {
     kept + &text[copied_until..]
 }
 
-fn is_made_up_member(call: &CallName, name: &str, value: &Value) -> bool {
-    (value.is_string() || value.is_number()) && call.is_made_up_id(name, value.as_str().unwrap_or_default())
+fn is_made_up_member(call_name: &CallName, name: &str, value: &Value) -> bool {
+    (value.is_string() || value.is_number()) && call_name.is_made_up_id(name, value.as_str().unwrap_or_default())
 }
 
 /// `name=value` or `"name": "value"` in a URL, a form, JSON or code.

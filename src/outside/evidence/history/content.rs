@@ -57,7 +57,7 @@ impl History<'_> {
     pub(super) fn link_despite_new_ids(&mut self) {
         let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            let Some(request) = call.request_without_ids() else { continue };
+            let Some(request) = call.request_hash_without_ids() else { continue };
             let match_hash = Fingerprint::of((call.client, request));
             if let Some(&earlier) = failed.get(&match_hash)
                 && self.has_neither_link_nor_operation_id(index)
@@ -77,7 +77,7 @@ impl History<'_> {
 
 impl LoggedCall<'_> {
     /// The route and the content, apart from the IDs that the caller made up. `None` if the call has no such ID.
-    fn request_without_ids(&self) -> Option<Fingerprint> {
+    fn request_hash_without_ids(&self) -> Option<Fingerprint> {
         let payload_without_ids = self.arguments.and_then(Arguments::fingerprints_without_made_up_ids);
         if payload_without_ids.is_none() && self.route_without_ids.is_none() {
             return None;
@@ -122,8 +122,8 @@ fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Op
 
 /// Whether an identical call after a success is taken for a new task.
 fn is_repeat_intended(success: &LoggedCall<'_>, repeat: &LoggedCall<'_>) -> bool {
-    // A *repeat scope* is a stretch of the log in which an order is wanted only once. A tool that agents repeat on
-    // purpose, such as `update_status`, is given none.
+    // `repeat_scope` is not the conversation-wide `scope`. It is the stretch of the log in which an order is wanted
+    // only once. It is `None` for a tool that agents repeat on purpose, such as `update_status`.
     let Some(repeat_scope) = success.repeat_scope else { return true };
     // A new stretch starts with each trace, each turn of the user in a transcript, and each undo. So "order, cancel,
     // order" has two intended orders.

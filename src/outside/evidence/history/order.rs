@@ -3,7 +3,10 @@
 //! one conversation or one OpenTelemetry trace.
 //!
 //! For example, `send_email` times out. It waits in a queue of failed calls until another `send_email` in that
-//! conversation fits it. The search runs twice, so that an uncertain link cannot take a call that has a better match:
+//! conversation fits it. The two calls are then *linked* as attempts at one task.
+//!
+//! The search makes two passes. The first accepts only certain links, so that a guess cannot take a call that has a
+//! better match:
 //!
 //! | Payloads | The later call | Link, from the strongest | Pass |
 //! |---|---|---|---|
@@ -23,7 +26,7 @@ use crate::evidence::arguments::Arguments;
 /// How many other calls to the same path or tool a call is compared with. This keeps the time linear.
 pub(super) const CANDIDATES_MAX: usize = 32;
 /// How many of the latest failed calls are compared word by word, which is slow.
-const REWORDED_MAX: usize = 8;
+const REWORDING_CANDIDATES_MAX: usize = 8;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum SearchPass {
@@ -53,7 +56,7 @@ impl History<'_> {
                     self.link(failed[position], index, link);
                     failed.remove(position);
                 } else if is_last_pass {
-                    self.note_incomplete_comparisons(failed, index);
+                    self.mark_incomplete_searches(failed, index);
                 }
             }
 
@@ -105,7 +108,7 @@ impl History<'_> {
     }
 
     /// Marks the failed calls that `later` may reword, but that were too old or too long to be compared in full.
-    fn note_incomplete_comparisons(&mut self, failed: &VecDeque<usize>, later: usize) {
+    fn mark_incomplete_searches(&mut self, failed: &VecDeque<usize>, later: usize) {
         let later_call = &self.calls[later];
         for (position, earlier) in failed.iter().enumerate() {
             let earlier_call = &self.calls[*earlier];
@@ -120,7 +123,7 @@ impl History<'_> {
 }
 
 fn is_too_old_to_compare_words(failed: &VecDeque<usize>, position: usize) -> bool {
-    position < failed.len().saturating_sub(REWORDED_MAX)
+    position < failed.len().saturating_sub(REWORDING_CANDIDATES_MAX)
 }
 
 fn compare_as_rewording(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<LinkReason> {

@@ -15,6 +15,7 @@ impl UnionFind {
         self.parents[first.max(second)] = first.min(second);
     }
 
+    /// Also shortens the path from `index` to its root. No set changes.
     pub(super) fn root(&mut self, mut index: usize) -> usize {
         while self.parents[index] != index {
             self.parents[index] = self.parents[self.parents[index]];

@@ -1,4 +1,5 @@
-//! Hashes looser forms of a route, so that a request can be recognised at another URL.
+//! Hashes looser forms of a route, so that a request can be recognised at another URL. A *route* is a method
+//! with a path and query, or the name of a tool.
 //!
 //! | Function | Leaves out | `PUT /api/v2/backup/orders/7` becomes |
 //! |---|---|---|
@@ -18,6 +19,7 @@ pub(super) fn route_without_prefix(route: &str) -> Option<Fingerprint> {
     (!is_slash_in_query).then(|| Fingerprint::of(format!("{method}/{rest}")))
 }
 
+/// Path segments that say which copy of a service is called.
 const FAILOVER_ROLES: [&str; 7] = ["primary", "secondary", "backup", "fallback", "failover", "standby", "legacy"];
 
 /// Only the first version is removed, because a later one is probably an id, as in `/v1/vans/v7`.

@@ -1,4 +1,5 @@
-//! Facts about a client's behaviour, from which the lab chooses its advice.
+//! Facts about a client's behaviour, from which the lab chooses the advice in its report. For example, if the client
+//! sent a second order under the key of its first, that explains why the second had no effect.
 
 use super::Ledger;
 use crate::evidence::tasks::Task;

@@ -10,7 +10,7 @@ use crate::evidence::{Outcome, Response};
 pub(super) struct Delivery {
     pub call: CallId,
     pub task: TaskId,
-    /// Ambiguous until the response arrives.
+    /// `Response::ABSENT` until the response arrives, which leaves open whether the delivery took effect.
     pub response: Response,
     pub returned_object: ReturnedObject,
     /// How many effects have been credited to it.
@@ -74,7 +74,7 @@ impl Ledger {
         self.in_flight -= 1;
         let response = self.reclassify_conflict(id, response);
         self.store_response(id, response);
-        self.note_whether_handler_was_reached(self.deliveries[id].call, response.outcome);
+        self.record_whether_handler_was_reached(self.deliveries[id].call, response.outcome);
 
         match self.counting {
             // The lab counts the service's effects.
@@ -87,10 +87,11 @@ impl Ledger {
         // A replay can reveal an effect that the ledger has missed, such as one from the previous run.
         self.credit_effect_shown_by_replay(id);
 
-        self.note_whether_response_confirms_credit(id);
+        self.record_whether_response_confirms_credit(id);
         self.take_newly_credited_effects()
     }
 
+    /// Also compares the returned object with earlier ones, and remembers it for later comparisons.
     pub(super) fn store_response(&mut self, id: DeliveryId, response: Response) {
         self.deliveries[id].response = response;
         self.deliveries[id].returned_object = self.compare_and_remember_response(id);

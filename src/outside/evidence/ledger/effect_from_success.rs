@@ -53,7 +53,8 @@ impl Ledger {
         if shares_key && response.id_and_body().is_none() {
             self.doubts.insert(Doubt::Uncounted);
         }
-        // Both tasks got order 1. That is suspect, except from a tool whose every success is taken for an effect.
+        // If both tasks got order 1, the service may have created only one order. But equal responses are normal for an
+        // MCP tool that only answers "sent".
         if got_response_of_other_task && !response.each_success_is_effect {
             self.doubts.insert(Doubt::Uncounted);
         }

@@ -44,6 +44,7 @@ impl Ledger {
     }
 
     /// Credits a delivery with one effect that a count or a response has shown. This may be a guess.
+    /// The effect is also queued for [`Self::take_newly_credited_effects`].
     pub(super) fn credit_effect(&mut self, id: DeliveryId, cause: EffectCause) {
         let Delivery { call, task, .. } = self.deliveries[id];
         let may_be_bulk_item = self.may_be_further_bulk_item(id);

@@ -1,8 +1,8 @@
 //! Revises a verdict by comparing the run's *total* of effects with the number that the client *intended*.
 //!
 //! The total comes from the service's count, or is inferred from the responses if there is no count. The intended
-//! number comes from `--expect`, or from a run without a fault. With `--expect 2`, three counted effects are a
-//! duplicate, and one means that a task is missing. Two pass, unless a duplicate has made up for a lost task.
+//! number comes from `--expect`, or from a run without a fault. With `--expect 2`, a count of 3 shows a duplicate, and
+//! a count of 1 shows a missing task. A count of 2 passes, unless a duplicate has made up for a lost task.
 //!
 //! The [`Assessment`] arrives with a verdict that was reached without that number. A verdict of `None` is unknown, and
 //! each [`Doubt`] gives a reason.

@@ -9,7 +9,7 @@ use super::Ledger;
 use crate::evidence::Outcome;
 
 impl Ledger {
-    /// Call this when a fault has touched a call. Its task then counts as tested, with one exception.
+    /// Records that a fault has touched a call. Its task then counts as tested, with one exception.
     ///
     /// | The call | Tested? |
     /// |---|---|
@@ -54,8 +54,9 @@ impl Ledger {
         })
     }
 
-    /// Notes whether a call may have reached the code that writes. If it did not, a fault on that call tested nothing.
-    pub(super) fn note_whether_handler_was_reached(&mut self, call: usize, outcome: Outcome) {
+    /// Records whether a call may have reached the code that writes. If it did not, a fault on that call tested
+    /// nothing.
+    pub(super) fn record_whether_handler_was_reached(&mut self, call: usize, outcome: Outcome) {
         // `Interim` means that the service needs more input first, as when an MCP tool asks the user a question.
         let has_reached_handler = !matches!(outcome, Outcome::Interim | Outcome::Rejected);
         *self.reached_handler.entry(call).or_default() |= has_reached_handler;

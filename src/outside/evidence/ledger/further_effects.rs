@@ -1,5 +1,5 @@
 //! In a lab run, a task took effect. Could it have had more effects than the lab knows of? For example, its two
-//! attempts returned orders 1 and 2, but the service's count rose by only one.
+//! attempts returned orders 1 and 2, but the service's count rose by only one. The task then has *surplus ids*.
 
 use super::judge::Judge;
 use super::{Ledger, ReturnedObject};
@@ -31,7 +31,8 @@ impl Judge<'_> {
         let Some(first_successful_delivery) = task_result.first_success else { return false };
         let first_success = &self.ledger.deliveries[first_successful_delivery].response;
         let further_objects = self.deliveries(task).filter(|delivery| {
-            // A further object has another id or `Location` than the first success. Other text is not enough.
+            // A further object has another id or `Location` than the first success. Any other difference
+            // between the responses does not count.
             let differs_from_first = delivery.response.has_other_primary_id_or_location(first_success);
             // If the responses name orders 1, 2 and 2, order 2 must be counted only once.
             let is_first_mention = delivery.returned_object == ReturnedObject::DiffersFromEarlier;

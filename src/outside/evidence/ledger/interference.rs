@@ -6,7 +6,7 @@ use crate::evidence::Doubt;
 
 #[derive(Debug, Default)]
 pub(super) struct Interference {
-    /// The lab could not take a write that may have been valid. That is the lab's fault.
+    /// The lab refused a write that may have been valid, such as an oversized one. That is the lab's fault.
     has_refused_write: bool,
     /// The lab, acting as the mock payment API, received a malformed write. That is the client's fault.
     has_malformed_write: bool,

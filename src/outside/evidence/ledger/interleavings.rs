@@ -42,7 +42,7 @@ enum Step {
     Start { call: usize },
     /// The service handles that copy.
     Serve { call: usize, delivery: DeliveryId },
-    /// The lab has its response, and has counted.
+    /// The lab receives the response to that copy, and counts the service's effects.
     Finish { call: usize, delivery: DeliveryId, status: u16 },
     /// The client receives the first response to a call.
     Respond { call: usize, status: u16 },
@@ -92,7 +92,7 @@ struct Run {
 }
 
 impl Run {
-    fn complete(seed: u64, client: &Client) -> Self {
+    fn simulate(seed: u64, client: &Client) -> Self {
         let mut run = Self {
             seed,
             ledger: Ledger::new(Counting::Total),
@@ -108,7 +108,7 @@ impl Run {
         while let Some(Reverse((at, step))) = run.due.pop() {
             run.now = at;
             run.taken.push(step);
-            run.take(step, client);
+            run.take_step(step, client);
         }
 
         run.ledger.record_count(run.service.total());
@@ -133,7 +133,7 @@ impl Run {
     }
 
     /// Calls the ledger as the real lab does.
-    fn take(&mut self, step: Step, client: &Client) {
+    fn take_step(&mut self, step: Step, client: &Client) {
         match step {
             Step::Send { task, attempt } => {
                 let call = self.calls.len();
@@ -197,7 +197,7 @@ impl Client {
 fn check_runs(client: &Client, is_acceptable: impl Fn(Verdict, &Assessment) -> bool) {
     let mut truths = BTreeSet::new();
     for seed in 0..SEEDS {
-        let run = Run::complete(seed, client);
+        let run = Run::simulate(seed, client);
         // If one task has both effects, `max` picks its `Duplicate` over the other's `Missing`.
         let truth = run.service.effects.into_iter().map(Verdict::of).max().expect("a task");
         let assessment = run.ledger.assess();

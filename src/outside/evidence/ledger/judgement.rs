@@ -1,6 +1,6 @@
-//! Turns the lab's record of a run into a verdict.
+//! Turns the ledger that the lab has reconstructed for a run into a verdict.
 //!
-//! That record rests on two guesses. Requests that look alike were grouped into one task. And if the lab could only
+//! That ledger rests on two guesses. Requests that look alike were grouped into one task. And if the lab could only
 //! count the service's effects, each rise of the count was credited to the likeliest task.
 //!
 //! So the rules look for other plausible readings of the run, and add a [`Doubt`] for each. For example, the responses
@@ -77,7 +77,7 @@ impl Judge<'_> {
         }
     }
 
-    /// A duplicate stands despite any doubt. A loss or a pass needs a run without doubts.
+    /// A duplicate is reported even if the run has doubts. Otherwise, any doubt makes the verdict unknown (`None`).
     fn verdict_from_tasks(&self, assessment: &Assessment) -> Option<Verdict> {
         let nothing_took_effect = self.tasks_with_effect().next().is_none();
         if self.ledger.has_duplicated_task() {

@@ -46,8 +46,8 @@ impl Judge<'_> {
         }
 
         // The main rule: two of the credited effects may be one operation, and another operation had no effect.
-        let credits_suggest_duplicate = self.credits_suggest_duplicate();
-        if credits_suggest_duplicate {
+        let credited_effects_suggest_duplicate = self.credited_effects_suggest_duplicate();
+        if credited_effects_suggest_duplicate {
             // A write that the lab itself blocked, such as an oversized one, is lost. It never became a task.
             if self.ledger.lab_blocked_write() {
                 return TotalCheck::HidesLostTask;
@@ -62,7 +62,7 @@ impl Judge<'_> {
             }
         }
 
-        match self.doubt_about_hidden_loss(credits_suggest_duplicate) {
+        match self.doubt_about_hidden_loss(credited_effects_suggest_duplicate) {
             Some(doubt) => TotalCheck::Doubtful(doubt),
             None => TotalCheck::Trusted,
         }
@@ -74,7 +74,7 @@ impl Judge<'_> {
     }
 
     /// No task seems lost. Checks whether one of three wrong guesses may have hidden a loss.
-    fn doubt_about_hidden_loss(&self, credits_suggest_duplicate: bool) -> Option<Doubt> {
+    fn doubt_about_hidden_loss(&self, credited_effects_suggest_duplicate: bool) -> Option<Doubt> {
         // A loss can only hide behind a duplicate, which takes two effects.
         if self.ledger.total_effects < 2 {
             return None;
@@ -89,7 +89,7 @@ impl Judge<'_> {
             return Some(Doubt::HiddenLoss);
         }
         // "A lamp" was taken for a rewording of "a book", although no key, operation ID or replay confirms that.
-        if self.excused_task_may_be_lost(credits_suggest_duplicate) {
+        if self.excused_task_may_be_lost(credited_effects_suggest_duplicate) {
             // If the run already has operation IDs, asking for them would not help.
             return Some(if self.run_has_explicit_operation_ids { Doubt::HiddenLoss } else { NEEDS_OPERATION_IDS });
         }

@@ -35,6 +35,7 @@ impl Judge<'_> {
     /// it was sent after the first had succeeded, or if both succeeded.
     fn changes_payload_despite_success(&self, call: &GroupedCall) -> bool {
         let task = &self.ledger.tasks.all[call.task];
+        // A change is *essential* unless it only affects fields such as `note` and `timestamp`.
         call.has_essential_change && (call.follows_success || task.client_saw_several_successes())
     }
 

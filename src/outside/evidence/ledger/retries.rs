@@ -25,19 +25,19 @@ pub(super) struct ChangedRetries {
 
 impl ChangedRetries {
     /// Pairs a task that has just begun with the earlier task that it probably retries, if there is one.
-    pub(super) fn check_new_task(&mut self, task_index: TaskId, tasks: &[Task]) {
+    pub(super) fn record_new_task(&mut self, task_index: TaskId, tasks: &[Task]) {
         let identity = &tasks[task_index].identity;
         // Each `insert` makes this task the latest, and returns the task that was the latest until now.
         let with_same_key = identity.key_or_operation_id().and_then(|key| self.latest_by_key.insert(key, task_index));
         let with_same_content = self.latest_by_content.insert(identity.outline.without_uuids, task_index);
-        let previous = self.latest_by_endpoint.insert(identity.endpoint, task_index);
+        let previous_on_endpoint = self.latest_by_endpoint.insert(identity.endpoint, task_index);
 
         // If this task resembles one without a success, it becomes that task's retry, and replaces any earlier guess.
         // If it merely follows a failed task, it becomes the retry only if there is no guess yet.
         let mut similar = with_same_key.into_iter().chain(with_same_content);
         if let Some(original) = similar.find(|task| !tasks[*task].client_saw_success()) {
             self.retry_by_task.insert(original, task_index);
-        } else if let Some(original) = previous.filter(|task| tasks[*task].awaits_retry()) {
+        } else if let Some(original) = previous_on_endpoint.filter(|task| tasks[*task].awaits_retry()) {
             self.retry_by_task.entry(original).or_insert(task_index);
         }
     }

@@ -1,7 +1,8 @@
 //! An error message often ends with the JSON body that caused it, as in `API error: {"status": 503}`.
 //!
 //! Only the first and the last line of a message are searched for phrases. If the body spans several lines, that search
-//! finds an ordinary error, and misses the 503 that leaves the call's outcome unknown. So the body is parsed as well.
+//! misses the 503, which leaves the call's outcome unknown. It finds only an *ordinary* error, which says that the call
+//! has failed. So the body is parsed as well.
 
 use super::context::Context;
 use super::{Classification, Reason, ResponseKind, content, text};

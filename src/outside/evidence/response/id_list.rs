@@ -30,7 +30,9 @@ impl IdList {
         (Fingerprint::of(id).bits() >> 32) as u32
     }
 
-    pub(super) fn has_only_nulls_changed_by(&self, later: &Self) -> bool {
+    /// True for `[1, null]` and a later `[1, 3]`, and for equal lists. The lengths must match. The ids in `rest` share
+    /// one hash, so even a `null` among them must stay the same.
+    pub(super) fn non_null_ids_are_kept_in(&self, later: &Self) -> bool {
         let null = Self::short_hash("null");
         let keeps_set_ids = self.first.into_iter().zip(later.first).all(|(id, later)| id == null || id == later);
         keeps_set_ids && self.rest == later.rest && self.length == later.length

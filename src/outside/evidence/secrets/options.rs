@@ -25,7 +25,7 @@ pub(super) struct CommandOptions {
 }
 
 impl CommandOptions {
-    pub(super) fn note_program(&mut self, word: &str) {
+    pub(super) fn remember_if_known_program(&mut self, word: &str) {
         if let Some((_, option)) = PASSWORD_OPTIONS.iter().find(|(programs, _)| words::list_contains(programs, word)) {
             self.password_option = Some(option);
         }

@@ -113,7 +113,7 @@ impl<'a> Scanner<'a> {
         let (before_gap, gap) = before.split_at(previous_end);
         let continues_path = gap == "/";
         self.is_in_access_path = continues_path && (self.is_in_access_path || opens_access_path(before_gap, from_word));
-        self.options.note_program(word);
+        self.options.remember_if_known_program(word);
     }
 
     /// The secret that a word is, or that it introduces. The first form that the word fits decides.

@@ -1,4 +1,5 @@
-//! Tells a generated token from a name that a person chose, by its letters alone.
+//! Tells a generated token from a name that a person chose, by its letters alone. For example, `x9Qf27LmZ0pW4b` may be
+//! a secret, but `payment-processor` is a name.
 
 const PASSWORD_BYTES_MIN: usize = 8;
 const TOKEN_BYTES_MIN: usize = 12;

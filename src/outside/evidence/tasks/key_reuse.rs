@@ -38,7 +38,7 @@ impl Tasks {
         self.key_uses.get(&key).is_some_and(|usage| usage.has_last_call_failed)
     }
 
-    pub(super) fn note_key_use(&mut self, key: Fingerprint, task: usize) {
+    pub(super) fn record_key_use(&mut self, key: Fingerprint, task: usize) {
         let usage = self.key_uses.entry(key).or_insert(KeyUse {
             first_task: task,
             is_shared: false,
@@ -47,7 +47,7 @@ impl Tasks {
         usage.is_shared |= usage.first_task != task;
     }
 
-    pub(super) fn note_ending_under_key(&mut self, key: Fingerprint, ending: CallEnding) {
+    pub(super) fn record_ending_under_key(&mut self, key: Fingerprint, ending: CallEnding) {
         if let Some(usage) = self.key_uses.get_mut(&key) {
             usage.has_last_call_failed = ending != CallEnding::Success;
         }

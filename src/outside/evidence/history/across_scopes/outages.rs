@@ -8,6 +8,7 @@ use super::RETRY_WINDOW_NS;
 use crate::evidence::history::LoggedCall;
 
 pub(super) struct Outages {
+    /// When each overlap began, in nanoseconds.
     sorted_times: Vec<u64>,
 }
 
@@ -21,6 +22,7 @@ impl Outages {
         Self { sorted_times: overlapping.map(|(_, later)| later.sent_at).collect() }
     }
 
+    /// Whether `call` was sent near an outage, and the log has nothing else by which to tell who sent it.
     pub(super) fn leave_caller_unclear(&self, call: &LoggedCall<'_>) -> bool {
         has_only_route(call) && self.any_is_near(call.sent_at)
     }

@@ -6,6 +6,8 @@
 //!
 //! Deliveries that overlap in time form a *batch*. A batch ends when the lab counts while no request is in flight. A
 //! delivery of an earlier batch can only be the cause if the service wrote after it responded.
+//!
+//! An *endpoint* is a route without its ids, such as `PUT /orders/ID`.
 
 use std::collections::{HashMap, VecDeque};
 
@@ -17,9 +19,9 @@ use crate::evidence::{Fingerprint, Outcome};
 pub(super) enum CandidateRank {
     /// Its task has no effect yet, and the service reported success or accepted it.
     FirstSuccess,
-    /// Its task has no effect yet, and it ended ambiguously.
+    /// Its task has no effect yet, and it ended ambiguously, as with a 500.
     AmbiguousError,
-    /// Its task already has an effect, but its response names a second object.
+    /// Its task already has an effect, but its response names a second object, such as order 2 after order 1.
     NewObject,
     /// Its task already has an effect. Either it is in the current batch, or it got "202 Accepted".
     Repeat,
@@ -47,7 +49,7 @@ impl CandidateRank {
 pub(super) struct Candidates {
     /// One queue for each rank, best first.
     by_rank: [VecDeque<DeliveryId>; CandidateRank::COUNT],
-    /// The candidates whose endpoint, such as `PUT /orders/ID`, has had no effect so far. They may rank higher once
+    /// The candidates whose endpoint has had no effect so far. They may rank higher once
     /// that endpoint is known to write.
     awaiting_endpoint_effect: HashMap<Fingerprint, Vec<DeliveryId>>,
 }

@@ -10,6 +10,9 @@
 //!
 //! Deliveries that overlap in time form a *batch*, whose effects the lab can only count together. A late write
 //! comes after its response, as with "202 Accepted". If a service makes those, a new effect may be an older request's.
+//!
+//! One sign against a guess is that another task's retry succeeded at the same time, without a key. That retry may have
+//! caused the effect instead. The module `misattribution` looks for such signs.
 
 use super::candidates::CandidateRank;
 use crate::evidence::ledger::{Delivery, DeliveryId, Ledger};
@@ -39,7 +42,7 @@ impl Ledger {
 
     /// A success or a replay that comes after the credit confirms it too. For example, an order is credited despite its
     /// 500, and its retry then gets a replay. Call this for every response.
-    pub(in crate::evidence::ledger) fn note_whether_response_confirms_credit(&mut self, id: DeliveryId) {
+    pub(in crate::evidence::ledger) fn record_whether_response_confirms_credit(&mut self, id: DeliveryId) {
         let Delivery { task, response, .. } = self.deliveries[id];
         let task_result = &mut self.task_results[task];
         // A replayed 202 only shows that the work was queued.

@@ -39,8 +39,8 @@ impl Judge<'_> {
         if self.is_count_reliable() {
             return None;
         }
-        // Otherwise, surplus ids raise `CountIncomplete`. Those of queued jobs raise `Unsettled` instead, and only
-        // until the lab has waited for the jobs with `--settle`.
+        // Otherwise, surplus ids suggest that the count has missed an effect. Ids from "202 Accepted" only name queued
+        // jobs, so they raise a doubt only until the lab has waited for those jobs with `--settle`.
         self.tasks_with_effect().find_map(|task| self.doubt_about_surplus_ids(task))
     }
 

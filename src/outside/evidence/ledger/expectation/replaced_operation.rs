@@ -12,7 +12,8 @@ impl Judge<'_> {
     }
 
     /// If the count rose while two tasks were running, the lab has guessed which one caused the effect. Such a guess is
-    /// accepted here, unless the run has a bulk request. The "second book" may then be the cup of `["pen", "cup"]`.
+    /// accepted here, unless the run has a bulk request. A request for `["pen", "cup"]` has two effects, and the lab
+    /// may have mistaken one of them for a second book.
     fn has_credible_duplicate(&self) -> bool {
         let run_has_bulk_request = self.ledger.any_request_had_several_effects();
         self.ledger.task_results.iter().any(|task_result| {

@@ -1,7 +1,7 @@
 //! The lab suspects that one operation took effect twice. This file says how strong the evidence is.
 //!
-//! The lab does not understand words, so it goes by how alike the two requests are. A task has *failed* if its client
-//! received no success, even if it took effect.
+//! The lab cannot tell that orders for "a book" and "one book" mean the same, so it goes by how alike the two requests
+//! are. A task has *failed* if its client received no success, even if it took effect.
 
 use std::collections::HashSet;
 
@@ -21,7 +21,7 @@ impl Judge<'_> {
     pub(super) fn duplicate_evidence(&self) -> DuplicateEvidence {
         if self.equal_requests_took_effect() || self.network_copy_wrote_again() || self.took_effect_on_two_routes() {
             DuplicateEvidence::Clear
-        } else if self.nearly_same_words_took_effect_twice() {
+        } else if self.nearly_equal_requests_took_effect() {
             DuplicateEvidence::Likely
         } else {
             DuplicateEvidence::Weak
@@ -59,7 +59,7 @@ impl Judge<'_> {
     }
 
     /// Whether a failed task took effect, and so did a later task that differs only in a `note` or a UUID.
-    fn nearly_same_words_took_effect_twice(&self) -> bool {
+    fn nearly_equal_requests_took_effect(&self) -> bool {
         self.tasks_with_effect_despite_failure().any(|task| {
             self.retry_links.has_possible_retry_with_effect(task, LinkRule::SimilarRequestFromSameCaller)
                 || self.retry_links.has_possible_retry_with_effect(task, LinkRule::SameExceptUuids)

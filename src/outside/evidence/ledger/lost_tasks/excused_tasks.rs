@@ -15,8 +15,9 @@ use crate::evidence::ledger::judge::Judge;
 use crate::evidence::ledger::{CallId, Delivery, TaskId};
 
 impl Judge<'_> {
-    /// `credits_suggest_duplicate` says whether two credited effects may be one operation, like the two books above.
-    pub(super) fn excused_task_may_be_lost(&self, credits_suggest_duplicate: bool) -> bool {
+    /// `credited_effects_suggest_duplicate` says whether two credited effects may be one operation, like the two books
+    /// above.
+    pub(super) fn excused_task_may_be_lost(&self, credited_effects_suggest_duplicate: bool) -> bool {
         // If a duplicate may have been credited to the wrong task, the lab does not know which calls took effect. Any
         // task with an unconfirmed excuse may then be lost.
         if self.may_have_credited_repeat_to_other_task() {
@@ -24,7 +25,7 @@ impl Judge<'_> {
         }
 
         // Otherwise, there must be a possible duplicate, and an excused task that no retry made up for, like the lamp.
-        if !credits_suggest_duplicate {
+        if !credited_effects_suggest_duplicate {
             return false;
         }
         let Some(&last_call_with_effect) = self.ledger.calls_with_effect.iter().max() else { return false };

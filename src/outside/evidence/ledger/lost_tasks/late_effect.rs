@@ -26,7 +26,8 @@ impl Judge<'_> {
         if self.has_task_that_wrote_twice() {
             return true;
         }
-        // Otherwise, it takes a sign of a wrong guess, such as a keyless repeat that succeeded beside another task.
+        // Otherwise, trust the guess unless there is a sign against it. For example, the book was resent without a key,
+        // and succeeded while the lamp's request was running.
         self.may_have_credited_repeat_to_other_task()
     }
 }

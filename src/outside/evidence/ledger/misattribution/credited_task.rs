@@ -4,6 +4,9 @@
 //! For example, an order for a lamp gets only a 500, but is credited because it has no effect yet. Beside it ran a
 //! *repeat*: a further delivery of an order for a book, which had already taken effect. So the new effect may really be
 //! a second book.
+//!
+//! An *endpoint* is a route without its ids, such as `PUT /orders/ID`. It is known to write once it has been credited
+//! with an effect that needed no guess.
 
 use std::collections::HashSet;
 

@@ -12,12 +12,12 @@ use crate::evidence::ledger::judge::Judge;
 
 impl Judge<'_> {
     pub(super) fn has_sign_that_repeat_wrote(&self) -> bool {
-        self.has_unprotected_repeat() || self.has_repeat_listed_as_own_task()
+        self.has_repeat_unprotected_by_key() || self.has_repeat_listed_as_own_task()
     }
 
     /// Whether a repeat succeeded while another task was running, and had no key by which the service could have
     /// deduplicated it.
-    fn has_unprotected_repeat(&self) -> bool {
+    fn has_repeat_unprotected_by_key(&self) -> bool {
         self.uncredited_repeats().any(|repeat| {
             repeat.overlaps_other_task
                 && repeat.response.outcome == Outcome::Success

@@ -37,6 +37,7 @@ pub(super) fn omits_http_status(text: &str) -> bool {
     }
     // An HTML body may show a 4xx status after all, as in `<title>413 Request Entity Too Large</title>`.
     // Only a 4xx matters, because a 5xx would leave the outcome unknown anyway.
+    // The *headlines* are the page's title and its first heading.
     let headlines = page::headlines(text);
     let mut statuses = headlines.iter().flat_map(|headline| headline.split(' ')).filter_map(phrases::error_status);
     let shows_4xx = statuses.any(|status| status < 500);

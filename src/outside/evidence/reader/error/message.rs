@@ -18,7 +18,8 @@ pub(super) struct ErrorMessage<'a> {
     pub(super) is_refusal: bool,
     /// The phrases that remain if every quoted word is left out.
     pub(super) unquoted_phrases: PhraseMatches,
-    /// The phrases if only quoted data is left out. `None` if they would equal `unquoted_phrases`, to save a search.
+    /// The phrases that remain if quoted data is left out, but a possible cause such as `'ETIMEDOUT'` is kept. `None`
+    /// if the error has no such quoted word, which saves a second search.
     phrases_with_quoted_cause: Option<PhraseMatches>,
 }
 

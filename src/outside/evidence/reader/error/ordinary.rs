@@ -23,7 +23,7 @@ pub(super) fn classify(message: &ErrorMessage<'_>, explicit: Option<Reason>, too
 
     if let Some(reason) = explicit {
         // "Connection refused" alone would rule out an effect. In "could not send the receipt: connection refused", a
-        // payment may have come first, so the reason is weakened to one that proves nothing.
+        // payment may have come first, so return `LooksLikeRefusal`, which does not rule out an effect.
         if earlier_steps::blames_later_step(phrases, tool) {
             return Reason::LooksLikeRefusal;
         }

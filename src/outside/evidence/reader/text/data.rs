@@ -1,4 +1,5 @@
-//! Is a line of a response the tool's own status, or data that the tool has returned? These tests go by its form.
+//! Is a line of a response the tool's *status* (its report of how the call went), or data that the tool has returned?
+//! These functions decide by the line's length and layout.
 //!
 //! For example, "Delivery timed out" may be a status. `2026-01-01 Delivery timed out` is a line of a returned log, and
 //! says nothing about this call.

@@ -1,8 +1,8 @@
 //! A tool's response does not open like an error. Does it name a failure of the call all the same?
 //!
 //! "Message saved. Delivery timed out." does. "Created ticket: Login timed out" does not, because those words describe
-//! the ticket. Only an *explicit* failure counts: an error status, a timeout, a broken or refused connection, a killed
-//! process, or an outcome that is said to be unknown.
+//! the ticket. Only an *explicit* failure counts: an HTTP error status, a timeout, a broken or refused connection, a
+//! killed process, or an outcome that is said to be unknown.
 
 use super::data::{MARKUP, ends_with_data, is_short_enough_for_status};
 use crate::evidence::reader::lines::{FirstAndLastLine, QuotesToRemove, mask_quotations, split_first_sentence};
@@ -15,11 +15,12 @@ pub(super) fn find(text: &str, lines: &FirstAndLastLine) -> Option<Reason> {
     let (first_sentence, after_first_sentence) = split_first_sentence(&lines.first);
     let last_line = if ends_with_data(text) { "" } else { &lines.last };
 
-    // The first sentence always counts. Later text may be returned data, so it must look like a status.
-    let later_statuses = [after_first_sentence, last_line]
+    // The first sentence always counts. Later text may be returned data, so it counts only if it is short, or opens
+    // like an error.
+    let later_sentences = [after_first_sentence, last_line]
         .into_iter()
         .filter(|part| is_short_enough_for_status(part) || opening(part) == Opening::Error);
-    later_statuses.chain([first_sentence]).filter_map(stated_failure).max()
+    later_sentences.chain([first_sentence]).filter_map(stated_failure).max()
 }
 
 /// The failure that a sentence names outright, although nothing flags it as an error.

@@ -8,7 +8,10 @@
 //! | `stripe_key` | `IfGenerated` | Also a value like `x9Qf27LmZ0pW4b`, but not `payment-processor` |
 //! | `password` | `Always` | Also an ordinary word or a number |
 //!
-//! If several rules apply, `max` picks the strictest.
+//! If several rules apply, `max` picks the one that masks the most.
+//!
+//! Each input passes through these methods twice. The first pass only collects the secrets, and changes nothing. The
+//! second replaces each secret with a *mask*, such as `[secret-1]`.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
@@ -40,8 +43,8 @@ impl MaskingPass<'_> {
         }
     }
 
-    /// Masks the value of a secret field. A strict masker masks all of it. Any other masker leaves a scheme such as
-    /// `Bearer`, or a placeholder such as `$TOKEN`, readable.
+    /// Masks the value of a secret field. A *strict* masker, which is used for short excerpts, masks all of it. Any
+    /// other masker leaves a scheme such as `Bearer`, or a placeholder such as `$TOKEN`, readable.
     ///
     /// Masking a value twice changes nothing: `[secret-1]` is a placeholder, and a strict mask is always `[redacted]`.
     fn mask_credential(&mut self, text: &mut String) {
@@ -105,7 +108,7 @@ impl MaskingPass<'_> {
         for item in items {
             let word = item.as_str().unwrap_or_default().to_owned();
             // `-pabc` has an attached password after `mysql`, but not after most other programs.
-            options.note_program(&word);
+            options.remember_if_known_program(&word);
             if let Some(password) = options.attached_password(&word) {
                 if let Some(masked) = self.mask_slices(&word, vec![password]) {
                     *item = masked.into();
