@@ -1,5 +1,6 @@
 //! `retryscope guard` stands between an MCP client and its server. The coordinator takes a request for a guarded write
-//! from its arrival to its reply. It records each step in the journal, and then tells the proxy what to send.
+//! from its arrival to its reply. It records each step in the journal, and then tells the *proxy*, which does the
+//! guard's I/O, what to send.
 //!
 //! For example, a client sends an email, times out and retries:
 //!
@@ -103,7 +104,8 @@ impl<Message: Clone> Coordinator<Message> {
         std::mem::take(&mut self.pending).into_iter().filter_map(|pending| self.advance(store, pending, now)).collect()
     }
 
-    /// Takes a request one step further. Puts it into `self.pending` unless that step is its reply.
+    /// Decides whether a request is sent, gets its reply, or has to wait (`None`). Unless the request gets its reply,
+    /// it is put into `self.pending`.
     fn advance(
         &mut self,
         store: &mut impl JournalStore,
@@ -189,7 +191,7 @@ impl<Message> PendingRequest<Message> {
         self.binding.is_some_and(|binding| binding.send_id.call == call)
     }
 
-    /// Whether the guard is holding the request back, without having sent it or joined it to a call.
+    /// Whether the guard is delaying the request, without having sent it or joined it to a call.
     #[cfg(test)]
     const fn is_delayed(&self) -> bool {
         self.binding.is_none()

@@ -33,13 +33,13 @@ pub fn journal_path(chosen: Option<&Path>) -> std::result::Result<PathBuf, Error
     }
 }
 
-/// A journal that is opened when it is needed, and again after a failure to open it.
+/// The first transaction opens the journal's file. If that fails, the next transaction tries again.
 #[derive(Debug)]
 pub(super) struct Journal {
     path: PathBuf,
     /// The MCP server behind this guard.
     server: ServerIdentity,
-    /// `None` for a command that sends no calls.
+    /// The ID of this guard. It is `None` for `guard list` and `guard resolve`, which send no calls.
     process: Option<GuardProcessId>,
     open: Option<OpenJournal>,
     /// Stays set once the file has vanished. A new file would lack the earlier calls, and let their retries through.
@@ -73,7 +73,7 @@ impl Journal {
         }
     }
 
-    /// Like [`JournalStore::transaction`], with access to the queries that only the journal has.
+    /// Like [`JournalStore::transaction`], but `work` can also use the queries that [`JournalTable`] does not offer.
     pub(super) fn with_calls_table<T>(
         &mut self,
         durability: Durability,

@@ -108,7 +108,7 @@ fn conformance(result: &Value, schema: Option<&OutputSchema>) -> Conformance {
 /// How long the server keeps a task, in microseconds. `None` if it does not say, and `i64::MAX` for no limit.
 pub(super) fn task_lifetime(task: &Value) -> Option<i64> {
     const FOREVER: i64 = i64::MAX;
-    // Revision 2025-11-25 calls the member `ttl`. A value of `null` means that there is no limit.
+    // MCP's revision 2025-11-25 calls the member `ttl`. A value of `null` means that there is no limit.
     let ttl = task.get("ttlMs").or_else(|| task.get("ttl"))?;
     let Some(milliseconds) = ttl.as_f64() else { return Some(FOREVER) };
     #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]

@@ -7,8 +7,8 @@
 //! the real SDKs.
 //!
 //! The server writes both the schema and the content, and the validation library has no limits of its own. So the
-//! library only gets a copy of the schema that [`rewrite()`] has bounded, and it runs on a thread with a large stack.
-//! Our wrapper, [`Validator`], adds a deadline.
+//! library only gets a copy of the schema, whose size and depth [`rewrite()`] has limited. It runs on a thread with a
+//! large stack. Our wrapper, [`Validator`], adds a deadline.
 //!
 //! Content that is not accepted gets a second check, of its *shape*: its required fields and types. A malformed date
 //! still counts as a success, but a result without its required `id` does not prove one.
@@ -37,7 +37,7 @@ const STACK_BYTES: usize = 128 * 1024 * 1024;
 /// Under a recursive schema, Python may run out of stack on deeper content.
 const CONTENT_DEPTH_MAX: usize = 24;
 
-/// How clients will take a result.
+/// Whether the TypeScript and Python SDKs will accept a result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Conformance {
     /// Neither SDK throws.
@@ -100,7 +100,8 @@ impl OutputSchema {
     }
 }
 
-/// One validator for each SDK, or a single one if they read the schema alike.
+/// One validator for each SDK, or a single one if they read the schema alike. `None` if the guard cannot imitate them
+/// for this schema.
 fn compile_for_sdks(source: &Value) -> Option<Vec<Validator>> {
     let draft = Draft::chosen_by_python(source)?;
     // The whole schema, even an unused definition, must be valid and have a known meaning to both SDKs.

@@ -117,6 +117,7 @@ struct Proxy<'a> {
 
     // Only the child modules use the remaining fields.
     tool_catalog: ToolCatalog,
+    /// The progress of the guard's own request for the server's list of tools.
     tool_discovery: ToolDiscovery,
     /// The forms that ask the user whether a call took effect.
     questions: Questions,
@@ -173,7 +174,7 @@ impl Proxy<'_> {
             }
 
             if self.is_server_output_open && polled_at.elapsed() >= POLL_INTERVAL {
-                self.expire_discovery();
+                self.end_discovery_if_timed_out();
                 self.reconsider_waiting_requests();
                 polled_at = Instant::now();
             }
@@ -264,7 +265,7 @@ impl Proxy<'_> {
         }
     }
 
-    /// Returns whether a connected client was written to.
+    /// Returns whether the client is still connected. If the line cannot be written, the client counts as disconnected.
     fn send_to_client(&mut self, line: String) -> bool {
         self.is_client_open &= transport::send_to_client(line).is_ok();
         self.is_client_open

@@ -1,7 +1,7 @@
 //! Checks a result against MCP's own type, `CallToolResult`. Both official SDKs throw on a result that breaks it.
 //!
-//! If they differ, the stricter one counts. For example, Python requires `content`, and TypeScript allows no `null` in
-//! place of an optional member.
+//! If the two SDKs differ, the stricter one counts. For example, Python's requires `content`, and TypeScript's allows
+//! no `null` in place of an optional member.
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
@@ -10,13 +10,13 @@ use serde_json::Value;
 
 /// The structured content is not checked here, because its type depends on the tool.
 pub(super) fn is_well_formed(result: &Value) -> bool {
-    is_list_of(&result["content"], is_block)
+    is_list_of(&result["content"], is_content_block)
         && result.get("isError").is_none_or(Value::is_boolean)
         && result.get("resultType").is_none_or(Value::is_string)
         && has_valid_metadata(result)
 }
 
-fn is_block(block: &Value) -> bool {
+fn is_content_block(block: &Value) -> bool {
     let has_its_members = match block["type"].as_str() {
         Some("text") => block["text"].is_string(),
         Some("image" | "audio") => is_base64(&block["data"]) && block["mimeType"].is_string(),

@@ -146,7 +146,7 @@ enum ResolveOutcome {
     HadNoEffect(CallId),
 }
 
-/// `None` if the journal does not exist.
+/// Deletes the expired calls, and then runs `work` in a transaction. Returns `None` if the journal does not exist.
 fn purge_and_transact_if_exists<T>(
     path: &Path,
     work: impl FnOnce(&mut CallsTable<'_>) -> store::Result<T>,

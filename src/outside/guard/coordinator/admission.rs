@@ -75,6 +75,7 @@ pub(super) fn next_step<Message>(
 /// What has become of the call that a request waits for.
 enum AwaitedCallStatus {
     StillRunning,
+    /// The call has ended, and the request gets this reply.
     Answered(ReplyContent, ClientLearns),
     NoUsableResponse,
 }

@@ -26,6 +26,7 @@ use crate::guard::store::{JournalUpdate, RecordSelector};
 pub(super) struct CallBinding {
     /// The call, and the send whose response the request waits for.
     pub(super) send_id: SendId,
+    /// If the call's start time later differs from this, another write has reused its entry in the journal.
     pub(super) call_started_at: Timestamp,
     /// A call numbers its requests from 1.
     request_number: u32,

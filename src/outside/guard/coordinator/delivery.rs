@@ -42,7 +42,7 @@ impl<Message: Clone> Coordinator<Message> {
         let counts_as_read = at < receipt.client_deadline || self.settings.assumes_late_replies_are_read;
         if counts_as_read {
             let updates = receipt.updates_if_delivered(self.settings.client, at);
-            // The cheaper commit is enough, because losing "seen" only makes the guard more cautious.
+            // Do not wait for the disk. If a power loss erases the mark "seen", the guard only becomes more cautious.
             self.commit_or_queue(store, Durability::SurvivesProcessCrash, updates);
         }
         self.remember_ended_request(EndedRequest::Answered { receipt, replied_at: at });
@@ -50,7 +50,7 @@ impl<Message: Clone> Coordinator<Message> {
 
     /// Records that the client did not learn what the receipt describes.
     pub(in crate::guard) fn note_reply_lost(&mut self, store: &mut impl JournalStore, receipt: &ReplyReceipt) {
-        // If "not seen" were lost, a retry could pass for a new write.
+        // Wait for the disk. If a power loss left the result marked as seen, a retry could pass for a new write.
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, receipt.update_if_discarded());
     }
 

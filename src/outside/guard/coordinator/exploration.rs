@@ -74,8 +74,8 @@ enum Event {
     Crash {
         guard: usize,
     },
-    /// The guard reconsiders its waiting requests.
-    Poll {
+    /// The guard looks in the journal, and decides again on its waiting requests.
+    ReconsiderRequests {
         guard: usize,
     },
     /// A person runs `guard resolve`.
@@ -127,7 +127,7 @@ fn explore(world: &World, path: &mut Vec<Event>, visited: &mut HashSet<u64>) -> 
     Ok(visited.len())
 }
 
-/// Runs guards that are configured as `actual`, and holds them to the promises of `promised`. The two differ only in
+/// Runs guards with the options of `actual`, and judges them by the options of `promised`. The two differ only in
 /// [`defects`], where a faulty guard must be caught.
 fn explore_from_start(promised: Setup, actual: Setup) -> Result<usize, String> {
     explore(&World::new(promised, actual), &mut Vec::new(), &mut HashSet::new())

@@ -86,10 +86,10 @@ pub(in crate::guard) struct CallLabel {
     pub(in crate::guard) sent_at: Timestamp,
 }
 
-/// An earlier call that keeps a new one from being sent.
+/// An earlier call that keeps a new request from being sent.
 #[derive(Clone, Debug)]
 pub(in crate::guard) struct BlockingCall {
-    /// How the two calls are related, and what must happen before the new one is sent.
+    /// How the request is related to the call, and what must happen before the request is sent.
     pub(in crate::guard) reason: WithholdReason,
     pub(in crate::guard) earlier: EarlierCall,
     /// Whether the earlier call may have been made with other environment variables. The call may then belong to
@@ -116,8 +116,8 @@ pub(in crate::guard) struct BackgroundTaskEnd {
 /// | `CallerGotNoResult` | A person has pressed Stop. | The client has discarded the reply. |
 /// | `Other` | A person has pressed Stop. | The client has read the reply. |
 ///
-/// After the client's deadline, every reason is treated like `TimeoutOrBrokenConnection`, because some clients send the
-/// same text for a timeout as for a Stop.
+/// Once the client's presumed timeout has passed, every reason is treated like `TimeoutOrBrokenConnection`, because
+/// some clients send the same text for a timeout as for a Stop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::guard) enum CancellationReason {
     /// A text that names a timeout or a broken connection.

@@ -19,7 +19,7 @@ pub(in crate::guard) struct ReplyReceipt {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum ClientLearns {
-    /// The reply says nothing that the journal tracks. A refusal is an example.
+    /// The reply says nothing that the journal tracks, as in "not sent, because a person must check call 7".
     NothingToRecord,
     /// The reply says that a call has ended in `state`.
     CallResult {

@@ -12,7 +12,7 @@ use crate::guard::store::{Durability, JournalStore, JournalUpdate};
 enum NextStep {
     KeepWaiting,
     Reply,
-    /// The request may not have this response. [`Coordinator::reconsider_waiting_requests`] will decide on it afresh,
+    /// The request must not get this response. [`Coordinator::reconsider_waiting_requests`] will decide on it afresh,
     /// and normally warns its client of a possible duplicate.
     DecideAgain,
 }

@@ -22,9 +22,10 @@ impl<Message: Clone> Coordinator<Message> {
         now: Timestamp,
     ) {
         let process = self.settings.client.process;
+        // A poll shows that the client still waits, so postpone the time at which the client is presumed to give up.
         let client_deadline = now + self.settings.client_timeout_micros;
         let change = RecordChange::BackgroundTaskPolled { process, client_deadline, lifetime_micros };
-        // Polls are frequent, and would flood the backlog. Without this update, the client's deadline is not extended.
+        // Polls are frequent, and would flood the backlog. If this update is dropped, the deadline is not extended.
         // The guard may then think that the client has given up, and take its next call for a possible retry.
         self.commit_or_drop_if_backlogged(store, JournalUpdate::new(self.task_selector(task_id), change));
     }

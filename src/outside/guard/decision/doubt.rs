@@ -22,8 +22,8 @@ impl DecisionInput<'_> {
             if relation.is_repeat() {
                 return true;
             }
-            // A rewording is suspected until the end of the warning period, 10 minutes after the client got the reply.
-            // If the client never got the reply, the end is `None`, and the doubt remains.
+            // Other arguments count as a possible retry only in the *warning period*, the 10 minutes after the client
+            // got the reply. If it never got the reply, no period has started (`None`), and the doubt remains.
             return record.warning_period_ends_at.is_none_or(|end| self.new_request.arrived_at < end);
         }
 

@@ -56,7 +56,7 @@ impl DecisionInput<'_> {
     fn decide_replay(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
         if earlier.current_state == State::BackgroundTask {
-            // The call has started a background job. The stored response is its handle, with which the client can poll.
+            // The call has started a background job. The stored response is the job's ID, which the client can poll.
             return Some(Decision::Replay(record.id));
         }
 

@@ -57,7 +57,7 @@ pub(in crate::guard) struct AnswerDigests<'a> {
 }
 
 impl<'a> AnswerDigests<'a> {
-    /// The text for the `inputs` column of the guard's journal.
+    /// The text for an `answer_digests` field, which the journal stores in its `inputs` column.
     pub(in crate::guard) fn encode(&self) -> String {
         format!("{} {}", self.with_state, self.without_state)
     }

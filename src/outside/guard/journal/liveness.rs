@@ -1,6 +1,6 @@
 //! Tells which guards are alive. Each holds a lock on a file of its own, which the OS releases however it exits.
 //!
-//! A lease would not do: if it expired during a slow write, the write would look abandoned.
+//! A lease, which has to be renewed in time, could expire during a slow write. The write would then look abandoned.
 
 use std::fs::{self, File, TryLockError};
 use std::io;
@@ -56,8 +56,8 @@ impl Liveness {
     }
 }
 
-/// A failure counts as unlocked. The process then counts as dead, so its running calls have an unknown outcome. That
-/// may make a person check a call needlessly, but does not let a repeat through as a new write.
+/// Returns `false` after an I/O error too. The process then counts as dead, so its running calls have an unknown
+/// outcome. That may make a person check a call needlessly, but does not let a repeat through as a new write.
 fn is_locked(path: &Path) -> bool {
     File::open(path).is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
 }

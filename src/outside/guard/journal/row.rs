@@ -1,4 +1,5 @@
-//! Converts between a [`Record`] and a row of the `calls` table.
+//! Converts between a [`Record`], which describes one tool call, and a row of the `calls` table in the guard's
+//! journal.
 
 use rusqlite::Row;
 use rusqlite::types::{FromSqlError, Value};

@@ -26,7 +26,9 @@ const LOCATION_OPTIONS: &str = "--directory --project --prefix --cwd --dir --man
 /// The server whose calls a guard records.
 #[derive(Clone, Debug, Default)]
 pub(in crate::guard) struct ServerIdentity {
+    /// The hash of the command line.
     pub(super) digest: String,
+    /// A name for display, such as "npx mail".
     pub(super) name: String,
 }
 

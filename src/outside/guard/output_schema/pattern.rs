@@ -89,7 +89,7 @@ impl Pattern {
         json!({ "if": self.disputed_text_schema(), "then": undecidable(), "else": { "allOf": parts } })
     }
 
-    /// A schema that only disputed text fits.
+    /// A schema that accepts only the disputed strings. If there are none, it is `false`, which accepts nothing.
     pub(super) fn disputed_text_schema(&self) -> Value {
         if self.disputed.is_empty() {
             return Value::Bool(false);
@@ -98,7 +98,7 @@ impl Pattern {
         json!({ "type": "string", "pattern": alternatives.join("|") })
     }
 
-    /// Parses a part without lookaheads, and notes the text that it disputes. `None` if it is not portable.
+    /// Parses a part without lookaheads, and notes which strings are disputed. `None` if the part is not portable.
     fn parse_and_note_disputes(&mut self, source: &str) -> Option<Ast> {
         let tree = Parser::new().parse(source).ok()?;
         self.check_node(&tree, source).ok()?;

@@ -48,8 +48,8 @@ pub(super) fn decidable_values(dialect: Dialect, keyword: &str, keyword_value: &
         (Dialect::Python(Draft::V4), "type") if mentions(keyword_value, "integer") => {
             Some(json!({ "format": NO_WHOLE_FLOAT }))
         }
-        // In this draft, the Python SDK's validator has rules of its own for which members and items have been
-        // evaluated. No value is decidable, which the schema `false` expresses.
+        // These keywords apply to the items or members that no other keyword has covered. In this draft, the Python SDK
+        // finds those by rules of its own. So no value is decidable, which the schema `false` expresses.
         (Dialect::Python(Draft::V2019), "unevaluatedItems" | "unevaluatedProperties") => Some(Value::Bool(false)),
         _ => None,
     }

@@ -49,7 +49,7 @@ struct UnusableSchema;
 /// `None` if the schema is unusable.
 pub(super) fn rewrite(root: &Value, dialect: Dialect) -> Option<BoundedSchema> {
     let mut rewriter = Rewriter::new(root, dialect);
-    let root_reference = rewriter.definition_reference(root).ok()?;
+    let root_reference = rewriter.queue_definition(root).ok()?;
 
     // The sources are a work list, which grows whenever a copied schema has new children.
     let mut definitions = Map::new();
@@ -102,8 +102,9 @@ impl<'a> Rewriter<'a> {
         }
     }
 
-    /// A reference to the definition that will hold the copy of the root or of a child (rule 2).
-    fn definition_reference(&mut self, schema: &'a Value) -> Result<Value, UnusableSchema> {
+    /// Queues the root or a child for copying, unless it was queued before (rule 2). Returns a reference to the
+    /// definition that will hold the copy.
+    fn queue_definition(&mut self, schema: &'a Value) -> Result<Value, UnusableSchema> {
         self.subschemas_left = self.subschemas_left.checked_sub(1).ok_or(UnusableSchema)?;
         let number = self.definition_numbers.entry(ptr::from_ref(schema)).or_insert_with(|| {
             self.definition_sources.push(schema);
@@ -210,7 +211,7 @@ impl<'a> Rewriter<'a> {
     /// Refers to a child (rule 2), but copies in place a schema that applies to the same value, as under `allOf`.
     fn copy_subschema(&mut self, kind: KeywordKind, schema: &'a Value, depth: usize) -> Result<Value, UnusableSchema> {
         match kind {
-            KeywordKind::ChildSchemas | KeywordKind::NamedChildSchemas => self.definition_reference(schema),
+            KeywordKind::ChildSchemas | KeywordKind::NamedChildSchemas => self.queue_definition(schema),
             // A list of required names, as in `"dependencies": {"a": ["b"]}`.
             KeywordKind::Dependencies if schema.is_array() => self.copy_literal(schema),
             // `Literal` never arrives here, because a literal has no subschemas.

@@ -121,7 +121,7 @@ impl Proxy<'_> {
         // The limit applies both to `open_sends`, which await the server's response, and to the pending requests, which
         // await the guard's reply.
         if self.open_sends.len() >= OPEN_CALLS_MAX {
-            self.abandon_overdue_sends();
+            self.abandon_cancelled_and_overdue_sends();
         }
         if self.open_sends.len() >= OPEN_CALLS_MAX || self.coordinator.pending_count() >= OPEN_CALLS_MAX {
             log_problem(&format!("refused {}: {OPEN_CALLS_MAX} calls are still open", request.tool_name()));

@@ -1,4 +1,5 @@
-//! Lists the server's tools if the client calls one without having listed it, as a client with a cached list does.
+//! *Discovery* is the guard's own listing of the server's tools. It is needed if the client calls a tool without having
+//! listed it, as a client with a cached list does.
 //!
 //! The guard needs a tool's definition to know whether the tool writes. So it holds the call back, sends its own
 //! `tools/list`, and handles the held calls in order once the last page of the list has arrived.
@@ -97,7 +98,7 @@ impl Proxy<'_> {
         }
     }
 
-    pub(super) fn expire_discovery(&mut self) {
+    pub(super) fn end_discovery_if_timed_out(&mut self) {
         if matches!(self.tool_discovery, ToolDiscovery::Listing { started, .. } if started.elapsed() >= LIST_TIMEOUT) {
             self.end_discovery();
         }
@@ -115,6 +116,7 @@ impl Proxy<'_> {
         }
     }
 
+    /// Without a `cursor`, this requests the first page of the list.
     fn request_page(&mut self, cursor: Option<&str>) {
         let id = self.new_guard_request_id();
         if let ToolDiscovery::Listing { request_id, is_first_page, session, .. } = &mut self.tool_discovery {
@@ -130,8 +132,8 @@ impl Proxy<'_> {
             for (call, arrived_at) in held_requests {
                 self.on_tool_call(call, arrived_at);
             }
-            // Held calls are not in the journal, so an earlier disconnection has missed them. Handle the disconnection
-            // again, to record that nobody waits for these calls.
+            // If the client disconnected while these calls were held, they were not yet in the journal. So handle the
+            // disconnection again, to record that nobody waits for these calls.
             if !self.is_client_open {
                 self.disconnect_client();
             }

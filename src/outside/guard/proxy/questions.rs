@@ -27,6 +27,7 @@ const QUESTION_NAME: &str = "retryscope-guard";
 
 #[derive(Debug, Default)]
 pub(super) struct Questions {
+    /// Whether the client has said in its `initialize` request that it can show forms.
     handshake_allows_forms: bool,
     /// The unanswered questions, by the id of the guard's `elicitation/create` request.
     open: HashMap<Value, Question>,
@@ -230,7 +231,7 @@ fn can_show_form(capabilities: &Value) -> bool {
         .is_some_and(|modes| modes.contains_key("form") || !modes.contains_key("url"))
 }
 
-/// The choice without consequences comes first and there is no default, in case a client fills in forms by itself.
+/// A client may fill in forms by itself. So there is no default, and the first choice is the harmless "Leave it open".
 fn form_params(blocking_call: &BlockingCall) -> Value {
     let outcome = json!({
         "type": "string",

@@ -1,8 +1,8 @@
-//! Records what a *relayed* write means for the calls in the journal. The guard passes such a write on unchecked, as it
-//! does for an idempotent tool.
+//! Records what a *relayed* write means for the calls in the journal. The guard passes such a write on unchecked, for
+//! example because its tool is idempotent.
 //!
-//! Such a write may undo a guarded call. For example, a client calls `add_label`, times out, calls the idempotent
-//! `remove_label`, and then calls `add_label` again. The first result is now out of date, and must not answer the third
+//! Such a write may undo a recorded call. For example, a client calls `add_label`, times out, calls the idempotent
+//! `remove_label`, and then calls `add_label` again. The first result is now *outdated*, and must not answer the third
 //! call. A write may take effect at any time until its response, so both its start and its end are recorded.
 
 use std::collections::VecDeque;

@@ -28,18 +28,19 @@ impl Proxy<'_> {
     }
 
     /// Ends every send, because the server has gone.
-    pub(super) fn abandon_sends(&mut self) {
+    pub(super) fn abandon_all_sends(&mut self) {
         for send in std::mem::take(&mut self.open_sends).into_values() {
             self.finish_send(&send, None);
         }
     }
 
-    /// Gives up on the cancelled and the overdue sends, so that they no longer count towards `OPEN_CALLS_MAX`.
-    pub(super) fn abandon_overdue_sends(&mut self) {
+    /// Stops waiting for responses that are no longer expected, so that their sends do not count towards the limit
+    /// `OPEN_CALLS_MAX`.
+    pub(super) fn abandon_cancelled_and_overdue_sends(&mut self) {
         let now = now();
-        let overdue: Vec<_> =
+        let abandoned: Vec<_> =
             self.open_sends.extract_if(|_, send| send.is_cancelled || now >= send.response_overdue_at).collect();
-        for (_, send) in overdue {
+        for (_, send) in abandoned {
             self.finish_send(&send, None);
         }
     }

@@ -15,8 +15,9 @@ impl Proxy<'_> {
     pub(super) fn on_server_line(&mut self, line: String) {
         let message = Message::parse(line);
 
-        // A relayed write, such as "delete file", makes the stored result of "create file" out of date. To miss that
-        // could lose a later write, so this step alone also looks inside a batch.
+        // A relayed write, such as "delete file", makes the stored result of "create file" out of date. If the guard
+        // missed that, it could answer a new "create file" with the old result, without running it. So this step,
+        // unlike the others, also looks inside a JSON-RPC batch.
         let responses = message.items().filter(|item| item.get("method").is_none());
         for response in responses {
             self.outdate_results_if_relayed_write_ended(&response["id"]);

@@ -44,7 +44,7 @@ impl Proxy<'_> {
         let (time_to_exit, descendant_policy) = self.terminate_server_if_running();
 
         // 4. Nothing more is read, so each write without a response gets an unknown outcome.
-        self.abandon_sends();
+        self.abandon_all_sends();
         let signal = self.caught_signal();
         self.journal.close();
         let server_status = self.transport.stop(time_to_exit, descendant_policy);

@@ -17,7 +17,8 @@ pub(in crate::guard) enum RequestStatus {
 }
 
 impl RequestStatus {
-    /// The journal stores a closed request as a deadline of [`LONG_AGO`]. A disconnected client has that deadline too.
+    /// The journal stores a closed request as a deadline of [`LONG_AGO`]. The request of a disconnected client gets
+    /// the same deadline, and so counts as closed too.
     pub(in crate::guard) const fn from_deadline(client_deadline: Timestamp) -> Self {
         if client_deadline == LONG_AGO { Self::Closed } else { Self::Open { client_deadline } }
     }

@@ -62,7 +62,8 @@ impl Record {
         self.is_from_directory(client.directory) && self.has_environment(&client.environment)
     }
 
-    /// Keeps this call's result from answering any retry, even with `--identity`.
+    /// Keeps this call's result from answering any retry, even if `--identity` allows the operation only once. A result
+    /// goes only to a client with the call's environment, so erasing that environment is enough.
     pub(in crate::guard) const fn forbid_replay(&mut self) {
         self.environment = RecordedEnvironment::Unknown;
     }

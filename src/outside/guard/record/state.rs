@@ -29,12 +29,12 @@ pub(in crate::guard) enum State {
     /// The result reads like a timeout, but reports no error. The tool may merely have returned text that mentions one.
     #[strum(serialize = "guessed-timeout")]
     ReadsLikeTimeout,
-    /// An error whose cause a wrapper has removed. It may have been a timeout.
+    /// An error that does not say what went wrong, such as "Error executing tool send". The cause may be a timeout.
     #[strum(serialize = "hidden-cause")]
     ErrorWithoutCause,
-    /// Refused before any effect.
+    /// The server refused the call before it had any effect.
     Rejected,
-    /// A person stopped it, and the server was told.
+    /// The call was cancelled, normally because a person pressed the client's Stop button.
     Stopped,
     /// It may have taken effect, as after a crash or the error "timed out". A person must check.
     Unknown,
@@ -90,7 +90,7 @@ pub(in crate::guard) enum SendOutcome {
     NeedsInput,
     BackgroundTask {
         id: String,
-        /// Counted from the task's creation.
+        /// How long the server keeps the task, counted from its creation. `None` if the server does not say.
         lifetime_micros: Option<i64>,
     },
     Failed,

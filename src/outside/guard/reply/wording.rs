@@ -72,7 +72,7 @@ fn next_step(blocking_calls: &[BlockingCall], is_repeat: bool, journal_path: &Pa
     let risk =
         if is_repeat { "doing this twice would do harm" } else { "this call would do the same thing a second time" };
 
-    match longest_block(blocking_calls).map(|reason| (reason.withheld_until, reason.earlier_call)) {
+    match longest_lasting_reason(blocking_calls).map(|reason| (reason.withheld_until, reason.earlier_call)) {
         // The usual case: the new call may be a retry, and one warning is enough.
         Some((WithheldUntil::ClientWarnedOnce, _)) | None => {
             format!("If {risk}, tell the user instead. Otherwise call the tool again, and it will be sent.")
@@ -98,8 +98,8 @@ fn next_step(blocking_calls: &[BlockingCall], is_repeat: bool, journal_path: &Pa
     }
 }
 
-/// The reason that blocks the new call for longest. In a tie, the first of `blocking_calls` wins, which is the latest.
-fn longest_block(blocking_calls: &[BlockingCall]) -> Option<WithholdReason> {
+/// The reason that blocks the new call for longest. In a tie, the latest call wins, because it is listed first.
+fn longest_lasting_reason(blocking_calls: &[BlockingCall]) -> Option<WithholdReason> {
     blocking_calls.iter().map(|call| call.reason).min_by_key(|reason| match reason.withheld_until {
         WithheldUntil::Forever => 1,
         WithheldUntil::ResolvedByPerson => 2,

@@ -1,7 +1,7 @@
 //! Computes the digests by which the guard recognises a retry.
 //!
 //! For example, the arguments `{"amount": 49, "idempotencyKey": "a"}` and `{"idempotencyKey": "b", "amount": 49.0}`
-//! have the same digest. Here, such an object is a map from its names to their JSON text.
+//! have the same digest. The functions here take such an object as a map from each name to its value's JSON text.
 //!
 //! The digests are stored in the guard's journal, so changing how they are computed changes the journal's format.
 

@@ -42,6 +42,7 @@ impl<Message> Admission<'_, Message> {
         Ok(AdmissionStep::Send { binding, arguments: incoming.arguments.clone(), key: record.key })
     }
 
+    /// Adds `record` to the journal as a running call, and sets its `id`.
     fn insert_record(&mut self, record: &mut Record) -> Result<()> {
         self.begin_write(record)?;
         record.id = self.journal.insert(record, &self.request.incoming.arguments)?;
@@ -86,8 +87,8 @@ impl<Message> Admission<'_, Message> {
     fn continue_call(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
         choose_key(record, continued, &self.request.incoming);
 
-        // Suspect even requests with other arguments, until the client has seen the result. A call that a person had to
-        // check may have timed out, and the model may reword its retry.
+        // A call that a person had to check may have timed out, and the model may reword its retry. So until the client
+        // has seen the result, treat even a request with other arguments as a possible retry.
         if continued.state == State::NotApplied {
             record.client_may_have_given_up = true;
         }

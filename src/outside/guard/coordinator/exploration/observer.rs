@@ -82,6 +82,7 @@ pub(super) struct Write {
     key: Option<String>,
     /// Counts the request that ran the tool, and any later ones that the server has recognised by their key.
     requests_received: u8,
+    /// Whether the server has rejected the request, so that the write certainly has no effect.
     is_rejected: bool,
     /// The earlier failures whose cause this write may fix, as "create folder" may fix a failed "write file".
     failures_it_may_fix: WriteSet,
@@ -156,22 +157,14 @@ impl Observer {
         self.writes[write].environment == self.environment(guard)
     }
 
-    fn is_in_same_directory(&self, write: usize, request: &Request) -> bool {
-        self.is_same_directory(write, request.guard)
-    }
-
-    fn is_in_same_environment(&self, write: usize, request: &Request) -> bool {
-        self.is_same_environment(write, request.guard)
-    }
-
     fn has_arguments(&self, write: usize, arguments_index: usize) -> bool {
         self.writes[write].arguments_index == arguments_index
     }
 
     fn is_identical(&self, write: usize, request: &Request) -> bool {
         self.has_arguments(write, request.arguments_index)
-            && self.is_in_same_directory(write, request)
-            && self.is_in_same_environment(write, request)
+            && self.is_same_directory(write, request.guard)
+            && self.is_same_environment(write, request.guard)
     }
 
     fn all_writes(&self) -> WriteSet {

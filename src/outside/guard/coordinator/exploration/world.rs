@@ -105,7 +105,7 @@ impl World {
                 self.crash(guard);
             }
             Event::Crash { guard } => self.crash(guard),
-            Event::Poll { guard } => {
+            Event::ReconsiderRequests { guard } => {
                 let actions = self.guards[guard].reconsider_waiting_requests(&mut self.journal, self.now);
                 self.perform(guard, actions)?;
             }

@@ -18,6 +18,7 @@ pub(super) const NOW: Timestamp = 100;
 const FIRST_GUARD: GuardProcessId = 1;
 pub(super) const OTHER_GUARD: GuardProcessId = 2;
 
+/// A client whose only environment variable names this database.
 pub(super) fn client_of(database: &str) -> Client {
     let salt = 1;
     Client {

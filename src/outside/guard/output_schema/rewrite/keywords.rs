@@ -141,7 +141,8 @@ impl<'a> Rewriter<'a> {
         Ok(())
     }
 
-    /// Fails if the pattern cannot be used, or exceeds the memory budget that all the schema's patterns share.
+    /// Also subtracts the pattern's size from the memory budget that all the schema's patterns share. Fails if the
+    /// pattern cannot be used, or exceeds that budget.
     fn parse_pattern(&mut self, source: &str) -> Result<Pattern, UnusableSchema> {
         let pattern = Pattern::parse(source).ok_or(UnusableSchema)?;
         let compiled_bytes = pattern.compiled_bytes().ok_or(UnusableSchema)?;

@@ -4,11 +4,13 @@
 //! withheld send_email once: call 7 may have taken effect
 //! ```
 //!
+//! *Withheld* means that the request got a warning instead of being sent.
+//!
 //! The line quotes no arguments or responses, because clients keep logs.
 
 use std::path::Path;
 
-use super::{longest_block, resolve_command};
+use super::{longest_lasting_reason, resolve_command};
 use crate::guard::coordinator::ReplyContent;
 use crate::guard::decision::{WithheldUntil, WithholdReason};
 use crate::guard::error::printable_path;
@@ -27,7 +29,7 @@ pub(in crate::guard) fn log_line(content: &ReplyContent, tool: &str, journal_pat
             format!("refused {tool}: {}", ask_to_check(blocking.reason.earlier_call, journal_path))
         }
         ReplyContent::WithheldWithWarning(blocking_calls) => {
-            let WithholdReason { earlier_call: call, withheld_until, .. } = longest_block(blocking_calls)?;
+            let WithholdReason { earlier_call: call, withheld_until, .. } = longest_lasting_reason(blocking_calls)?;
             match withheld_until {
                 WithheldUntil::Forever => format!("withheld {tool}: call {call} took effect, as a person confirmed"),
                 WithheldUntil::ResolvedByPerson => format!("withheld {tool}: {}", ask_to_check(call, journal_path)),

@@ -11,7 +11,7 @@ use crate::mcp::rpc::excerpt;
 
 /// The longest quotation of a result that the model may not have seen.
 pub(super) const RESULT_COLUMNS_MAX: usize = 2_000;
-/// The longest quotation of anything that only has to be recognised.
+/// The longest quotation of a text that the reader only has to recognise, such as a call's arguments.
 pub(super) const REMINDER_COLUMNS_MAX: usize = 300;
 
 /// Names a call, as in `7 at 2026-03-02T10:00:00Z (12 s ago)`. The age changes its unit at 2 min, 2 h and 2 days.
@@ -37,7 +37,8 @@ pub(super) fn quote_response(response: &str, columns: usize) -> String {
 
 /// A JSON string on one line, so that a tool's output cannot pose as the guard's own words.
 fn quote(text: &str, columns: usize) -> String {
-    // The text may be huge, so only its start is copied, with a margin so that `excerpt` marks the cut.
+    // The text may be huge, so only its start is copied. That start is longer than `columns`, so that `excerpt` still
+    // finds it too long, and marks it as shortened.
     let one_line = text.split_whitespace().flat_map(|word| word.chars().chain([' ']));
     let start: String = one_line.take(2 * columns).collect();
     Value::from(excerpt(start.trim_end(), columns)).to_string()

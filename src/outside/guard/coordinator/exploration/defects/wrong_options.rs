@@ -56,7 +56,6 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
 
     // Guard 1 then answers with the success of guard 0's call, so its own client's write never runs.
     world.apply(Event::Respond { open_send: 0, response: ResponseKind::Success }).unwrap();
-    // At a `Poll`, a guard looks in the journal for the results that its requests wait for.
-    let loss = world.apply(Event::Poll { guard: 1 }).unwrap_err();
+    let loss = world.apply(Event::ReconsiderRequests { guard: 1 }).unwrap_err();
     assert!(loss.starts_with("a write was lost"), "{loss}");
 }

@@ -31,16 +31,16 @@ pub(super) struct ClientKnowledge {
 }
 
 impl Observer {
-    /// What a client learns if it reads this answer to its request. `Err` describes a bug in the guard.
+    /// What a client learns if it reads this reply to its request. `Err` describes a bug in the guard.
     pub(super) fn knowledge_from_reply(
         &self,
         request: usize,
-        answer: &ReplyContent,
+        reply: &ReplyContent,
     ) -> Result<ClientKnowledge, &'static str> {
         // An identical write has the same arguments, working directory and environment variables as the request.
         let identical = self.writes_identical_to(request);
         let mut learned = ClientKnowledge::default();
-        match answer {
+        match reply {
             // The client gets a response of the server, either a new one or one that the guard has reused.
             ReplyContent::ServerResponse(text)
             | ReplyContent::JoinedCallResponse(_, text)

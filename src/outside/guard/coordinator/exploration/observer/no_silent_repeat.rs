@@ -25,7 +25,7 @@ impl Observer {
 
         // First, check the writes that the request repeats exactly.
         let repeated = at_risk.filter(|write| {
-            self.has_arguments(write, request.arguments_index) && self.is_in_same_directory(write, request)
+            self.has_arguments(write, request.arguments_index) && self.is_same_directory(write, request.guard)
         });
         if repeated.any(|write| self.is_still_running(write)) {
             return Err("an operation was repeated while it was still running");
@@ -55,7 +55,7 @@ impl Observer {
         if known.successes.contains(write) {
             return false;
         }
-        self.is_in_same_environment(write, request) || self.may_be_retry_after_restart(write, request)
+        self.is_same_environment(write, request.guard) || self.may_be_retry_after_restart(write, request)
     }
 
     /// A write with other environment variables is normally another client's. But a client may time out, restart with
@@ -95,7 +95,7 @@ impl Observer {
 
     /// Whether the write's result would not tell this client that its request has been carried out.
     fn is_result_of_no_use(&self, write: usize, request: &Request) -> bool {
-        let may_be_for_other_database = !self.is_in_same_environment(write, request);
+        let may_be_for_other_database = !self.is_same_environment(write, request.guard);
         // Another call may have undone the write, or a warning has already quoted its result.
         let is_outdated = self.outdated_writes.contains(write);
         // A person has pressed Stop, or the response mentions a timeout without being marked as an error.
@@ -110,7 +110,7 @@ impl Observer {
             return false;
         }
         // In the write's working directory, both "Hello" and "Hi" are suspected. In another directory, only "Hello" is.
-        self.is_in_same_directory(write, request) || self.has_arguments(write, request.arguments_index)
+        self.is_same_directory(write, request.guard) || self.has_arguments(write, request.arguments_index)
     }
 
     fn may_send_possible_retry(&self, write: usize, request: &Request) -> bool {
@@ -122,7 +122,7 @@ impl Observer {
         if known.apparent_failures.contains(write) {
             return true;
         }
-        if self.is_in_same_directory(write, request) {
+        if self.is_same_directory(write, request.guard) {
             // Any warning about the write will do, even one that answered a reworded request.
             known.warned_about.contains(write)
         } else {

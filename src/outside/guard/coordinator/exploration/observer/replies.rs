@@ -14,19 +14,19 @@ use crate::guard::coordinator::ReplyContent;
 
 impl Observer {
     /// The guard replies to the request at `index`. Fails if the reply breaks one of the guard's promises.
-    pub(in super::super) fn reply(&mut self, index: usize, answer: &ReplyContent) -> PromiseResult {
-        let asks_person = answer.call_to_ask_about().is_some();
+    pub(in super::super) fn reply(&mut self, index: usize, reply: &ReplyContent) -> PromiseResult {
+        let asks_person = reply.call_to_ask_about().is_some();
         if asks_person {
             self.check_asking_person_is_justified()?;
         }
-        self.check_no_lost_write(index, answer)?;
-        self.check_no_result_from_other_environment(index, answer)?;
+        self.check_no_lost_write(index, reply)?;
+        self.check_no_result_from_other_environment(index, reply)?;
 
         // The guard must stop reusing a result once a warning has quoted it. A client that reads "sent" in a warning,
         // and still asks again, wants a second email. The guard cannot be sure whether the warning was read.
-        self.outdated_writes.extend(self.results_quoted_in_warning(index, answer));
+        self.outdated_writes.extend(self.results_quoted_in_warning(index, reply));
 
-        let learned_if_read = self.knowledge_from_reply(index, answer)?;
+        let learned_if_read = self.knowledge_from_reply(index, reply)?;
         let request = &mut self.requests[index];
         match request.status {
             RequestStatus::Waiting => {
@@ -46,14 +46,14 @@ impl Observer {
 
 impl Request {
     /// The client reads a reply after its timeout. By then, it may already have reported that timeout to its model.
-    fn learn_from_late_reply(&mut self, reply: ClientKnowledge) {
+    fn learn_from_late_reply(&mut self, learned: ClientKnowledge) {
         // The timeout has left the client without an outcome. `ever_in_doubt` keeps that fact even after a reply.
         let mut ever_in_doubt = self.knowledge_gained.ever_in_doubt;
-        ever_in_doubt.extend(reply.ever_in_doubt);
+        ever_in_doubt.extend(learned.ever_in_doubt);
 
         // To a model that has seen only the timeout, even a write that returned "sent" looks like a failure.
-        let mut apparent_failures = reply.apparent_failures;
-        apparent_failures.extend(reply.successes);
+        let mut apparent_failures = learned.apparent_failures;
+        apparent_failures.extend(learned.successes);
 
         // A late warning is dropped. If the model missed it, the next retry would be a silent duplicate, so the guard
         // must warn again.

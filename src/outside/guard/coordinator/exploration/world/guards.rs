@@ -72,7 +72,8 @@ impl World {
         Ok(())
     }
 
-    /// Replaces the guard with a new process. Its open form and the responses that it was waiting for are lost.
+    /// Replaces the guard with a new process. Any question that it was asking a person is lost, and so are the
+    /// responses that it was waiting for.
     pub(super) fn crash(&mut self, guard: GuardIndex) {
         self.observer.crash(guard);
         self.question.take_if(|question| self.observer.requests[question.request].guard == guard);

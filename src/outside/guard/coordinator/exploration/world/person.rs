@@ -30,9 +30,9 @@ impl World {
     }
 
     /// Opens a form if the request was refused because of an unknown outcome. Only one form is open at a time.
-    pub(super) fn ask_person_if_needed(&mut self, request: RequestIndex, answer: &ReplyContent) {
+    pub(super) fn ask_person_if_needed(&mut self, request: RequestIndex, reply: &ReplyContent) {
         if self.question.is_none()
-            && let Some(blocking) = answer.call_to_ask_about()
+            && let Some(blocking) = reply.call_to_ask_about()
         {
             let record = &blocking.earlier.record;
             let send_in_doubt = SendId { call: record.id, send_number: record.latest_send_number };

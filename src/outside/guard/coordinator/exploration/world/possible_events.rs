@@ -62,8 +62,7 @@ impl World {
                 events.extend((0..ARGUMENTS.len()).map(|arguments_index| Event::Request { guard, arguments_index }));
             }
             if self.guards[guard].pending_count() > 0 {
-                // The guard reconsiders its unanswered requests.
-                events.push(Event::Poll { guard });
+                events.push(Event::ReconsiderRequests { guard });
             }
             // To keep the search finite, only a guard that has never restarted gets `Event::Crash`.
             let has_had_request = self.observer.requests.iter().any(|request| request.guard == guard);

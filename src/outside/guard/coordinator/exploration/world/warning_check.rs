@@ -1,8 +1,8 @@
 //! The guard's model checker is a test that runs real guards through every order of a few events. This file checks that
 //! a warning does not block a client for ever.
 //!
-//! A warning names the earlier calls that block a request. For each, the guard says when a repeat of the request will
-//! be sent:
+//! A request that gets a warning is *withheld*, which means not sent. The warning names the earlier calls that block
+//! the request. For each, the guard says when a repeat of the request will be sent:
 //!
 //! | `WithheldUntil` | Situation | First repeat | Second repeat |
 //! |---|---|---|---|
@@ -48,7 +48,7 @@ impl World {
             let Some(ProxyAction::Reply { answer: ReplyContent::WithheldWithWarning(now_blocking), receipt, .. }) =
                 guard.submit(&mut journal, request_id, request_index, repeated.clone(), self.now)
             else {
-                // The repeat was not withheld.
+                // The repeat got no further warning.
                 return Ok(());
             };
             // Suppose that the first warning named call 1, and that call 2 has been made since the original request. A
