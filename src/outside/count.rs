@@ -19,7 +19,7 @@ use crate::http::Header;
 use crate::http::client::Client;
 
 const COUNT_TIMEOUT: Duration = Duration::from_secs(10);
-/// The time between counts while waiting for a service to settle.
+/// The time between counts while waiting for the count to stop changing.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 type CountFuture = Pin<Box<dyn Future<Output = Result<u64, String>> + Send>>;
@@ -119,7 +119,7 @@ impl Counter {
     }
 }
 
-/// The longest total wait for a count to stay unchanged for `quiet`.
-pub(crate) fn settle_limit(quiet: Duration) -> Duration {
-    (quiet * 5).max(Duration::from_secs(15))
+/// The longest total wait for a count to stay unchanged for `quiet_period`.
+pub(crate) fn settle_limit(quiet_period: Duration) -> Duration {
+    (quiet_period * 5).max(Duration::from_secs(15))
 }

@@ -1,4 +1,4 @@
-//! Creates files without overwriting any, and words the errors.
+//! Creates files without overwriting any, and describes the errors for the user.
 
 use std::fs::{File, OpenOptions, remove_file};
 use std::io::{self, Write as _};

@@ -72,10 +72,10 @@ impl Process {
         self.0.exit_status()
     }
 
-    /// Waits for the process tree to exit, for at most `grace` or until `hurry` is set.
-    pub(crate) fn wait_for_exit(&mut self, grace: Duration, hurry: &AtomicBool) {
+    /// Waits for the process tree to exit, for at most `timeout` or until `stop_waiting` is set.
+    pub(crate) fn wait_for_exit(&mut self, timeout: Duration, stop_waiting: &AtomicBool) {
         let started = Instant::now();
-        while self.0.is_running() && started.elapsed() < grace && !hurry.load(Ordering::Relaxed) {
+        while self.0.is_running() && started.elapsed() < timeout && !stop_waiting.load(Ordering::Relaxed) {
             thread::sleep(Duration::from_millis(10));
         }
     }

@@ -72,7 +72,7 @@ impl Count {
         let path = format!("{}{}", client.url().path().trim_end_matches('/'), self.path);
         *request.uri_mut() = path.parse().map_err(|_| RequestError::InvalidPath)?;
         let headers = request.headers_mut();
-        // Apollo Server requires it even on GET.
+        // Apollo Server requires this header even on GET.
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         if serde_json::from_str::<Value>(&self.body).is_ok_and(|body| body.get("jsonrpc").is_some()) {
             // MCP servers refuse a client that does not accept both.

@@ -47,7 +47,7 @@ impl RequestBuffer {
             return Err(too_large());
         }
 
-        // The first KiB provides a permit into which the later ones are merged.
+        // Start with a permit for 1 KiB. As the body grows, further permits are merged into this one.
         let mut space = self.reserve_kib(1).await?;
         let mut bytes = Vec::new();
         while let Some(frame) = timeout(BODY_TIMEOUT, body.frame()).await.map_err(stalled)? {

@@ -89,7 +89,8 @@ pub struct Client {
     tls: Option<Arc<ClientConfig>>,
 }
 
-/// Rustdoc expands a private alias. The public `http::BoxError` would change the documented signature of `send_on`.
+/// A private copy of `http::BoxError`. Rustdoc shows a private alias as its full type, but a public alias by its name.
+/// Using the public alias would therefore change the documented signature of `send_on`.
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 impl Client {

@@ -61,7 +61,7 @@ impl<R: BufRead> Read for Decoder<R> {
     }
 }
 
-/// Call this after reading a frame's whole content. The checksum is optional, and `ruzstd` only computes it.
+/// Call this after reading a frame's whole content. The checksum is optional, and `ruzstd` never compares it.
 fn verify_checksum(frame: &FrameDecoder) -> io::Result<()> {
     let stated = frame.get_checksum_from_data();
     if stated.is_some() && stated != frame.get_calculated_checksum() {

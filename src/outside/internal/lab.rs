@@ -17,7 +17,7 @@ pub struct CommandOptions {
     pub at_most_once: bool,
     /// The body of injected errors (`--error-body`).
     pub error_body: Option<String>,
-    /// `None` if the lab is used as a library, which has no command line.
+    /// Whether the command line had `--match`. `None` if the lab is used as a library.
     pub has_match_option: Option<bool>,
     pub contract: ContractChoice,
 }
@@ -68,8 +68,9 @@ pub fn mask_command(words: Vec<String>) -> Vec<String> {
 
 /// The extra runs of `--faults all` for an MCP client.
 ///
-/// If the mock answers a tool call with an event stream, a reset comes after the response's headers. A client may
-/// handle an earlier reset differently, so the command repeats those faults while the mock answers with JSON.
+/// If the mock answers a tool call with an event stream, it sends the headers before a fault resets the connection.
+/// A client may react differently to an *early reset*, which comes before the headers. To test that, the command
+/// repeats those faults while the mock answers with JSON.
 pub mod early_reset {
     use retryscope_core::model::Fault;
 
@@ -106,7 +107,7 @@ pub mod fault_free {
         engine.reset_without_fault();
     }
 
-    /// Settles a run that [`needs_fault_free_run`] with the result of the run without a fault.
+    /// Updates the verdict of a run that [`needs_fault_free_run`], using the result of the run without a fault.
     pub fn apply_fault_free_run(run: &mut RunSummary, fault_free: &RunSummary) {
         run.apply_fault_free_run(fault_free);
     }

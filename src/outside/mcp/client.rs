@@ -22,7 +22,7 @@ const STATELESS_VERSION: &str = "2026-07-28";
 const META_CLIENT: &str = "io.modelcontextprotocol/clientInfo";
 const PAGES_MAX: usize = 100;
 
-/// What a client repeats in each request.
+/// The values that a client repeats in each request of an MCP session.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Session {
     /// The `_meta` fields that replace the handshake in revision 2026-07-28. Empty in earlier revisions.
@@ -47,7 +47,7 @@ pub(crate) struct Request {
 /// A call to make.
 pub(crate) struct ToolCall<'a> {
     pub(crate) name: &'a str,
-    /// A JSON object. It keeps its bytes, so that no number changes and no member moves.
+    /// A JSON object. It is sent as written, because parsing it could round a number or reorder the fields.
     pub(crate) arguments: &'a str,
     pub(crate) meta: Map<String, Value>,
     /// The server's tools, if they are known. A definition may ask for arguments to be repeated in headers.

@@ -13,13 +13,13 @@ use super::message::Message;
 
 const ID_PREFIX: &str = "retryscope-";
 
-/// An id for a request of this process's own.
+/// A new JSON-RPC id, such as `retryscope-4321-1`, where 4321 is the id of this process.
 pub(crate) fn fresh_id() -> Value {
     static NEXT: AtomicU64 = AtomicU64::new(1);
     format!("{ID_PREFIX}{}-{}", std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed)).into()
 }
 
-/// Whether `fresh_id` made this id in this process, and not in another proxy of the same chain.
+/// Whether `fresh_id` made this id in this process, and not in a second proxy between the client and this one.
 fn is_from_this_process(id: &Value) -> bool {
     id.as_str().is_some_and(|id| id.starts_with(&format!("{ID_PREFIX}{}-", std::process::id())))
 }

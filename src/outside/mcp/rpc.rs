@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 const PARSE_ERROR_COLUMNS_MAX: usize = 300;
 /// The limit on a session's in-flight calls, and on its resumable streams.
 pub(crate) const CALLS_MAX: usize = 256;
-/// The rule for request ids and progress tokens.
+/// The rule for request ids and *progress tokens*, by which MCP ties a progress notification to its request.
 pub(crate) const TOKEN_RULE: &str = "must be an integer or a string of at most 256 bytes";
 const TOKEN_BYTES_MAX: usize = 256;
 

@@ -104,7 +104,8 @@ impl Planner {
         self.push(action);
     }
 
-    /// One copy in each slice of the handler's time, so that no part of it is left out by chance.
+    /// A request, its copies and a retry. `COPY_SPAN` is divided into equal slices, and each slice gets one copy at a
+    /// random time. Fully random times could leave a part of the handler's work untested.
     fn copies(&mut self) {
         let start = self.now;
         let slice = COPY_SPAN / COPIES;
@@ -144,7 +145,7 @@ impl Planner {
         }
     }
 
-    /// A change while the handler runs and one after it, each followed by a retry.
+    /// Sends a changed body while the first request runs, and again afterwards. A normal retry follows each.
     fn changed_bodies(&mut self, bodies: Bodies) {
         let change = match bodies {
             Bodies::SomeChanged => Action::SendOtherBody,
@@ -182,7 +183,7 @@ pub(super) fn shorter_plans(steps: &[Step], suspect: Option<usize>) -> Vec<Vec<S
     // Cut out each half of the steps, then each quarter, and so on.
     let mut size = steps.len() / 2;
     while size > 0 {
-        // Later steps are cut first, because the earliest one usually claims the key.
+        // Later steps are cut first, because the earliest one usually makes the service store the key.
         for end in (1..=steps.len()).rev().step_by(size) {
             let start = end.saturating_sub(size);
             candidates.push([&steps[..start], &steps[end..]].concat());

@@ -26,7 +26,7 @@ pub(super) enum CountReliability {
     NeverRose,
     /// A later new operation did not raise the count in time, so the count may also have missed an earlier duplicate.
     StoppedRising,
-    /// It changed when no effect was due.
+    /// The count changed when the probe expected no effect, for example because someone else wrote to the service.
     Noisy,
 }
 

@@ -1,4 +1,4 @@
-//! Shortens texts and bodies for reports and records, and passes them through the shared masker.
+//! Shortens texts and bodies for the probe's reports and saved runs, and replaces their secrets with `[redacted]`.
 //!
 //! Request headers, queries and commands are never shown. Bodies are, and a service may echo a credential in one.
 

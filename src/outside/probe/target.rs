@@ -115,7 +115,7 @@ impl Target {
 enum Phase {
     Calibration,
     Main,
-    /// A restarted service is cold, which would upset the timing of any later check.
+    /// This comes last, because a restarted service is slow at first, which would upset the timing of later checks.
     Restart,
 }
 

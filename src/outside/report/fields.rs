@@ -40,7 +40,8 @@ pub fn allowed(path: &str) -> Option<String> {
     fields().into_iter().find(|field| field.path == path).map(|field| field.values)
 }
 
-/// Where a misplaced field belongs, if any field has its name. For `maxAttempts`, that is "in strategy".
+/// Says where a field that the user has misplaced belongs, such as "in strategy" for `maxAttempts`. `None` if the
+/// schema has no field of that name.
 pub fn home(path: &str) -> Option<String> {
     let name = path.rsplit('.').next();
     let field = fields().into_iter().find(|field| field.path.rsplit('.').next() == name)?;

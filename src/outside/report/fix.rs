@@ -90,9 +90,9 @@ fn with_bullet(lines: &[AdviceLine], bullet: &str) -> Vec<String> {
 }
 
 /// Adds the end of a report. It says where to find code for the client's fix. A short report also says that `--details`
-/// adds the content described by `omitted`.
-pub(super) fn add_footer(report: &mut Outline, client_fix: ClientFix, omitted: &str) {
-    let details_hint = format!("--details adds {omitted}.");
+/// adds the content described by `shown_only_with_details`.
+pub(super) fn add_footer(report: &mut Outline, client_fix: ClientFix, shown_only_with_details: &str) {
+    let details_hint = format!("--details adds {shown_only_with_details}.");
     match client_fix {
         ClientFix::Needed => {
             report.add_to_full_report_only([recipe::STARTER_HINT, recipe::GUARD_HINT].map(str::to_owned));

@@ -26,7 +26,7 @@ use retryscope_core::trace::{Event, OutcomeKind, Trace, Verdict};
 use super::gateway::narration_with_screen_names;
 use super::{build_string, truncated_name};
 
-/// How a story shows the order of its events.
+/// Whether each event's line starts with its time or with a number.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Order {
     Times,
@@ -98,7 +98,7 @@ fn write_events(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result 
     writeln!(out)
 }
 
-/// The actor and the sentence of a step. `None` if an event narrates it.
+/// The actor and the sentence of a harness's step. `None` if the line of an event already describes that step.
 fn step_narration(run: &Trace, step: &HarnessStep) -> Option<String> {
     let returns_stored_result = matches!(step.kind, StepKind::ReturnsStoredResult(_));
     if returns_stored_result {

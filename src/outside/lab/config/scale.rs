@@ -43,7 +43,7 @@ pub fn fault(mut fault: Fault, factor: f64) -> Fault {
     for call in &mut plan.calls {
         match &mut call.request {
             RequestDelivery::Once(delivery) => scale_delivery(delivery, factor),
-            RequestDelivery::Copied { apart, .. } => *apart = scaled_duration(*apart, factor),
+            RequestDelivery::Copied { apart: gap, .. } => *gap = scaled_duration(*gap, factor),
             RequestDelivery::Leased { lease, .. } => *lease = scaled_duration(*lease, factor).max(NONZERO_MIN),
             RequestDelivery::Refused => {}
         }
@@ -71,9 +71,9 @@ pub fn fault(mut fault: Fault, factor: f64) -> Fault {
 fn scale_delivery(delivery: &mut MessageDelivery, factor: f64) {
     match delivery {
         MessageDelivery::Delayed(delay) => *delay = scaled_duration(*delay, factor),
-        MessageDelivery::Drawn { from, to } => {
-            *from = scaled_duration(*from, factor).max(NONZERO_MIN);
-            *to = scaled_duration(*to, factor).max(NONZERO_MIN);
+        MessageDelivery::Drawn { from: shortest, to: longest } => {
+            *shortest = scaled_duration(*shortest, factor).max(NONZERO_MIN);
+            *longest = scaled_duration(*longest, factor).max(NONZERO_MIN);
         }
         MessageDelivery::Delivered | MessageDelivery::Lost | MessageDelivery::Reset => {}
     }

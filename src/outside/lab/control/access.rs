@@ -1,4 +1,4 @@
-//! Restricts the control API to local programs.
+//! Restricts the control API, through which tests reset the lab and inject faults, to local programs.
 
 use std::net::IpAddr;
 

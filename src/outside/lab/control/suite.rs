@@ -96,7 +96,7 @@ pub(super) fn result(engine: &Engine) -> Value {
         if is_overlapping || was_reset { Some(OVERLAP_MESSAGE.to_owned()) } else { run_failure(engine, &summary) };
 
     let mut suite = engine.lock_suite();
-    suite.position_at_last_read = Some(RunProgress { run_number, call_count: summary.result.attempts });
+    suite.progress_at_last_read = Some(RunProgress { run_number, call_count: summary.result.attempts });
     suite.has_tested = true;
 
     let mut body = json!(summary);

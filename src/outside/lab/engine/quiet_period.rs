@@ -13,9 +13,9 @@ const SHORT_DEFAULT_QUIET_PERIOD: Duration = Duration::from_secs(2);
 pub(super) const LONGEST_DEFAULT_QUIET_PERIOD: Duration = Duration::from_secs(10);
 
 impl Engine {
-    /// `None` if `run` is no longer the current run.
-    pub(crate) fn quiet_period(&self, run: u32) -> Option<Duration> {
-        self.update_if_current_run(run, |state| {
+    /// `None` if `run_number` is no longer the current run.
+    pub(crate) fn quiet_period(&self, run_number: u32) -> Option<Duration> {
+        self.update_if_current_run(run_number, |state| {
             let longest_lag = state.upstream.as_ref().map_or(Duration::ZERO, |link| link.longest_effect_lag);
             let Some(ledger) = state.ledger() else { return Duration::ZERO };
             let period = self.options().settle.unwrap_or_else(|| default_quiet_period(ledger));

@@ -71,11 +71,12 @@ impl SentRequest {
         }
 
         if let Some(defect) = self.main_defect(later, &body, &query_differences, hints) {
-            let has_other_values =
+            let has_changed_identifying_value =
                 query_differences.has_changed_identifying_field || body.differences.has_changed_identifying_field;
             let has_lost_whole_body = later.has_blank_body() && !self.has_blank_body();
-            let certainty = RetryClues { pairing, defect: defect.kind(), has_other_values, has_lost_whole_body }
-                .certainty(hints.task_count);
+            let certainty =
+                RetryClues { pairing, defect: defect.kind(), has_changed_identifying_value, has_lost_whole_body }
+                    .certainty(hints.task_count);
             return RetryComparison::Incomplete(RetryDefect::new(&self.route(), defect), certainty);
         }
 

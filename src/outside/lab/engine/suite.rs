@@ -17,7 +17,7 @@ pub(in crate::lab) struct Suite {
     /// The setup from the command line, which a reset restores. `None` until the API is used.
     pub original_setup: Option<Arc<Setup>>,
     /// The state of the run when its result was last read.
-    pub position_at_last_read: Option<RunProgress>,
+    pub progress_at_last_read: Option<RunProgress>,
     /// Whether any earlier run had a request, or had its result read.
     pub has_tested: bool,
     /// The first failure among the runs whose result no test has read.

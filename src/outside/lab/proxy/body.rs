@@ -21,8 +21,8 @@ const DISCONNECT_GRACE: Duration = Duration::from_millis(200);
 
 /// Returns what the service's response shows about the effect, and the reply for the client.
 ///
-/// An event stream or a very large body is streamed on, and counts as unreadable. If the body breaks off, so does the
-/// reply.
+/// An event stream or a very large body is forwarded as it arrives, and counts as unreadable. If the service's body
+/// breaks off, the client's reply breaks off too.
 pub(super) async fn buffer_and_classify(
     response: Response<Incoming>,
     disconnect: DisconnectSignal,
@@ -30,7 +30,7 @@ pub(super) async fn buffer_and_classify(
     let (head, mut unread) = response.into_parts();
     let content_type = head.headers.get(CONTENT_TYPE).map(|value| value.as_bytes().to_ascii_lowercase());
     let is_stream = content_type.is_some_and(|value| value.starts_with(b"text/event-stream"));
-    let mut abandoned = pin!(async {
+    let mut client_gone = pin!(async {
         disconnect.wait().await;
         tokio::time::sleep(DISCONNECT_GRACE).await;
     });
@@ -40,7 +40,7 @@ pub(super) async fn buffer_and_classify(
         let frame = tokio::select! {
             biased;
             frame = unread.frame() => frame,
-            () = &mut abandoned => return Err(ClientError::NoResponse),
+            () = &mut client_gone => return Err(ClientError::NoResponse),
         };
         let frame = match frame.transpose() {
             Ok(frame) => frame,

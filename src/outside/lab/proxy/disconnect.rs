@@ -23,9 +23,10 @@ pub(crate) struct DisconnectOnDrop {
 impl DisconnectOnDrop {
     /// Returns a function that makes one [`DisconnectSignal`] for each delivery of the request.
     ///
-    /// A fault can make the lab forward a request twice, or after its client has left. Such a request comes from the
-    /// simulated network, so the client's disconnect must not affect it. Therefore only the first signal can fire, and
-    /// only if the client was still connected when that signal was made.
+    /// Only the first signal can fire, and only if the client was still connected when that signal was made.
+    ///
+    /// For example, `redelivery` forwards a second copy, and `late-commit` may forward a request after its client has
+    /// left. Those deliveries imitate a network that acts without the client, so a disconnect must not cancel them.
     pub(crate) fn signal_factory(&self) -> impl Fn() -> DisconnectSignal + Send + use<> {
         let receiver = self.completion.subscribe();
         let is_first = AtomicBool::new(true);

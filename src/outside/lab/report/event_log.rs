@@ -12,37 +12,49 @@ use crate::report::{json, story};
 #[derive(Debug)]
 pub struct EventLog<W> {
     /// Whether to print JSON Lines instead of text.
-    json: bool,
+    prints_json: bool,
     out: W,
     trace: Trace,
     run_number: u32,
     printed_events: usize,
     /// Whether the engine was dropping events at the last call of `catch_up`.
-    was_full: bool,
+    was_dropping_events: bool,
     /// The notice about requests that the lab refused, as it was at the last call of `catch_up`.
     last_refusal_notice: Option<String>,
 }
 
 impl<W: Write> EventLog<W> {
     /// Starts at the beginning of the first run.
-    pub fn new(json: bool, out: W, scenario: Scenario) -> Self {
+    pub fn new(prints_json: bool, out: W, scenario: Scenario) -> Self {
         let trace = Trace::new(std::sync::Arc::new(scenario));
-        Self { json, out, trace, run_number: 0, printed_events: 0, was_full: false, last_refusal_notice: None }
+        Self {
+            prints_json,
+            out,
+            trace,
+            run_number: 0,
+            printed_events: 0,
+            was_dropping_events: false,
+            last_refusal_notice: None,
+        }
     }
 
     /// The first line, with the lab's URL.
     pub fn address(&self, url: &str) -> String {
-        if self.json { json::line(&serde_json::json!({ "serves": url })) } else { format!("The lab serves on {url}\n") }
+        if self.prints_json {
+            json::line(&serde_json::json!({ "serves": url }))
+        } else {
+            format!("The lab serves on {url}\n")
+        }
     }
 
     /// Prints the engine's new events. As text, it also prints any new notice about dropped events or refused requests.
     pub fn catch_up(&mut self, engine: &Engine) -> io::Result<()> {
         self.follow(|trace, run| engine.catch_up(trace, run))?;
 
-        let is_full = engine.inspect(|simulator, _| simulator.dropped_events() > 0);
+        let is_dropping_events = engine.inspect(|simulator, _| simulator.dropped_events() > 0);
         let refusal_notice = engine.refused().message();
-        if !self.json {
-            if is_full && !self.was_full {
+        if !self.prints_json {
+            if is_dropping_events && !self.was_dropping_events {
                 writeln!(self.out, "The event log is full. Effects are still counted.")?;
             }
             if let Some(notice) = &refusal_notice
@@ -51,7 +63,7 @@ impl<W: Write> EventLog<W> {
                 writeln!(self.out, "{notice}")?;
             }
         }
-        self.was_full = is_full;
+        self.was_dropping_events = is_dropping_events;
         self.last_refusal_notice = refusal_notice;
         self.out.flush()
     }
@@ -65,7 +77,8 @@ impl<W: Write> EventLog<W> {
             self.printed_events = 0;
         }
         for event in &self.trace.events()[self.printed_events..] {
-            let line = if self.json { json::event(&self.trace, event) } else { story::line(&self.trace, event) + "\n" };
+            let line =
+                if self.prints_json { json::event(&self.trace, event) } else { story::line(&self.trace, event) + "\n" };
             self.out.write_all(line.as_bytes())?;
         }
         self.printed_events = self.trace.event_count();

@@ -18,7 +18,7 @@ const RUNS_MAX: u32 = 10_000;
 #[derive(Debug, Default)]
 pub(in crate::lab) struct RecordFollower {
     writer: Writer,
-    run: Option<u32>,
+    run_number: Option<u32>,
 }
 
 /// What has happened since the last call of [`RecordFollower::catch_up`].
@@ -32,8 +32,8 @@ pub(in crate::lab) struct RecordUpdate {
 
 impl RecordFollower {
     pub(in crate::lab) fn catch_up(&mut self, engine: &Engine) -> RecordUpdate {
-        engine.inspect_run(|run, simulator, now| {
-            let is_new_run = self.run.replace(run) != Some(run);
+        engine.inspect_run(|run_number, simulator, now| {
+            let is_new_run = self.run_number.replace(run_number) != Some(run_number);
             if is_new_run {
                 self.writer = Writer::default();
             }
@@ -60,7 +60,8 @@ impl RecordFile {
         Ok(Self { path: path.to_owned(), file: Some(file), follower })
     }
 
-    /// Appends the new events. A failure is returned once, and the run continues unsaved.
+    /// Appends the new events. If writing fails, records the error in the engine and returns its message. All later
+    /// calls then do nothing, and the run continues unsaved.
     pub fn catch_up(&mut self, engine: &Engine) -> Option<String> {
         let file = self.file.as_mut()?;
         let RecordUpdate { lines, is_new_run, .. } = self.follower.catch_up(engine);

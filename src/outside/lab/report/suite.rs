@@ -55,7 +55,7 @@ impl SuiteResult {
 /// Whether the current run has had a write request since a test last read a result.
 pub(in crate::lab) fn has_unread_result(engine: &Engine) -> bool {
     let progress = RunProgress::of(engine);
-    progress.call_count > 0 && engine.lock_suite().position_at_last_read != Some(progress)
+    progress.call_count > 0 && engine.lock_suite().progress_at_last_read != Some(progress)
 }
 
 /// The suite's failure message, if an unread run has failed.

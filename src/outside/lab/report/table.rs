@@ -143,6 +143,7 @@ pub fn junit(client: &str, runs: &[RunSummary]) -> String {
         name: run.result.fault.clone(),
         found: match run.failure_ignoring_scenario_expect() {
             None => Found::Passed,
+            // The lab stopped the client before it finished.
             Some(reason) if run.result.cut_off => Found::Error(reason),
             Some(reason) => Found::Failure(reason),
         },

@@ -23,9 +23,9 @@ use crate::mcp::pipes::Pipes;
 #[derive(Debug)]
 pub struct StdioLab {
     pub engine: Engine,
-    /// Why `--watch` is unavailable, if it is.
+    /// The error from opening the socket for `lab --watch`. `None` if the socket is open.
     pub unwatched: Option<String>,
-    /// The thread that writes to the client. It ends when the client disconnects, or the lab drops the MCP session.
+    /// The thread that writes to the client. It ends when the client disconnects, or the lab closes the connection.
     writer: JoinHandle<()>,
     /// Disconnects when the proxied server has exited, or at once if there is none.
     proxied_server_exit: Receiver<()>,
@@ -79,14 +79,14 @@ impl StdioLab {
         })
     }
 
-    /// Serves until the client disconnects, the session is dropped, the time limit passes or a signal arrives.
+    /// Serves until the client or the lab closes the connection, the time limit passes or a signal arrives.
     pub fn run(
         &self,
         options: &SessionOptions,
         signals: &Signals,
-        record: Option<RecordFile>,
+        record_file: Option<RecordFile>,
     ) -> io::Result<LabResult> {
-        self.run_with(options, signals, record, || Ok(()))
+        self.run_with(options, signals, record_file, || Ok(()))
     }
 
     /// Like [`StdioLab::run`], and calls `on_poll` regularly.
@@ -94,12 +94,13 @@ impl StdioLab {
         &self,
         options: &SessionOptions,
         signals: &Signals,
-        record: Option<RecordFile>,
+        record_file: Option<RecordFile>,
         on_poll: impl FnMut() -> io::Result<()>,
     ) -> io::Result<LabResult> {
-        // The client has started the lab, so the lab starts no client process.
+        // A `Session` supervises the lab's run, and is unrelated to MCP's sessions. Here it starts no client process,
+        // because the client has started the lab.
         let mut session = Session::without_client(self.engine.clone(), options.clone());
-        session.save = record;
+        session.save = record_file;
         let result = session::follow(&mut session, signals, on_poll, || self.writer.is_finished())?;
 
         // Lets watchers receive the last events.

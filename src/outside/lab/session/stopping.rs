@@ -26,7 +26,7 @@ pub(super) enum ClientEnd {
     CutOff,
 }
 
-/// Stops a client and records its report. Setting `kill_now` cuts its grace period short.
+/// Stops a client and records its report. The client gets a grace period to exit, unless `kill_now` is set.
 pub(super) fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now: &AtomicBool) -> ClientEnd {
     let exit_status = child.process.exit_status();
     // If the client is a test suite, its exit status is a part of the result.

@@ -1,6 +1,7 @@
 //! The client side of `lab --watch`: follows a lab in another process through a local socket.
 //!
-//! The lab sends JSON lines. `{"run":…}` starts a run's record, and `{"now":1250}` is its time in milliseconds.
+//! The lab sends JSON lines. `{"run":…}` is the header of a run's *record*, whose further lines are the run's events.
+//! `{"now":1250}` gives the lab's time in milliseconds.
 
 use std::io::{BufRead as _, BufReader, ErrorKind, Write as _};
 use std::thread;
@@ -56,14 +57,14 @@ impl RemoteLab {
         let stream = BufReader::new(stream);
         let record_reader = Reader::default();
         let began = Instant::now();
-        let mut watched =
+        let mut lab =
             Self { stream, partial_line: Vec::new(), record_reader, run_number: 0, now: Time::ZERO, end_reason: None };
         while began.elapsed() < CONNECT_TIMEOUT {
-            watched.read_available();
-            if let Some(trace) = watched.record_reader.so_far().cloned() {
-                return Ok((watched, trace));
+            lab.read_available();
+            if let Some(trace) = lab.record_reader.so_far().cloned() {
+                return Ok((lab, trace));
             }
-            if let Some(problem) = watched.end_reason {
+            if let Some(problem) = lab.end_reason {
                 return Err(WatchError::Ended(problem));
             }
             thread::sleep(watch::SEND_INTERVAL);

@@ -122,8 +122,8 @@ fn seems_to_be_handler_error(first: &Exchange, retry: &Exchange) -> bool {
     {
         return true;
     }
-    // A locked key or a timeout is not the handler's error. A lock shows as "in progress" or `Retry-After`, which the
-    // first response lacked. A bare 409 does not show one.
+    // A locked key or a timeout is not the handler's error. A retry shows a lock if it gets "in progress",
+    // `Retry-After`, 423 or 425, and the first request got none of those. A bare 409 does not show a lock.
     if retry.found_key_locked_after(first) || matches!(retry.result, ExchangeResult::TimedOut) {
         return false;
     }

@@ -1,4 +1,7 @@
-//! The JSON report.
+//! The probe's report as JSON.
+//!
+//! Each *check* tests one property of the service, and its result is a *finding*. A check consists of *trials*, or
+//! experiments. Each *exchange* of a trial is one request with its result.
 
 use serde_json::{Value, json};
 
@@ -26,29 +29,29 @@ pub(super) fn render(report: &Report) -> String {
         "effects": report.effects(),
         "seed": report.observations.seed,
         "causes": report.grouped_causes().into_iter().map(cause_json).collect::<Value>(),
-        "checks": Check::all().map(|id| check(report, id)).collect::<Value>(),
+        "checks": Check::all().map(|check| check_json(report, check)).collect::<Value>(),
     }))
 }
 
-fn check(report: &Report, id: Check) -> Value {
-    let finding = &report.findings[&id];
-    let cause = report.causes.get(&id);
+fn check_json(report: &Report, check: Check) -> Value {
+    let finding = &report.findings[&check];
+    let cause = report.causes.get(&check);
     let trial_json = |trial: &Trial| {
-        let requests: Value = trial.exchanges.iter().map(request).collect();
+        let requests: Value = trial.exchanges.iter().map(exchange_json).collect();
         json!({ "effects": report.observations.counted_effects(trial), "requests": requests })
     };
     json!({
-        "id": id.to_string(),
+        "id": check.to_string(),
         "status": finding.status.to_string(),
         "summary": finding.summary,
         "defect": finding.defect.map(|defect| defect.to_string()),
         "cause": cause.map(|cause| cause.description()),
         "fix": cause.map(|cause| cause.fix()),
-        "trials": report.observations.trials_of(id).iter().map(trial_json).collect::<Value>(),
+        "trials": report.observations.trials_of(check).iter().map(trial_json).collect::<Value>(),
     })
 }
 
-fn request(exchange: &Exchange) -> Value {
+fn exchange_json(exchange: &Exchange) -> Value {
     json!({
         "role": exchange.role.to_string(),
         "route": exchange.route,

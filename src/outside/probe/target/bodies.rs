@@ -26,7 +26,8 @@ pub(super) fn validate(main_request: &Template, options: &Options) -> Result<(),
         ("--other-data", &options.other_data, Syntax::WellFormed),
         ("--failing-data", &options.failing_data, Syntax::Any),
     ] {
-        // Keeping the length gives an error the right line and column.
+        // Replace placeholders such as `{{unique}}` with values of the same length, so that the line and column of a
+        // syntax error match the user's text.
         let Some(body) = body.as_deref().map(fill_placeholders_keeping_length) else { continue };
         if let Some(problem) = problem(&body, syntax, main_request, options) {
             return Err(Error::invalid(option, problem));

@@ -42,8 +42,8 @@ struct GracefulExit(Process);
 
 impl Drop for GracefulExit {
     fn drop(&mut self) {
-        let never_hurry = AtomicBool::new(false);
-        self.0.wait_for_exit(SHUTDOWN_TIMEOUT, &never_hurry);
+        let stop_waiting = AtomicBool::new(false);
+        self.0.wait_for_exit(SHUTDOWN_TIMEOUT, &stop_waiting);
     }
 }
 

@@ -62,7 +62,7 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
         report.add_line(format!("Cause: {}.", culprit.describe(spec)));
     }
     report.add_lines(assumption::describe_wrong_assumptions(&assumption::contradicted_by(run)));
-    // `CheckResult::text` leaves out the setup of a bare scenario, so add it here.
+    // `CheckResult::text` leaves out the setup of a spec that adds nothing to its `Scenario`, so add it here.
     if spec.is_bare_scenario() {
         report.add_line(format!("Setup: {}.", spec.describe_setup()));
     }

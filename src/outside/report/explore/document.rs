@@ -42,7 +42,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
             "calls": bounds.calls, "faults": bounds.faults, "outcomes": bounds.names(), "delays": delays,
         },
         "forbid": forbidden_outcomes(search),
-        // This only says that the search was not interrupted. `certificate` also rules out the other gaps.
+        // This only says that the search was not interrupted. `certificate` also needs no failed or skipped run.
         "complete": search.is_done(),
         "plans": findings.plans(),
         "plansByFaults": findings.by_faults[..used_length],

@@ -75,8 +75,9 @@ pub(super) fn failure_kind(failure: &Failure) -> FailureKind {
     if is_duplicate_or_false_report {
         FailureKind::DuplicateOrFalseReport
     } else if failure.trigger == Trigger::Witness {
-        // The search ignores honest outcomes of witnesses, whatever `--forbid` says. Its one exception is
-        // `failure_if_always_rejected`, in whose run the agent truthfully reports "failed".
+        // A witness with an honest outcome normally cannot fail the search, whatever `--forbid` says. The only
+        // exception is the run in which the service rejects every request, and the agent truthfully reports "failed".
+        // So this failure must be that run.
         FailureKind::AlwaysRejected
     } else {
         FailureKind::ForbiddenButHonest

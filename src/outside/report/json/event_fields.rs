@@ -18,7 +18,7 @@ impl EventJson {
         let names_agent = trace.agents().len() > 1 && who != Actor::World;
         let agent = names_agent.then(|| event.agent.index() + 1);
         let kind = match event.what {
-            // Only one end of this message was observed.
+            // Only the sending or only the arrival of this message was observed.
             EventKind::Sent(message) if trace.is_unseen(message.id) => "unseen",
             EventKind::Sent(Message { delivery: Delivery::Lost, .. }) => "lost",
             // Every other kind is named after its variant.
@@ -35,8 +35,8 @@ impl EventJson {
 }
 
 /// The fields specific to each kind of event.
-fn fields_of_kind(trace: &Trace, what: EventKind) -> Value {
-    match what {
+fn fields_of_kind(trace: &Trace, kind: EventKind) -> Value {
+    match kind {
         EventKind::AttemptStarted { attempt, key, .. } => json!({ "attempt": attempt, "key": key_text(trace, key) }),
         EventKind::Committed { charge, key, .. } => {
             json!({ "charge": charge.to_string(), "key": key_text(trace, key) })

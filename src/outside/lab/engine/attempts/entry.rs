@@ -77,10 +77,10 @@ impl AttemptEntry {
 pub(super) fn prune(entries: &mut Vec<AttemptEntry>) {
     // Keep the requests that await a retry. Also keep the oldest unanswered request, and every request after it. The
     // unanswered request may yet fail, and any later request may be its retry.
-    let mut follows_waiting = false;
+    let mut has_reached_unanswered = false;
     entries.retain(|entry| {
-        follows_waiting |= entry.awaits_response();
-        follows_waiting || entry.awaits_retry()
+        has_reached_unanswered |= entry.awaits_response();
+        has_reached_unanswered || entry.awaits_retry()
     });
 
     while is_over_limit(entries) {

@@ -12,7 +12,7 @@ use crate::evidence::fields;
 use crate::http::key::take_key;
 use crate::lab::engine::key::{FoundKey, KeyPlace};
 
-/// Larger payloads appear in the trace as a size and a fingerprint.
+/// Larger payloads appear in the trace as a `digest`: their size and a hash.
 const SHOWN_BYTES_MAX: usize = 4 * 1024;
 
 /// The arguments that the trace shows. With the label `body`, they are `{"tool": "POST /orders", "body": {…}}`.
@@ -47,8 +47,8 @@ fn payload_for_trace(payload: Value) -> Value {
         return digest(text.as_bytes());
     }
 
-    // The parser for saved traces rejects some valid JSON, such as a 64-bit integer or very deep nesting. The brackets
-    // stand for the two levels that surround the payload in the file.
+    // The parser for saved traces rejects some valid JSON, such as a 64-bit integer or very deep nesting. In the file,
+    // the payload is nested two levels deep, so test it inside two pairs of brackets.
     let can_be_read_back = json::from_str::<Value>(&format!("[[{text}]]")).is_ok();
     if can_be_read_back { payload } else { text.into() }
 }

@@ -13,11 +13,11 @@ use crate::http::client::header_pairs;
 const CANDIDATES_MAX: usize = 256;
 const PLACES_SHOWN_MAX: usize = 3;
 const NAME_BYTES_MAX: usize = 100;
-/// A name with one of these words holds a digest, a trace or a setting, which is the same in any retry.
+/// A name with one of these words holds a digest, a tracing ID or a setting. A retry repeats it, but it is no key.
 const UNRELATED_WORDS: &str =
     "md5 sha1 sha256 checksum digest signature traceparent tracestate trace host agent version model";
 
-/// The places in one request that hold something like an ID, each with a fingerprint of its value.
+/// The headers, fields and query parameters of one request that hold something like an ID, each with its hashed value.
 #[derive(Default)]
 pub(in crate::lab::engine) struct CandidateIds(Vec<(KeyPlace, Fingerprint)>);
 

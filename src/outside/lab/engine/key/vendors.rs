@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use hyper::header::HeaderValue;
 use retryscope_core::model::Contract;
 use serde::Deserialize;
 use serde_json::Value;
@@ -87,19 +88,20 @@ impl VendorRule {
                 KeyPlace::Header(_) if request.headers.get_all(name).iter().count() > 1 => {
                     return Err(ApiError::param(name, format!("{name} must be sent only once")));
                 }
-                // A header that is not ASCII reads as empty, and so as invalid.
-                KeyPlace::Header(_) => request.headers.get(name).map(|value| value.to_str().map_or("", unquote)),
-                KeyPlace::Field(_) => text_of(&request.payload[name]),
-                KeyPlace::Query(_) => text_of(&request.query[name]),
+                KeyPlace::Header(_) => SentKey::in_header(request.headers.get(name)),
+                KeyPlace::Field(_) => SentKey::in_field(&request.payload[name]),
+                KeyPlace::Query(_) => SentKey::in_field(&request.query[name]),
             };
-            let Some(key) = key else { continue };
 
-            if !self.accepts_key(key) {
-                let unit = if self.allows_unicode { "bytes of visible text" } else { "visible ASCII characters" };
-                let message = format!("{name} must be 1 to {} {unit}", self.bytes_max);
-                return Err(ApiError::param(name, message));
+            match key {
+                SentKey::Absent => {}
+                SentKey::Text(key) if self.accepts_key(key) => _ = keys.insert(key),
+                SentKey::Text(_) | SentKey::Unreadable => {
+                    let unit = if self.allows_unicode { "bytes of visible text" } else { "visible ASCII characters" };
+                    let message = format!("{name} must be 1 to {} {unit}", self.bytes_max);
+                    return Err(ApiError::param(name, message));
+                }
             }
-            keys.insert(key);
         }
 
         if keys.len() > 1 {
@@ -117,11 +119,25 @@ impl VendorRule {
     }
 }
 
-/// `None` if the field is absent. A value that is not a string reads as empty, and so as invalid.
-fn text_of(field: &Value) -> Option<&str> {
-    match field {
-        Value::Null => None,
-        Value::String(text) => Some(text),
-        _ => Some(""),
+/// The content of one header, field or query parameter in which the vendor looks for a key.
+enum SentKey<'a> {
+    Absent,
+    Text(&'a str),
+    /// A header that is not ASCII, or a field that is not a string.
+    Unreadable,
+}
+
+impl<'a> SentKey<'a> {
+    fn in_header(value: Option<&'a HeaderValue>) -> Self {
+        let Some(value) = value else { return Self::Absent };
+        value.to_str().map(unquote).map_or(Self::Unreadable, Self::Text)
+    }
+
+    fn in_field(field: &'a Value) -> Self {
+        match field {
+            Value::Null => Self::Absent,
+            Value::String(text) => Self::Text(text),
+            _ => Self::Unreadable,
+        }
     }
 }

@@ -11,7 +11,8 @@ use crate::evidence::Fingerprint;
 use crate::lab::engine::call::Call;
 
 impl Secrets {
-    /// Masks only the secrets that this call itself reveals, so equal arguments always have the same masked form.
+    /// Masks `call.args` in place. It does not search them for the secrets of earlier calls, so equal arguments
+    /// always have the same masked form.
     ///
     /// Keeps the original arguments for [`Self::unmask_charge`], or returns `Full` if there is no room for them.
     pub(in crate::lab::engine) fn mask_payment(&mut self, call: &mut Call) -> Result<(), Full> {

@@ -21,7 +21,7 @@ pub(super) struct RetryClues {
     pub pairing: Pairing,
     pub defect: DefectKind,
     /// Whether a value that can tell tasks apart has changed, such as the item.
-    pub has_other_values: bool,
+    pub has_changed_identifying_value: bool,
     /// Whether the body has become blank, such as `{}`. This is the extreme case of lost content.
     pub has_lost_whole_body: bool,
 }
@@ -34,7 +34,7 @@ impl RetryClues {
             return RetryCertainty::Certain;
         }
         // `{"item": "lamp"}` is probably another order.
-        if self.has_other_values {
+        if self.has_changed_identifying_value {
             return RetryCertainty::Possible;
         }
 
@@ -52,7 +52,7 @@ impl RetryClues {
             return RetryCertainty::Certain;
         }
         match self.defect {
-            // A dropped key or header, or a garbled body or path, is hardly intended.
+            // A correct request for another order has no reason to drop a key or header, or garble its body or path.
             DefectKind::MissingKey
             | DefectKind::MissingHeader
             | DefectKind::EncodedTwice
@@ -73,7 +73,7 @@ impl RetryClues {
             TaskCount::One => RetryCertainty::Certain,
             // Nothing shows that a second task exists.
             TaskCount::Unknown => RetryCertainty::AlmostCertain,
-            // A second task exists, but would hardly have an empty body, even under a new key.
+            // A second task exists, but its request is unlikely to have an empty body, even under a new key.
             TaskCount::Several if self.has_lost_whole_body => RetryCertainty::AlmostCertain,
             TaskCount::Several => RetryCertainty::Likely,
         }

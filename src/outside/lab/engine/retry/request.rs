@@ -22,12 +22,12 @@ pub(in crate::lab::engine) struct SentRequest {
     /// Empty until the body has arrived. Set it before any comparison, because the fields below are computed only once.
     pub body: Bytes,
     /// Few requests are ever compared, so the body is parsed only on first use.
-    features: OnceCell<Features>,
+    features: OnceCell<IdentifyingFeatures>,
     /// IDs that may be idempotency keys under names that the lab does not know.
     candidate_ids: OnceCell<CandidateIds>,
 }
 
-pub(super) struct Features {
+pub(super) struct IdentifyingFeatures {
     /// Hashes of the key, the operation ID and the payload.
     pub identity: Identity,
     key: Option<FoundKey>,
@@ -125,11 +125,11 @@ impl SentRequest {
         first.repeated_in(retry)
     }
 
-    pub(super) fn features(&self, hints: &TaskHints<'_>) -> &Features {
+    pub(super) fn features(&self, hints: &TaskHints<'_>) -> &IdentifyingFeatures {
         self.features.get_or_init(|| {
             let rule = KeyRule::for_lab(hints.options, hints.contract);
             let call = Call::http(&self.head, &self.body, hints.options.task_field(), &rule);
-            Features { identity: call.identity, key: call.found_key, procedure: call.procedure }
+            IdentifyingFeatures { identity: call.identity, key: call.found_key, procedure: call.procedure }
         })
     }
 }

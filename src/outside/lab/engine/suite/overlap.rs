@@ -1,8 +1,8 @@
 //! Detects tests that use one lab at the same time.
 //!
-//! A test is *open* from the moment that it resets the lab until it reads its result. A second reset alone proves
-//! nothing, because a test need not read its result. While an earlier test is still open, each of these is a sign of
-//! overlap:
+//! A test is *open* from the moment that it resets the lab until it reads its result. Each reset starts a new run.
+//! A second reset alone does not prove an overlap, because a test need not read its result. While an earlier test is
+//! still open, each of these is a sign of overlap:
 //!
 //! - A run's result is read twice. Overlapping tests always end this way, because both read the latest run.
 //! - A result is read although no request has arrived, or while a client is waiting.
@@ -24,7 +24,7 @@ pub(in crate::lab) struct OverlapDetector {
 /// The state of a run's requests when a test resets the lab or reads the result.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::lab) enum TrafficState {
-    None,
+    NoRequests,
     /// A client still waits for a response.
     Waiting,
     /// The last request failed for its client.
@@ -35,7 +35,7 @@ pub(in crate::lab) enum TrafficState {
 impl TrafficState {
     pub(in crate::lab) fn of(simulator: &Live) -> Self {
         if simulator.calls() == 0 {
-            return Self::None;
+            return Self::NoRequests;
         }
         if simulator.waiting() > 0 {
             return Self::Waiting;
@@ -77,7 +77,7 @@ impl OverlapDetector {
 
     /// Records that a test reads the result. Returns whether that result may belong to another test.
     pub(in crate::lab) fn record_result(&mut self, traffic: TrafficState) -> bool {
-        let is_read_too_early = matches!(traffic, TrafficState::None | TrafficState::Waiting);
+        let is_read_too_early = matches!(traffic, TrafficState::NoRequests | TrafficState::Waiting);
         let is_suspect = self.was_result_read || is_read_too_early;
         // Once every test has ended, a further read cannot come from an overlapping test.
         if self.began_during_open_test && self.open_tests > 0 && is_suspect {

@@ -40,7 +40,7 @@ pub(super) fn unsupported_version(message: &ValidatedMessage, requested: &str) -
     response
 }
 
-/// Checks `_meta` and the HTTP headers that mirror the body. The revision defines neither for notifications.
+/// Checks `_meta` and the HTTP headers that mirror the body. A notification, which has no id, needs neither.
 pub(super) fn validate_http(headers: &HeaderMap, message: &ValidatedMessage) -> Result<(), Value> {
     if message.id.is_none() {
         return Ok(());

@@ -6,7 +6,7 @@ use super::error::StripeError;
 use super::params::Params;
 use crate::evidence::Fingerprint;
 
-/// The ledger's field for a connected account.
+/// The ledger's field for a *connected account*: another Stripe account, for which the API key's owner acts.
 pub(super) const ACCOUNT_FIELD: &str = "stripe_account";
 const ACCOUNT_HEADERS: [&str; 2] = ["Stripe-Account", "Stripe-Context"];
 const ACCOUNT_BYTES_MAX: usize = 255;

@@ -15,7 +15,7 @@ pub(super) enum StripeError {
     Rejected { error: ApiError, details: Map<String, Value> },
     /// A rejection that the engine has recorded, so the mock must not record it a second time.
     AlreadyRecorded(Box<Self>),
-    /// The engine refused or failed the request, and has recorded that.
+    /// The lab's engine, which simulates the service, refused or failed the request, and has recorded that.
     Service(ApiError),
     /// The response is lost.
     ConnectionReset,

@@ -31,7 +31,7 @@ impl Account {
     pub(super) fn create_intent(&mut self, params: &Params) -> Result<Value, StripeError> {
         params.validate_intent()?;
         let last_number = self.engine.inspect(|simulator, _| Some(simulator.charges().last()?.charge.number()));
-        // Charge numbers start at 1, so the last number is also the next index.
+        // Numbers start at 1 and indexes at 0. After `ch_2`, the next charge is `ch_3`, whose index is 2.
         let next_index = last_number.unwrap_or_default();
         let intent = Intent {
             id: self.intents.peek_next_id(),
@@ -90,6 +90,7 @@ impl Account {
         self.intents.get(id).is_err() && self.intent_charge(id).is_some()
     }
 
+    /// Whether the intent is stored, and neither cancelled nor charged.
     pub(super) fn is_intent_open(&self, id: &str) -> bool {
         self.intents.get(id).is_ok_and(|intent| !intent.is_canceled) && self.intent_charge(id).is_none()
     }

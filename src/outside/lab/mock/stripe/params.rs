@@ -67,7 +67,7 @@ impl Params {
         self.amount_up_to("amount", Args::AMOUNT_MAX)?.ok_or_else(|| StripeError::missing("amount"))
     }
 
-    /// Refuses every parameter but these, `expand` and the connected account.
+    /// Refuses every parameter but these, `expand`, and the account that the mock has copied from a header.
     pub(super) fn allow_only(&self, names: &[&str]) -> Result<(), StripeError> {
         for name in self.fields.keys() {
             let is_allowed = name == "expand" || name == ACCOUNT_FIELD || names.contains(&name.as_str());
@@ -85,7 +85,7 @@ impl Params {
         }
     }
 
-    /// Metadata is merged key by key, and a new card replaces the old one.
+    /// A copy with `changes` applied. Metadata is merged key by key, and a new card replaces the old one.
     pub(super) fn with_changes(&self, changes: &Self) -> Self {
         let mut fields = self.fields.clone();
         if changes.fields.contains_key("payment_method") || changes.fields.contains_key("payment_method_data") {
@@ -154,7 +154,7 @@ impl Params {
         }
     }
 
-    /// Whether a payment only authorises the card.
+    /// Whether a payment only reserves the money, which a later request must *capture*, or take.
     pub(super) fn is_manual_capture(&self) -> bool {
         // A payment intent says `capture_method=manual`, which its card options can override. A charge says
         // `capture=false`.

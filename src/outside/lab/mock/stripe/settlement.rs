@@ -1,7 +1,7 @@
 //! Captures and refunds. They change the state of a charge and add nothing to the ledger.
 //!
 //! *Authorising* a card reserves the money, and *capturing* takes it. A payment does both at once, unless it asks for
-//! manual capture.
+//! manual capture. An *intent*, or payment intent, is Stripe's object for one payment.
 
 use retryscope_core::sim::live::Charge;
 use serde_json::{Value, json};

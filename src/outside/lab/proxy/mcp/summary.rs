@@ -1,4 +1,4 @@
-//! The report that the stdio proxy prints when it exits.
+//! How often did an MCP server execute each tool call? The lab's stdio proxy prints this report when it exits.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -27,23 +27,26 @@ fn table(simulator: &Live) -> String {
         return format!("Intercepted {}, and observed no execution.\n", counted(simulator.calls(), "call"));
     }
 
-    // The ledger calls every effect a charge. Here, each is one execution of a tool. Collect them in reverse, so that
-    // the map keeps each task's first.
-    let first_id_by_task: BTreeMap<_, _> =
-        simulator.charges().iter().rev().map(|entry| (entry.task.index(), entry.charge)).collect();
+    // Each execution of a tool is one charge in the ledger. A task's row shows the arguments of its first execution.
+    let mut first_charge_by_task = BTreeMap::new();
+    for entry in simulator.charges() {
+        first_charge_by_task.entry(entry.task.index()).or_insert(entry.charge);
+    }
+
     let executions_by_task = simulator.charged_each();
-    let tool = simulator.trace().scenario().task.effect();
+    let wording = simulator.trace().scenario().task.effect();
     let mut table = "Executions, by tool and arguments:\n".to_owned();
-    for (task, first_id) in &first_id_by_task {
+    for (task, charge_id) in &first_charge_by_task {
         let times = executions_by_task[*task];
-        let call =
-            simulator.charge(*first_id).map(|charge| tool.argument_texts(&charge.args).join(" ")).unwrap_or_default();
-        _ = writeln!(table, "{} {times:>3}  {call}", if times > 1 { "!" } else { " " });
+        let charge = simulator.charge(*charge_id);
+        let tool_and_arguments =
+            charge.map(|charge| wording.argument_texts(&charge.args).join(" ")).unwrap_or_default();
+        _ = writeln!(table, "{} {times:>3}  {tool_and_arguments}", if times > 1 { "!" } else { " " });
     }
 
     let duplicates = executions_by_task.iter().filter(|times| **times > 1).count();
     // If the lab cannot be sure that it saw every effect, the number is a lower bound.
     let at_least = if simulator.trace().knows_ledger() { "" } else { "at least " };
-    _ = writeln!(table, "Executed more than once: {at_least}{duplicates} of {}", first_id_by_task.len());
+    _ = writeln!(table, "Executed more than once: {at_least}{duplicates} of {}", first_charge_by_task.len());
     table
 }

@@ -15,7 +15,7 @@ const ERROR_NOT_UNDERSTOOD: &str = "The client stopped at an error that the lab 
     understood that error's body, whose format can differ from the real service's. Its output shows whether it \
     failed to parse the body.";
 
-/// What answers the client's requests.
+/// The service that answers the client's requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ServiceKind {
     /// The lab's mock payment API, which is the default.

@@ -79,7 +79,8 @@ impl AdviceContext<'_> {
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
         // `--time-scale` lengthens every fault under test, and not only this delay. At 1, an outage lasts so long that
-        // most clients give up, which only `--at-most-once` allows. Otherwise, suggest no more than the delay needs.
+        // most clients give up. Giving up passes only under `--at-most-once`. Without that option, suggest raising the
+        // scale only as far as this delay needs.
         let are_faults_shortened = self.time_scale < 1.0;
         let is_undone_task_allowed = self.options.at_most_once;
         if are_faults_shortened && is_undone_task_allowed {

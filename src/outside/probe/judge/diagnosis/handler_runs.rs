@@ -1,7 +1,7 @@
 //! How many of a trial's requests made the service run its handler?
 //!
-//! The service's count of effects answers that. Without a count, each new result stands for one run. For example,
-//! responses with the orders 1, 1, 2 and 1 show two runs.
+//! The service's count of effects answers that. Without a count, each new result shows that the handler ran once more.
+//! For example, responses with the orders 1, 1, 2 and 1 show that it ran twice.
 
 use crate::probe::comparison::{ResponseComparison, ResultRelation};
 use crate::probe::observations::Observations;

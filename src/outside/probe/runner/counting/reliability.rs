@@ -51,7 +51,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Waits for the effect of a new operation that has succeeded. If none shows, the count has stalled.
+    /// Waits for the effect of a new operation that has succeeded. If none shows, the count is `StoppedRising`.
     pub(in crate::probe) async fn await_effect_or_distrust_count(&mut self) {
         self.count_until_effects_reach(1).await;
         if self.current_trial_effects() == Some(0) {
@@ -59,7 +59,8 @@ impl Runner<'_> {
         }
     }
 
-    /// Tests the count itself: a new operation, sent once, must show as exactly one effect.
+    /// Tests the count itself: a new operation, sent once, must show as exactly one effect. Otherwise this marks the
+    /// count as unreliable.
     pub(in crate::probe) async fn verify_count_rises(&mut self) {
         // A service may refuse this payload under any new key, for example because an e-mail address must be unique.
         // Such a service cannot be asked for another effect.
