@@ -26,7 +26,7 @@ pub enum ImportError {
     Empty,
     /// The file is larger than [`FILE_BYTES_MAX`].
     FileTooLarge,
-    /// The files have more than [`RECORDS_MAX`] records, or too much text.
+    /// The files have more than [`RECORDS_MAX`] records, such as spans or events, or too much text.
     TooManyRecords,
     /// A transcript has this many tool calls, all in a shape that is not read.
     UnreadToolCalls(usize),

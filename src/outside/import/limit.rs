@@ -17,8 +17,8 @@ pub(super) const WRITES_MAX: usize = 16;
 pub(super) const SHELL_DEPTH_MAX: usize = 8;
 /// How many words and operators one command line may have.
 pub(super) const TOKENS_MAX: usize = 500_000;
-/// An unknown program may run a known client, as in `mytool curl URL`. This is the most client names that are examined
-/// among one program's arguments.
+/// An unknown program may run a known client program, as in `mytool curl URL`. At most this many client names are
+/// examined among one program's arguments.
 pub(super) const CLIENTS_MAX: usize = 12;
 /// The import expands the variables in a command line, and parses each nested script again. The text that it processes
 /// in this way may be this many times as long as the line.
@@ -47,6 +47,7 @@ pub(super) enum Limit {
     ResultDepth,
     SpanDepth,
     Attributes,
+    /// An ancestor of a span is missing, and more than [`CANDIDATE_CALLS_MAX`] calls could have caused it.
     Callers,
     /// The search for the retry of a failed call stopped before it had compared every candidate.
     Comparisons,

@@ -18,8 +18,8 @@ const ROUND_TRIP_MIN_NS: u64 = 2 * ONE_WAY_MIN_NS;
 /// A saved run nests the arguments in further objects, and must still be within the depth limit when it is read back.
 const ARGUMENT_DEPTH_MAX: usize = DEPTH_MAX / 2;
 
-/// A call's arguments for a scenario. A scenario checks `customer` and `amountCents`. If either fails that check,
-/// both are dropped.
+/// A call's arguments for a scenario. A scenario restricts the values of `customer` and `amountCents`. If the
+/// call has an invalid value for either, both are dropped.
 pub(super) fn scenario_args(mut map: Map<String, Value>) -> Args {
     map.values_mut().for_each(|value| make_storable(value, ARGUMENT_DEPTH_MAX));
     Args::new(map.clone()).unwrap_or_else(|_| {

@@ -29,19 +29,18 @@ use super::limit::{Limit, LimitHit};
 use super::options::TrackedOptions;
 use super::task::Task;
 
-/// Passes each task in a set of spans to `emit`, with its effects counted. Returns warnings about the whole set.
-///
-/// It also collects the calls that could not be fully checked:
-///
-/// - `limit_hits` gets the calls that exceeded a size limit, and so were examined only in part.
-/// - `orphans` gets the writes at a server whose client span is missing.
-pub(super) fn analyze(
-    spans: Vec<Span>,
-    options: &TrackedOptions,
-    limit_hits: &mut Vec<LimitHit>,
-    orphans: &mut Vec<OrphanSpan>,
-    emit: &mut dyn FnMut(Task),
-) -> Vec<String> {
+/// What the user must be told about a set of spans, besides its tasks.
+pub(super) struct SpanGaps {
+    /// Warnings about the whole set.
+    pub warnings: Vec<String>,
+    /// The calls that exceeded a size limit, and so were examined only in part.
+    pub limit_hits: Vec<LimitHit>,
+    /// The writes at a server whose client span is missing.
+    pub orphans: Vec<OrphanSpan>,
+}
+
+/// Passes each task in a set of spans to `emit`, with its effects counted.
+pub(super) fn analyze(spans: Vec<Span>, options: &TrackedOptions, emit: &mut dyn FnMut(Task)) -> SpanGaps {
     let tree = SpanTree::new(spans);
     let roles = roles::assign(&tree, options);
     let mut calls = calls::collect(&tree, &roles);
@@ -52,12 +51,12 @@ pub(super) fn analyze(
     if !options.has_match_option() {
         warnings.extend(unsent::warning_about_unsent_tasks(&tree, &calls.nodes));
     }
-    limit_hits.append(&mut calls.limit_hits);
+    let mut limit_hits = calls.limit_hits;
     limit_hits.extend(limit_hits_that_matter(&tree, &calls.nodes));
-    orphans.extend(orphans::find(&tree, &calls.nodes));
+    let orphans = orphans::find(&tree, &calls.nodes);
 
     tasks::build(&tree, calls.nodes, options, emit);
-    warnings
+    SpanGaps { warnings, limit_hits, orphans }
 }
 
 /// A span that exceeds a size limit is read only in part. Lists the cases in which that may have hidden a duplicate.

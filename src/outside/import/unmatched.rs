@@ -1,4 +1,6 @@
-//! Tracks which options matched something, so that a mistyped one cannot narrow a check unnoticed.
+//! Tracks which options matched something, and warns of the others.
+//!
+//! For example, the mistyped `--match "POST /odrers"` selects no calls, and so would hide a duplicate order.
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -49,7 +51,7 @@ impl MatchedValues {
 /// The files that a filter excludes as a whole, because their format lacks what it looks for.
 #[derive(Default)]
 pub(super) struct ExcludedFiles {
-    /// HAR files, under `--trace`.
+    /// HAR files (a browser's network logs), if the user passed `--trace ID`.
     pub without_traces: usize,
     /// Transcripts and event logs, if `--match` names only HTTP requests.
     pub without_requests: usize,

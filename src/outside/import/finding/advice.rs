@@ -1,4 +1,6 @@
-//! What to do about a finding. The advice depends on how its tool reaches the service.
+//! Advises the user about a *finding*: a task with a duplicate, a possible duplicate or a missing effect.
+//!
+//! The advice depends on how the task's tool reaches the service, for example by SQL or by HTTP.
 
 use retryscope_core::internal::recipe;
 

@@ -9,8 +9,11 @@
 //! | Transcript | An agent's conversations, with their tool calls | Yes |
 //! | Spans | The timed steps of distributed traces, or the HTTP requests in a HAR file | Yes, except in HAR |
 //!
-//! An *orphan* is a tool's result or a server's span whose call is in none of the files. An *unread* call has a shape
-//! that no reader knows. Both make the check incomplete, and the summary counts both in `unread_tool_calls`.
+//! Three kinds of call cannot be checked. Each kind has its own warning, but the summary has one total for them:
+//!
+//! - An *unread call* is in a transcript, in a shape that the import cannot parse.
+//! - An *orphan result* is the result of a call that is in none of the files.
+//! - An *orphan span* is a server's span for a write, whose client's span is missing.
 
 use std::mem;
 use std::ops::Range;
@@ -51,16 +54,17 @@ struct TaskSearch<'a> {
     /// A resumed conversation starts with copies of earlier calls. This names each call's *owner*: the one conversation
     /// that counts it.
     owners: CallOwners,
-    /// For each result that seems to be an orphan, how many conversations have its call. The call may be in another
-    /// file.
+    /// One file may end with a call, and the next start with its result. This index covers all files, so that such a
+    /// result is not mistaken for an orphan.
     conversations_by_call: ConversationCountsByCall,
 
     waiting_transcript_tasks: Vec<Task>,
-    /// The spans of all files normally form one batch. Files that each have the root of the same trace, such as a log
-    /// and its copy, go into separate batches. No task crosses batches.
+    /// A *batch* is a set of spans that are searched together. Normally, all files share one batch. But a log
+    /// and its copy go into separate batches, because a trace cannot have two root spans.
     waiting_spans: SpanBatches,
 
     builder: AnalysisBuilder,
+    /// The calls that were too large or complex to check in full.
     limit_hits: Vec<LimitHit>,
     orphan_spans: Vec<spans::OrphanSpan>,
     /// How many files have a format in which the user's filters can never match.
@@ -91,12 +95,13 @@ impl<'a> TaskSearch<'a> {
         }
     }
 
-    /// One file can mix events, transcripts and spans, so every step runs for every file.
+    /// One file can mix events, transcripts and spans, so every file is searched for each kind of input.
     fn add_file(&mut self, file_index: usize, contents: FileContents) {
         self.count_if_excluded(&contents);
         let orphan_result_lines = self.orphan_result_lines(&contents);
 
-        self.add_saved_run_or_events(file_index, contents.events);
+        self.add_saved_run(file_index);
+        self.add_events(file_index, contents.events);
         self.add_transcripts(file_index, contents.transcripts, contents.span_count);
         self.report_unchecked_lines(file_index, &contents.damaged_lines, orphan_result_lines);
 
@@ -121,24 +126,30 @@ impl<'a> TaskSearch<'a> {
 
         // Warn about each option value that the user gave, but that matched nothing, such as a mistyped `--match`.
         let TrackedOptions { given, matched } = self.options;
-        self.builder.warnings.extend(unmatched::warnings(given, matched, self.builder.summary.spans > 0));
+        // If there are spans, `analyze_spans` is the one to warn that no `--effect` pattern matches.
+        let has_spans = self.builder.summary.spans > 0;
+        self.builder.warnings.extend(unmatched::warnings(given, matched, has_spans));
         self.builder.limit_hits.append(&mut self.limit_hits);
         self.builder
     }
 
-    fn add_saved_run_or_events(&mut self, file_index: usize, events: EventLog) {
-        let mut add_task = |task| {
-            if self.options.selects_task(&task) {
-                self.builder.add(Task { file_index, ..task });
-            }
-        };
-        if let Some(saved_run) = &self.files[file_index].saved_run {
-            for task in record::tasks(saved_run, self.options) {
-                add_task(task);
-            }
+    fn add_saved_run(&mut self, file_index: usize) {
+        let Some(saved_run) = &self.files[file_index].saved_run else { return };
+        for task in record::tasks(saved_run, self.options) {
+            self.add_task_if_selected(file_index, task);
         }
-        for warning in events.analyze(self.options, &mut add_task) {
+    }
+
+    fn add_events(&mut self, file_index: usize, events: EventLog) {
+        let warnings = events.analyze(self.options, &mut |task| self.add_task_if_selected(file_index, task));
+        for warning in warnings {
             self.warn(file_index, &warning);
+        }
+    }
+
+    fn add_task_if_selected(&mut self, file_index: usize, task: Task) {
+        if self.options.selects_task(&task) {
+            self.builder.add(Task { file_index, ..task });
         }
     }
 
@@ -148,17 +159,17 @@ impl<'a> TaskSearch<'a> {
         // These commands, such as `make`, timed out and ran again, but are not recognised as writes.
         let rerun_commands = transcripts.rerun_command_count(self.options);
         let mut collect = |task| self.waiting_transcript_tasks.push(Task { file_index, ..task });
-        let tool_calls =
+        let tool_call_count =
             transcripts.analyze(file_index, &self.owners, self.options, &mut self.limit_hits, &mut collect);
 
         let summary = &mut self.builder.summary;
         summary.transcripts += usize::from(is_transcript);
-        summary.tool_calls += tool_calls;
-        summary.unread_tool_calls += unread_calls;
+        summary.tool_calls += tool_call_count;
         summary.rerun_commands += rerun_commands;
+        self.add_to_unchecked_total(unread_calls);
 
         let is_only_input = self.files.len() == 1 && spans_in_file == 0;
-        if is_transcript && tool_calls == 0 && is_only_input {
+        if is_transcript && tool_call_count == 0 && is_only_input {
             self.warn(file_index, "The transcript has no tool calls.");
         }
         if unread_calls > 0 {
@@ -168,9 +179,10 @@ impl<'a> TaskSearch<'a> {
     }
 
     fn analyze_spans(&mut self, spans: Vec<Span>) {
-        let mut add_task = |task| self.builder.add(task);
-        let warnings = spans::analyze(spans, self.options, &mut self.limit_hits, &mut self.orphan_spans, &mut add_task);
-        self.builder.warnings.extend(warnings);
+        let gaps = spans::analyze(spans, self.options, &mut |task| self.builder.add(task));
+        self.builder.warnings.extend(gaps.warnings);
+        self.limit_hits.extend(gaps.limit_hits);
+        self.orphan_spans.extend(gaps.orphans);
     }
 
     /// Counts a file in which the user's filter can never match, for a later warning. For example, a HAR file has no
@@ -188,9 +200,9 @@ impl<'a> TaskSearch<'a> {
     /// The line of each tool result whose call is in none of the files.
     fn orphan_result_lines(&self, FileContents { events, transcripts, .. }: &FileContents) -> Vec<usize> {
         let mut lines = events.orphan_result_lines(self.options);
-        // Skip one orphan for each unread call. The result of an unread call looks like an orphan, so that call would
-        // otherwise be reported twice. With 3 orphans and 2 unread calls, 1 orphan is reported. The log does not say
-        // which orphans to skip, so the count is right, but the lines may be wrong.
+        // The result of an unread call looks like an orphan, but `add_transcripts` reports that call. So if 3 results
+        // lack a call, and 2 calls are unread, only 1 result counts as an orphan. The import does not know which one,
+        // so the reported line may be wrong.
         let in_transcripts = transcripts.orphan_result_lines(&self.conversations_by_call, self.options);
         lines.extend(in_transcripts.into_iter().skip(transcripts.unread_call_count()));
         lines
@@ -201,7 +213,7 @@ impl<'a> TaskSearch<'a> {
         if let Some(warning) = warnings::damaged_lines(damaged) {
             self.warn(file_index, &warning);
         }
-        self.builder.summary.unread_tool_calls += orphan_results.len();
+        self.add_to_unchecked_total(orphan_results.len());
         if let Some(warning) = warnings::results_without_call(orphan_results) {
             self.warn(file_index, &warning);
         }
@@ -209,12 +221,17 @@ impl<'a> TaskSearch<'a> {
 
     fn report_orphan_spans(&mut self) {
         let mut orphans = mem::take(&mut self.orphan_spans);
-        self.builder.summary.unread_tool_calls += orphans.len();
+        self.add_to_unchecked_total(orphans.len());
         orphans.sort_unstable();
         for in_one_file in orphans.chunk_by(|first, second| first.file_index == second.file_index) {
             let lines = in_one_file.iter().map(|orphan| orphan.line).collect();
             self.warn(in_one_file[0].file_index, &warnings::writes_without_client_span(lines));
         }
+    }
+
+    /// The total includes both kinds of orphan, although its public name mentions only unread calls.
+    const fn add_to_unchecked_total(&mut self, call_count: usize) {
+        self.builder.summary.unread_tool_calls += call_count;
     }
 
     fn warn(&mut self, file_index: usize, warning: &str) {

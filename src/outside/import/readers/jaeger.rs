@@ -16,9 +16,10 @@ pub(in crate::import) fn parse_span(members: Map<String, Value>) -> Result<SpanR
         trace: hex_id(span.take_text("traceID")?),
         span: hex_id(span.take_required_text("spanID", "hex digits")?),
     };
-    let start = micros_as_nanos(&mut span, "startTime")?
+    let start = take_micros_as_nanos(&mut span, "startTime")?
         .ok_or_else(|| missing_member("startTime", "microseconds since 1970"))?;
-    let duration = micros_as_nanos(&mut span, "duration")?.ok_or_else(|| missing_member("duration", "microseconds"))?;
+    let duration =
+        take_micros_as_nanos(&mut span, "duration")?.ok_or_else(|| missing_member("duration", "microseconds"))?;
     // A span names its service, or has a process id such as `p1`, which `name_services` replaces with the name.
     let inline_service = span.take_object("process")?.take_text("serviceName")?;
     let mut record = SpanRecord {
@@ -78,6 +79,6 @@ fn add_logs(record: &mut SpanRecord, logs: Vec<JsonObject>) -> Result<(), Error>
 }
 
 /// A member in microseconds, as nanoseconds. A value too large for that is refused later, as a time out of range.
-pub(super) fn micros_as_nanos(span: &mut JsonObject, name: &str) -> Result<Option<u64>, Error> {
+pub(super) fn take_micros_as_nanos(span: &mut JsonObject, name: &str) -> Result<Option<u64>, Error> {
     Ok(span.take_integer(name)?.map(|microseconds| microseconds.saturating_mul(1_000)))
 }

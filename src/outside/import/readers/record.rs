@@ -1,7 +1,7 @@
-//! Reads the tasks in a *record*, which is a run that the lab or the simulator saved.
+//! Reads the tasks in a run that the lab or the simulator saved.
 //!
 //! Each agent's events are read back into calls and their deliveries. The calls are then grouped into tasks in a way
-//! that keeps the record's verdict. For example, two equal calls that both took effect are one task if the verdict is
+//! that keeps the run's verdict. For example, two equal calls that both took effect are one task if the verdict is
 //! "duplicate", and two tasks otherwise.
 
 mod agent;
@@ -16,20 +16,20 @@ use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, EffectVisibility, Task, split_into_tasks};
 
 /// The tasks of all agents. In a saved run, an option such as `--trace 2` selects one agent by its number.
-pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<Task> {
+pub(in crate::import) fn tasks(run: &Trace, options: &TrackedOptions) -> Vec<Task> {
     let selected_agent = options.given.selection.trace.as_ref();
-    let agents = trace.agents().filter(|agent| selected_agent.is_none_or(|selected| *selected == agent_number(*agent)));
-    let one_task_per_agent: Vec<Task> = agents.filter_map(|agent| agent::read_as_one_task(trace, agent)).collect();
+    let agents = run.agents().filter(|agent| selected_agent.is_none_or(|selected| *selected == agent_number(*agent)));
+    let one_task_per_agent: Vec<Task> = agents.filter_map(|agent| agent::read_as_one_task(run, agent)).collect();
 
     // A simulated agent has one task, but a real client may have had many.
-    let is_real_client = trace.observed().is_some();
+    let is_real_client = run.observed().is_some();
     let mut tasks = one_task_per_agent.clone();
     if is_real_client {
-        tasks = tasks.into_iter().flat_map(|task| split_by_operation(trace, task)).collect();
+        tasks = tasks.into_iter().flat_map(|task| split_by_operation(run, task)).collect();
     }
 
-    // A task with two effects is a duplicate. Correct the tasks if they contradict the record's verdict.
-    if trace.verdict() == Verdict::Duplicate {
+    // A task with two effects is a duplicate. Correct the tasks if they contradict the run's verdict.
+    if run.verdict() == Verdict::Duplicate {
         // For example, two agents each charged the same invoice once.
         let hides_duplicate = tasks.iter().all(|task| task.effect_count() <= 1);
         if hides_duplicate && selected_agent.is_none() {
@@ -40,7 +40,7 @@ pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<T
     }
 
     for task in &mut tasks {
-        note_certainty_of_effects(trace, task);
+        set_certainty_of_effects(run, task);
     }
     tasks
 }
@@ -49,11 +49,11 @@ fn agent_number(agent: AgentId) -> String {
     (agent.index() + 1).to_string()
 }
 
-fn split_by_operation(trace: &Trace, mut agent_task: Task) -> Vec<Task> {
+fn split_by_operation(run: &Trace, mut agent_task: Task) -> Vec<Task> {
     let calls = std::mem::take(&mut agent_task.calls);
     let route = Fingerprint::of(&agent_task.operation);
     // The lab knows the contract only of its own mock service.
-    let used_mock_service = trace.knows_contract();
+    let used_mock_service = run.knows_contract();
     let logged = calls.iter().map(|call| LoggedCall {
         // At the mock service, all calls that charge the same customer are one task.
         operation_id: used_mock_service.then(|| Fingerprint::of(payee(&call.argument_map()))),
@@ -92,9 +92,9 @@ fn split_between_effects(mut task: Task) -> Vec<Task> {
     groups.into_iter().map(|calls| Task { calls, ..task.clone() }).collect()
 }
 
-/// A record with a ledger shows every effect. Without one, the responses limit how many more there may have been.
-fn note_certainty_of_effects(trace: &Trace, task: &mut Task) {
-    if trace.knows_ledger() {
+/// A run with a ledger shows every effect. Without one, the responses limit how many more there may have been.
+fn set_certainty_of_effects(run: &Trace, task: &mut Task) {
+    if run.knows_ledger() {
         task.effect_visibility = EffectVisibility::Conclusive(Source::Observed);
         task.effect_source = Some(Source::Observed);
     } else {

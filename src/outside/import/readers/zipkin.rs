@@ -3,7 +3,7 @@
 use retryscope_core::model::json::Error;
 use serde_json::{Map, Value};
 
-use super::jaeger::micros_as_nanos;
+use super::jaeger::take_micros_as_nanos;
 use super::otlp::hex_id;
 use crate::import::input::item::JsonObject;
 use crate::import::spans::record::{SpanId, SpanKind, SpanRecord};
@@ -15,14 +15,14 @@ pub(in crate::import) fn parse_span(members: Map<String, Value>) -> Result<SpanR
         span: hex_id(span.take_required_text("id", "16 hex digits")?),
     };
     // The timestamp is optional. A span without one starts at 0 here, and `SpanTree` gives it a time later.
-    let start = micros_as_nanos(&mut span, "timestamp")?.unwrap_or_default();
+    let start = take_micros_as_nanos(&mut span, "timestamp")?.unwrap_or_default();
     let mut record = SpanRecord {
         parent: SpanId { trace: id.trace.clone(), span: hex_id(span.take_text("parentId")?) },
         id,
         service: span.take_object("localEndpoint")?.take_text("serviceName")?,
         name: span.take_text("name")?,
         start,
-        end: micros_as_nanos(&mut span, "duration")?.map(|duration| start.saturating_add(duration)),
+        end: take_micros_as_nanos(&mut span, "duration")?.map(|duration| start.saturating_add(duration)),
         attributes: span.take_attributes("tags")?,
         ..SpanRecord::default()
     };

@@ -49,7 +49,8 @@ fn end_of_entry(text: &str) -> Option<usize> {
     None
 }
 
-/// An expression such as `[guid]::NewGuid()` is put in `$(...)`, so that it is not taken for a constant key.
+/// An expression such as `[guid]::NewGuid()` is put in `$(...)`, which is how a shell marks a computed value.
+/// Otherwise, two calls with that expression would seem to send the same idempotency key.
 fn value_text(value: &str) -> String {
     let unquoted = value.trim_matches(QUOTES);
     let is_one_string = value.starts_with(QUOTES) && !unquoted.contains(QUOTES);

@@ -24,14 +24,16 @@ pub(in crate::import) struct WriteList {
 }
 
 impl WriteList {
-    /// `target` is the host or container on which the write runs, such as `db1` after `ssh db1`. It may be empty.
+    /// `target` is the host or container on which the write runs, such as `db1` after `ssh db1`. It is empty if
+    /// the command line names none.
     pub(super) fn add(&mut self, write: ProgramWrite, target: &str, place_in_command: PlaceInCommand) {
         let ProgramWrite { program, tool_kind, subcommand, access, .. } = write;
         let ComparedArguments { fields, key, key_name, credential_headers } = write.compared_arguments;
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
         // For example, `gh issue create` or `curl POST shop.test/orders`.
         let operation = format!("{program} {subcommand} {}", url.unwrap_or_default());
-        // A request may reach the same service from anywhere. Even `localhost` may be another replica of it.
+        // The host of an HTTP client is not compared, because a retry from another host may reach the same service.
+        // Even `localhost` on two hosts may be two replicas of one service.
         let target = if tool_kind == ToolKind::Http { "" } else { target };
         let compared_json = json_for_comparison(target, &subcommand, &fields);
 

@@ -13,8 +13,8 @@ use crate::import::model_url::is_model_url;
 use crate::import::tool::parse_named_arguments;
 use crate::import::transcript::content;
 
-/// The attributes that say which kind of step a span is, as in `gen_ai.operation.name = "execute_tool"`.
-const STEP_ATTRIBUTES: [&str; 7] = [
+/// The attributes that say which kind of work a span shows, as in `gen_ai.operation.name = "execute_tool"`.
+const KIND_ATTRIBUTES: [&str; 7] = [
     "gen_ai.operation.name",
     "mcp.method.name",
     "openinference.span.kind",
@@ -24,8 +24,8 @@ const STEP_ATTRIBUTES: [&str; 7] = [
     "mlflow.spanType",
 ];
 /// The values of those attributes for a tool run, and for a request to a model.
-const TOOL_STEPS: &[&str] = &["execute_tool", "tools/call", "tool", "toolcall"];
-const MODEL_STEPS: &[&str] = &[
+const TOOL_KINDS: &[&str] = &["execute_tool", "tools/call", "tool", "toolcall"];
+const MODEL_KINDS: &[&str] = &[
     "chat",
     "text_completion",
     "generate_content",
@@ -49,21 +49,21 @@ const RESULT_ENDINGS: [&str; 5] = ["result", "tool_response", "output.value", "o
 const CONVERSATION_ATTRIBUTES: [&str; 3] = ["gen_ai.conversation.id", "langfuse.session.id", "conversation.id"];
 
 impl SpanRecord {
-    fn is_step(&self, steps: &[&str]) -> bool {
-        STEP_ATTRIBUTES.iter().filter_map(|name| self.string_attribute(&[name])).any(|kind| {
+    fn has_kind_among(&self, kinds: &[&str]) -> bool {
+        KIND_ATTRIBUTES.iter().filter_map(|name| self.string_attribute(&[name])).any(|kind| {
             // MLflow puts the kind in quotes, and the AI SDK after a dot, as in `ai.toolCall`.
             let kind = kind.trim_matches('"').rsplit('.').next().unwrap_or_default();
-            steps.iter().any(|step| step.eq_ignore_ascii_case(kind))
+            kinds.iter().any(|wanted| wanted.eq_ignore_ascii_case(kind))
         })
     }
 
     pub(in crate::import) fn runs_tool(&self) -> bool {
-        self.is_step(TOOL_STEPS)
+        self.has_kind_among(TOOL_KINDS)
     }
 
     pub(super) fn calls_model(&self) -> bool {
         let mut addresses = self.host().into_iter().chain(self.path());
-        self.is_step(MODEL_STEPS) || addresses.any(is_model_url)
+        self.has_kind_among(MODEL_KINDS) || addresses.any(is_model_url)
     }
 
     /// Without an attribute, the name is the last word of the span's name: `tools/call create_charge`.

@@ -3,7 +3,7 @@
 //! The statement is split into words but not parsed, so the same rules serve every SQL dialect, and operation names
 //! such as `orders.insertOne`. The verb decides, and some clauses refine it: `UPDATE a SET n = 1` is an overwrite, but
 //! `UPDATE a SET n = n + 1` is an increment, which is not safe to repeat. A write of unknown kind, such as a procedure
-//! call, also counts as an overwrite, because running it twice proves no duplicate.
+//! call, also counts as an overwrite, because it may be idempotent: two runs of it need not be two effects.
 
 use crate::evidence::{Fingerprint, words};
 use crate::import::access::Access;
@@ -94,6 +94,7 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
     }
 
     if words::list_contains(INSERTS, verb) {
+        // `INSERT ... ON CONFLICT DO NOTHING` adds no second row if it is repeated, so it counts as an overwrite.
         let is_conditional = tokens.windows(2).any(|pair| CONDITIONS.iter().any(|clause| clause == pair));
         Some(Statement::Write(if is_conditional { WriteKind::Overwrite } else { WriteKind::Insert }))
     } else if words::list_contains(INCREMENTS, verb) || (verb == "update" && increments(tokens)) {

@@ -6,9 +6,10 @@ use crate::evidence::secrets::is_redacted;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(in crate::import) enum LoggedKey {
+    /// The log shows no sign of a key.
     #[default]
     Absent,
-    /// Redacted or not recorded, so two such keys may or may not be equal.
+    /// The call may have had a key that the log redacts or omits. Two such keys may or may not be equal.
     Unknown,
     Known(Arc<str>),
 }

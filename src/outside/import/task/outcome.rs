@@ -3,7 +3,7 @@
 //! | Ending | `is_success` | `is_ambiguous` | `conclusion` |
 //! |---|---|---|---|
 //! | 200 | Yes | No | `Success` |
-//! | 302 | No | No | `Unreadable`: it may pass for a success, but proves none |
+//! | 302 | No | No | `Unreadable`: the write may have succeeded, or the URL may have moved |
 //! | 400, or no connection | No | No | `Rejected` |
 //! | 500, or a timeout | No | Yes | `Ambiguous` |
 

@@ -3,6 +3,8 @@
 //! Records share a conversation if they have the same session, the same agent and the same *container*: the JSON value
 //! that holds them. For example, `[{"messages": [...]}, {"messages": [...]}]` has two containers, and so two
 //! conversations. A session with one subagent also has two.
+//!
+//! A *session* is a whole chat with the user, identified by an ID in the log. A *conversation* is one agent's part.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,5 @@
-//! Finds the calls that several conversations share. Resuming or forking a session copies its earlier calls.
+//! Finds the calls that several conversations share. If a user resumes or forks a conversation with an agent, the new
+//! log starts with copies of the earlier calls. Those copies must not be counted again.
 
 use std::collections::HashMap;
 
@@ -9,6 +10,7 @@ use crate::evidence::Fingerprint;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct ConversationId {
     pub file_index: usize,
+    /// Its index among the file's conversations.
     pub position: usize,
 }
 
@@ -28,8 +30,8 @@ impl CallOwners {
     pub(in crate::import) fn new<'a>(files: impl Iterator<Item = &'a Transcripts>) -> Self {
         let mut owners = HashMap::new();
         for (file_index, transcripts) in files.enumerate() {
-            // The import ignores a conversation that only repeats a trace in the same file. An ignored conversation
-            // must not own a call, or nothing would judge that call.
+            // A file may log the same calls both as chat messages and as a trace, such as Langfuse's. The import then
+            // ignores the messages. They must not own a call, or nothing would judge that call.
             for (position, conversation) in transcripts.conversations_except_trace_copies().enumerate() {
                 let candidate =
                     Owner { id: ConversationId { file_index, position }, call_count: conversation.tool_call_count() };

@@ -1,4 +1,4 @@
-//! The steps of a conversation, in a form that is the same for every transcript format.
+//! The *entries* of an agent's conversation: its messages, tool calls and results, in one form for every log format.
 //!
 //! A *record* is one message or log line, and may hold several entries. For example, a message in which the model says
 //! "Paying now" and calls `pay` gives an `Entry::AssistantMessage` and an `Entry::Call`.
@@ -16,7 +16,6 @@ use crate::import::task::CallOutcome;
 /// A call id of at least this length is taken to be random, and so unique. A counter such as `call_1` is shorter.
 pub(super) const RANDOM_ID_BYTES_MIN: usize = 20;
 
-/// One step of a conversation.
 #[derive(Debug)]
 pub(super) enum Entry {
     /// The user speaks, which starts a new turn.

@@ -1,4 +1,5 @@
 //! Joins a retry to an attempt in another conversation of the same session: a subagent's, or one in an earlier file.
+//! A *session* is a whole chat with the user, and a *conversation* is one agent's part of it in one file.
 //!
 //! For example, a subagent's `charge` times out, and the main agent sends the same call a minute later. Each
 //! conversation alone has a task with one call. Joined, they are one task with a possible duplicate.
@@ -57,7 +58,8 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
     earlier.calls.append(&mut later.calls);
     earlier.lookups.append(&mut later.lookups);
 
-    // The same payload after a failure counts as a certain retry, so all the calls are certainly one operation.
+    // The same payload after a failure counts as a certain retry. So all the calls get one `certain_part_id`, which
+    // says that they are certainly one operation.
     let certain_part_id = earlier.calls[0].certain_part_id;
     for call in &mut earlier.calls {
         call.certain_part_id = certain_part_id;

@@ -31,7 +31,7 @@ pub(in crate::import) struct ShellOutput<'a> {
     pub text: &'a str,
     pub is_flagged_as_error: bool,
     pub exit_code: Option<i64>,
-    /// False for the answer to a poll, which lacks what the command printed before.
+    /// False if the agent asked a running command for more output. That answer lacks what the command printed before.
     pub is_whole: bool,
 }
 

@@ -3,6 +3,8 @@
 //! A process that writes JSON Lines may be stopped in the middle of a line, and be started again. The damaged line is
 //! skipped. If a file ends in the middle of a value, that value is skipped too, provided that another value came before
 //! it. Any other damage is an error.
+//!
+//! A *document* is one top-level value. The walker passes the log entries in it, such as spans, to its `sink`.
 
 use std::io::Read;
 

@@ -20,6 +20,7 @@ const SHORTEST_RETENTION: SimDuration = SimDuration::secs(600);
 pub(super) enum SecondEffect {
     /// It arrived this long before the first effect.
     Raced { overlap: SimDuration },
+    /// It arrived once the first effect had happened.
     Repeated {
         after: SimDuration,
         /// When the service last showed that it knew the key. `None` if it never did.
@@ -35,7 +36,7 @@ impl SecondEffect {
         let mut effective = deliveries.iter().filter(|delivery| !delivery.effect_times.is_empty());
         let first = effective.next()?;
         let first_effect_at = first.effect_times[0];
-        // A request that came after the first effect says more than one that raced with it.
+        // A request that came after the first effect is preferred, because a race cannot explain its effect.
         let second =
             effective.clone().find(|delivery| delivery.arrived_at > first_effect_at).or_else(|| effective.next())?;
 
@@ -59,6 +60,7 @@ impl SecondEffect {
 }
 
 impl Proposal {
+    /// Changes the contract of the proposed scenario to allow the second effect, and notes the reason for the user.
     pub(super) fn infer_from_second_effect(&mut self, second_effect: SecondEffect, logged_processing: SimDuration) {
         match second_effect {
             SecondEffect::Raced { overlap } => self.infer_race(overlap, logged_processing),

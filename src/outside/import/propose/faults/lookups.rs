@@ -65,6 +65,7 @@ pub(in crate::import) fn add_stale_lookups(task: &Task, scenario: &mut Scenario)
         match lookups.binary_search_by_key(&stale.lookup, |fault| fault.lookup) {
             Ok(index) => lookups[index] = stale,
             Err(index) if lookups.len() < Fault::LONGEST_PLAN => lookups.insert(index, stale),
+            // The plan is full.
             Err(_) => return,
         }
     }
@@ -81,7 +82,7 @@ fn next_stale_lookup(scenario: &Scenario, logged_attempts: usize) -> Option<Look
     trace.events().iter().find_map(|event| {
         let EventKind::Read { lookup, found: Some(_), .. } = event.what else { return None };
         let Payload::Lookup { number, .. } = trace.message(lookup).payload else { return None };
-        // The read goes back to before the run began.
+        // With this lag, the lookup sees the ledger as it was before the run began.
         let lag = SimDuration::secs(event.at.as_ms() / 1_000 + 1).min(SimDuration::MAX);
         let no_fault = LookupFault::none(fault::Call::try_from(u64::from(number)).ok()?);
         Some(LookupFault { service: LookupOutcome::Lag(lag), ..no_fault })

@@ -56,6 +56,8 @@ impl CallEvidence<'_> {
         let was_retried = self.next_sent_at.is_some();
         let is_lost = match self.logged_arrival {
             Some(delivery) => delivery.is_response_lost || (was_retried && delivery.status.is_some_and(is_success)),
+            // The service logged no arrival. If the call is assumed to have taken effect, a lost response explains the
+            // retry.
             None => was_retried && self.must_assume_effect(),
         };
         if is_lost { MessageDelivery::Lost } else { MessageDelivery::Delivered }

@@ -42,8 +42,8 @@ impl Event {
         let replayed = object.take("replayed").unwrap_or(false.into());
         let is_replay = replayed.as_bool().ok_or_else(|| invalid_member("replayed", &replayed, "true or false"))?;
 
-        // An event names no tool. Its `key` member takes precedence over a key among its arguments.
-        let mut payload = Payload::new("", arguments(&mut object)?, options);
+        // An event names no tool, so the name is empty. Its `key` member overrides a key among its arguments.
+        let mut payload = Payload::new("", take_arguments(&mut object)?, options);
         let mut key = LoggedKey::new(&object.take_text("key")?);
         key.fill_if_missing(&payload.key);
         payload.key = key;
@@ -60,8 +60,8 @@ fn take_status(object: &mut JsonObject) -> Result<Option<u16>, Error> {
     }
 }
 
-/// An object, which may be JSON in a string, as `OpenAI`'s API writes a call's arguments.
-fn arguments(object: &mut JsonObject) -> Result<Map<String, Value>, Error> {
+/// `args` is an object, which may be JSON in a string, as `OpenAI`'s API writes a call's arguments.
+fn take_arguments(object: &mut JsonObject) -> Result<Map<String, Value>, Error> {
     let Some(Value::String(text)) = object.0.get("args") else { return Ok(object.take_object("args")?.0) };
     if text.trim().is_empty() {
         return Ok(Map::new());

@@ -31,7 +31,7 @@ pub(super) fn build(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMu
         if task.calls.iter().any(|call| call.link_reason == Some(LinkReason::SamePayloadWithoutFailure)) {
             task.add_note("No event names a task. Equal calls are treated as one task, even after a success.");
         }
-        // An event log cannot mark a call as a read, so this always counts, and its result needs no check.
+        // This stores the count in `task`. An event log cannot mark a call as a read, so no task is read-only.
         count::count_effects_unless_read_only(&mut task, LogCoverage::EVENT_LOG);
         emit(task);
     }

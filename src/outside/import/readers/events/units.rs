@@ -83,7 +83,7 @@ pub(super) fn resolve_ambiguous_times(events: &mut [Event]) -> Option<String> {
 
     // A call from 1772366400 to 1772396400 takes 30 s if the numbers are milliseconds, but 8 hours if they are seconds.
     let longest_call_ns =
-        longest_wait(events, |kind| kind != EventKind::Sent).unwrap_or_else(|| total_duration(events));
+        longest_wait_ns(events, |kind| kind != EventKind::Sent).unwrap_or_else(|| total_duration_ns(events));
     // The numbers have been read as milliseconds so far. Undo that conversion, which gives 30,000 in the example.
     let longest_call_in_logged_units = longest_call_ns.div_ceil(MILLISECOND_NS);
     let is_too_long_for_seconds = longest_call_in_logged_units > USUAL_CALL_S_MAX;
@@ -106,13 +106,13 @@ fn read_as_seconds(events: &mut [Event]) {
     }
 }
 
-fn total_duration(events: &[Event]) -> u64 {
+fn total_duration_ns(events: &[Event]) -> u64 {
     let times = events.iter().map(|event| event.at);
     times.clone().max().unwrap_or(0) - times.min().unwrap_or(0)
 }
 
 fn warn_of_unusual_timeout(events: &[Event]) -> Option<String> {
-    let timeout_ms = longest_wait(events, |kind| kind == EventKind::TimedOut)? / MILLISECOND_NS;
+    let timeout_ms = longest_wait_ns(events, |kind| kind == EventKind::TimedOut)? / MILLISECOND_NS;
     if USUAL_TIMEOUT_MS.contains(&timeout_ms) {
         return None;
     }
@@ -125,7 +125,7 @@ fn warn_of_unusual_timeout(events: &[Event]) -> Option<String> {
 }
 
 /// The longest time from the sending of a call to one of its events of these kinds.
-fn longest_wait(events: &[Event], is_end: fn(EventKind) -> bool) -> Option<u64> {
+fn longest_wait_ns(events: &[Event], is_end: fn(EventKind) -> bool) -> Option<u64> {
     let sent = events.iter().filter(|event| event.kind == EventKind::Sent);
     let sent_at: HashMap<&str, u64> = sent.map(|event| (event.call_id.as_str(), event.at)).collect();
     let ends = events.iter().filter(|event| is_end(event.kind));

@@ -1,6 +1,8 @@
 //! Adds the client's own events to an imported trace: the start of each attempt, its timeout, and the pause after it.
 //!
 //! For example, an attempt that times out and is retried later gives `AttemptStarted, TimedOut, Paused`.
+//!
+//! Each event has a `Phase`, which orders the events that have the same time.
 
 use retryscope_core::trace::EventKind;
 
@@ -27,6 +29,7 @@ impl TraceBuilder<'_> {
 
     fn add_end_of_call(&mut self, attempt: u32, call: &Call, next: Option<&Call>) {
         let Some(end) = call.end else { return };
+        // A log may give the end of a call the same time as its start, but the end must be sorted later.
         let at = end.at.max(call.sent_at + ROUND_TRIP_MIN_NS);
 
         // If the transport resends the call, the attempt is still open. So it has neither timed out nor paused.

@@ -10,7 +10,7 @@ use crate::import::shell::arguments::ComparedArguments;
 use crate::import::shell::wrappers::skip_options;
 
 /// The options that such clients take before a subcommand. Each has a value.
-const CONTEXT_OPTIONS: &str = "-n -R --namespace --context --kubeconfig --profile --region --project --repo \
+const GLOBAL_OPTIONS: &str = "-n -R --namespace --context --kubeconfig --profile --region --project --repo \
     --endpoint-url --cli-read-timeout --cli-connect-timeout --request-timeout --output --api-key";
 /// Subcommands that only read, only change the local machine, or set a state that a repeat leaves as it is.
 /// `exec` only runs another command. In `kubectl exec POD -- COMMAND`, that command is judged separately.
@@ -23,17 +23,18 @@ const CLIENT_MANAGEMENT: &str = "auth config configure extension alias component
 
 /// The command's write, or `None` if the command is safe to repeat.
 ///
-/// In `gh -R shop issue create --title a`, the *context* is `-R shop`, and the subcommand is `issue create`. For `gh`,
-/// `subcommand_words_max` is 2.
+/// In `gh -R shop issue create --title a`, `-R shop` is a global option, and the subcommand is `issue create`. For
+/// `gh`, `subcommand_words_max` is 2.
 pub(super) fn service_write(program: &str, arguments: &[String], subcommand_words_max: usize) -> Option<ProgramWrite> {
-    let after_context = skip_options(arguments, |option| words::list_contains(CONTEXT_OPTIONS, option));
-    let context = &arguments[..arguments.len() - after_context.len()];
-    let word_count = after_context.iter().take(subcommand_words_max).take_while(|word| may_be_subcommand(word)).count();
-    let (subcommand, options) = after_context.split_at(word_count);
+    let after_global_options = skip_options(arguments, |option| words::list_contains(GLOBAL_OPTIONS, option));
+    let global_options = &arguments[..arguments.len() - after_global_options.len()];
+    let word_count =
+        after_global_options.iter().take(subcommand_words_max).take_while(|word| may_be_subcommand(word)).count();
+    let (subcommand, options) = after_global_options.split_at(word_count);
 
     let access = subcommand_access(subcommand)?;
-    // With the context last, the example compares equal to `gh issue create --title a -R shop`.
-    let compared = ComparedArguments::of_arguments(&[options, context].concat());
+    // With the global options last, the example compares equal to `gh issue create --title a -R shop`.
+    let compared = ComparedArguments::of_arguments(&[options, global_options].concat());
     Some(ProgramWrite { subcommand: subcommand.join(" "), ..ProgramWrite::new(program, access, compared) })
 }
 

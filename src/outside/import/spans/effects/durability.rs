@@ -31,7 +31,8 @@ pub(super) enum WorkOutcome {
 impl Durability {
     /// `boundaries` are those of the same work and database, in time order.
     pub(super) fn of_write(boundaries: &[TimedBoundary], written_at: u64, work: WorkOutcome) -> Self {
-        /// If more boundaries than this are needed for a decision, the result is `Unknown`. That keeps the time linear.
+        /// If more boundaries than this are needed for a decision, the result is `Unknown`. This bounds the search
+        /// for each write, so that a long log stays fast.
         const FOLLOWING_MAX: usize = 200;
 
         // If timestamps are equal, assume the order `BEGIN`, the write, `COMMIT`.

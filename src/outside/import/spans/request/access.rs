@@ -39,8 +39,8 @@ pub(super) fn guess(record: &SpanRecord, protocol: Protocol, operation: &str, op
     }
 }
 
-/// The access of a span that `--match` names. Users name writes with that option, so a matched `POST /search` may
-/// write, although it looks like a read.
+/// Corrects the guess for a span that `--match` names. Users name writes with that option, so a matched `POST /search`
+/// may write, although it looks like a read.
 pub(super) fn of_matched_span(guess: Access, record: &SpanRecord, options: &TrackedOptions) -> Access {
     if guess != Access::Read {
         return guess;

@@ -61,6 +61,7 @@ fn is_technical(attribute: &str) -> bool {
 }
 
 /// The application attributes as arguments, without any copy of the call's `key`. `None` if there are none.
+/// Adds to `limits_reached` if an attribute such as `order.id` had to be dropped.
 pub(super) fn as_arguments(
     record: &SpanRecord,
     key: &LoggedKey,

@@ -41,6 +41,7 @@ pub(super) fn hash(target: &str, query: &Payload) -> Fingerprint {
 }
 
 /// Like [`hash`], but equal for `?client_order_id=7` and `?client_order_id=8`, because a retry may make up a new ID.
+/// `None` if the query has no such ID.
 pub(super) fn hash_without_ids(target: &str, query: &Payload) -> Option<Fingerprint> {
     let query_hashes = query.arguments.as_ref()?.fingerprints_without_made_up_ids()?;
     Some(hash_route(target, Some(query_hashes.essential)))

@@ -13,7 +13,7 @@ use crate::import::spans::calls::CallNode;
 use crate::import::spans::tree::SpanTree;
 use crate::import::task::Call;
 
-/// Takes a task's calls out of their nodes, ready for their effects to be counted.
+/// Returns a task's calls, ready for counting their effects. Each *node* holds a call and the indices of its spans.
 pub(super) fn corrected_calls(
     tree: &SpanTree,
     mut nodes: Vec<CallNode>,
@@ -52,7 +52,7 @@ fn doubt_absent_keys(tree: &SpanTree, nodes: &mut [CallNode]) {
     if !nodes.iter().any(shows_key) {
         return;
     }
-    // A call without a response shows its key, so this log does not have the problem.
+    // A call without a response shows its key, so this client logs headers even if no response arrives.
     if nodes.iter().any(|node| shows_key(node) && node.call.status().is_none()) {
         return;
     }

@@ -9,6 +9,9 @@
 //! | Starts a trace for each call | `NewTrace` | Can be a certain retry |
 //! | Is a job, such as `nightly-billing` | `Job` | Can be a certain retry, if the job is expected to run again |
 //! | Is missing from the log | `Unknown` | Is at most a possible retry |
+//!
+//! A *job* is the parent span of the call. A *certain* retry is taken for the same operation, whereas a *possible*
+//! retry may also be a new one.
 
 use crate::evidence::Fingerprint;
 use crate::evidence::history::RetryLocation;

@@ -21,6 +21,7 @@ const RECENT_TOOLS_MAX: usize = 10;
 
 /// Equal for all runs of one tool in one trace.
 type ToolInTrace = Fingerprint;
+/// Equal for requests that call the same thing, such as `POST /charges`.
 type Route = Fingerprint;
 
 struct Adoption {
@@ -28,7 +29,8 @@ struct Adoption {
     request: SpanIndex,
 }
 
-/// `spans` must be in the order of their start.
+/// `spans` must be in the order of their start. `parents` has the parent of each span, and is updated for each
+/// adopted request.
 pub(super) fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
     let mut run_counts: HashMap<ToolInTrace, usize> = HashMap::new();
     for tool_run in spans.iter().filter(|span| is_tool_run(span)) {
@@ -36,7 +38,7 @@ pub(super) fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<Span
     }
 
     for ((tool, _route), adoptions) in possible_adoptions(spans) {
-        // The adoptions are in time order, so each chunk is taken for one run.
+        // The adoptions are in time order, so the requests of one run are expected to be adjacent.
         let runs_with_request = adoptions.chunk_by(|first, second| first.tool_run == second.tool_run).count();
         if runs_with_request == run_counts[&tool] {
             for adoption in adoptions {

@@ -19,8 +19,8 @@ impl Write {
         if result.was_denied_by_user {
             return CallOutcome::DEFINITE_REJECTION;
         }
-        // A shell command has one output for all its steps. The write's place among those steps decides whether the
-        // write caused an error in that output.
+        // A line such as `curl URL; make` has one output for all its commands. The write's place among them decides
+        // whether the write caused an error in that output.
         if let Some(place_in_command) = &self.place_in_command {
             // A long command has several results if the agent polls it. Only the first has the whole output so far,
             // because each later result leaves out what was printed before. `end` is unset until the first result.
@@ -53,7 +53,7 @@ impl Write {
             return CallOutcome::ApparentRejection;
         }
 
-        // Advice after a rejection may hide it. In "Template not found. Pick another to avoid an invalid response",
+        // Advice can hide a rejection. In "Template not found. Pick another to avoid an invalid response",
         // the words "invalid response" mislead the classifier. So try the first sentence alone.
         if is_unrecognised_error {
             let first_sentence = result.text.split(". ").next().unwrap_or_default();

@@ -19,7 +19,8 @@ const HANDLE_FIELDS: [&str; 5] = ["session_id", "cell_id", "bash_id", "shell_id"
 #[derive(Debug, Default)]
 pub(super) struct BackgroundCommands {
     writes_by_handle: HashMap<String, WriteRange>,
-    /// The latest call that wrote under each name. For a command, the name includes the program, as in `Bash: curl`.
+    /// For each tool, its latest call that made a write. Each program in a shell counts as a tool, named like
+    /// `Bash: curl`.
     pub latest_call_by_tool_name: HashMap<Arc<str>, ToolCallIndex>,
 }
 
@@ -32,7 +33,7 @@ impl Conversation {
 
     /// The writes of the running command that a tool's input names.
     pub(super) fn polled_writes(&self, input: &Map<String, Value>) -> Option<WriteRange> {
-        // An input with a command starts something new, even if it names a running session.
+        // An input with a command starts something new, even if it has the handle of a running command.
         if self.background.writes_by_handle.is_empty() || input.contains_key("command") || input.contains_key("cmd") {
             return None;
         }

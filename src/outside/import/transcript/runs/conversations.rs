@@ -1,4 +1,4 @@
-//! Arranges the steps that Langfuse or `LangSmith` traced as conversations.
+//! Builds conversations from the logs of Langfuse or `LangSmith`, which trace each action of an agent as a *step*.
 //!
 //! A tool's step gives two *entries*, and a model's step gives one. For example, if `pay` runs from 1 s to 3 s, and the
 //! model from 3 s to 4 s, the conversation has a call at 1 s, its result at 3 s, and the model's reply at 4 s.
@@ -13,31 +13,32 @@ use crate::import::transcript::content::{self, message_text};
 use crate::import::transcript::conversation::Conversation;
 use crate::import::transcript::{Entry, EntryOrigin};
 
-/// Every span in `steps` is taken for a tool call, so the caller must first drop the other spans.
+/// A step of the kind `WriteSpan` or `FunctionSpan` was logged without saying whether it is a tool call. Here it is
+/// taken for one, so the caller must first drop those that are not.
 pub(super) fn one_per_trace(steps: &[TracedStep], options: &TrackedOptions) -> Vec<Conversation> {
-    let mut traces: BTreeMap<String, Vec<EntrySlot>> = BTreeMap::new();
+    let mut traces: BTreeMap<String, Vec<PlannedEntry>> = BTreeMap::new();
     for (index, step) in steps.iter().enumerate() {
-        traces.entry(content::identifier(&step.trace)).or_default().extend(step.slots(index));
+        traces.entry(content::identifier(&step.trace)).or_default().extend(step.planned_entries(index));
     }
-    traces.into_iter().map(|(trace, slots)| conversation(steps, &trace, slots, options)).collect()
+    traces.into_iter().map(|(trace, planned_entries)| conversation(steps, &trace, planned_entries, options)).collect()
 }
 
 fn conversation(
     steps: &[TracedStep],
     trace: &str,
-    mut slots: Vec<EntrySlot>,
+    mut planned_entries: Vec<PlannedEntry>,
     options: &TrackedOptions,
 ) -> Conversation {
     // Exports list the newest step first, so the order in the file cannot be used.
-    slots.sort_by_key(|slot| (slot.time, slot.step_start));
+    planned_entries.sort_by_key(|planned| (planned.time, planned.step_start));
     // No single JSON array holds this conversation, as one would hold the messages of a chat.
     let container_id = None;
     let mut conversation = Conversation::new(trace, container_id);
-    for slot in slots {
-        let step = &steps[slot.step_index];
-        let time_ns = if slot.kind == EntryKind::Call { step.start } else { step.end };
+    for planned in planned_entries {
+        let step = &steps[planned.step_index];
+        let time_ns = if planned.kind == EntryKind::Call { step.start } else { step.end };
         let origin = EntryOrigin { line: step.line, time_ns, ..EntryOrigin::default() };
-        conversation.add(step.entry(&slot), origin, Some(step.format), options);
+        conversation.add(step.entry(&planned), origin, Some(step.format), options);
     }
     conversation
 }
@@ -50,7 +51,7 @@ enum EntryKind {
 }
 
 /// Stands for a call, a result or a model's reply while they are sorted by time. The [`Entry`] is built afterwards.
-struct EntrySlot {
+struct PlannedEntry {
     /// The step's start for a call, and its end otherwise. If the end is missing or too early, the start is used.
     time: Option<u64>,
     /// Orders the entries that have the same time.
@@ -60,28 +61,28 @@ struct EntrySlot {
 }
 
 impl TracedStep {
-    fn slots(&self, step_index: usize) -> Vec<EntrySlot> {
-        let slot = |time: Option<u64>, kind| EntrySlot {
+    fn planned_entries(&self, step_index: usize) -> Vec<PlannedEntry> {
+        let planned = |time: Option<u64>, kind| PlannedEntry {
             time: time.max(self.start),
             step_start: self.start,
             step_index,
             kind,
         };
         match self.kind {
-            StepKind::Model => vec![slot(self.end, EntryKind::Reply)],
+            StepKind::Model => vec![planned(self.end, EntryKind::Reply)],
             StepKind::MarkedTool | StepKind::WriteSpan | StepKind::FunctionSpan => {
                 let has_ended = self.end.is_some() || self.is_error() || !self.output.is_empty();
-                let call = slot(self.start, EntryKind::Call);
-                if has_ended { vec![call, slot(self.end, EntryKind::Result)] } else { vec![call] }
+                let call = planned(self.start, EntryKind::Call);
+                if has_ended { vec![call, planned(self.end, EntryKind::Result)] } else { vec![call] }
             }
             StepKind::Other | StepKind::Unknown => Vec::new(),
         }
     }
 
-    fn entry(&self, slot: &EntrySlot) -> Entry {
+    fn entry(&self, planned: &PlannedEntry) -> Entry {
         // The step's index serves as the id that pairs its call with its result.
-        let id = slot.step_index.into();
-        match slot.kind {
+        let id = planned.step_index.into();
+        match planned.kind {
             EntryKind::Reply => Entry::AssistantMessage(message_text(&self.output.value())),
             EntryKind::Call => {
                 let input = self.input.value();

@@ -56,7 +56,7 @@ impl StepKind {
         }
         // `--match` makes any other step a tool.
         if let Some(name) = record["name"].as_str()
-            && options.any_match_pattern(|pattern| pattern.matches_tool(name, &Value::Null))
+            && options.try_match_patterns_and_record(|pattern| pattern.matches_tool(name, &Value::Null))
         {
             return Self::MarkedTool;
         }

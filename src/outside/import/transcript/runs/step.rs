@@ -1,4 +1,4 @@
-//! One action of an agent, such as a tool call, as traced by Langfuse or `LangSmith`. Times are nanoseconds.
+//! A *step* is one action of an agent, such as a tool call, in Langfuse or `LangSmith`. Times are nanoseconds.
 //!
 //! Several JSON records may describe one step. For example, the first has its name and input, and the second its end.
 
@@ -18,7 +18,7 @@ pub(super) struct TracedStep {
     pub trace: Value,
     pub start: Option<u64>,
     pub end: Option<u64>,
-    /// The error in `LangSmith`. Langfuse may also have a message for a success.
+    /// `LangSmith` writes this message only for an error, but Langfuse may also write one for a success.
     pub status_message: Value,
     pub has_error_level: bool,
     pub input: JsonText,
@@ -42,7 +42,7 @@ impl TracedStep {
         }
     }
 
-    /// Takes over the fields that a record has, except for the output.
+    /// Moves the fields of `record` into the step, except for the output.
     pub(super) fn update(&mut self, record: &mut Value) {
         if let Some(name) = take_field(record, &["name"]) {
             self.name = name;
@@ -73,8 +73,8 @@ impl TracedStep {
     /// about 512 bytes.
     pub(super) fn memory_usage(&self, id: &Value) -> MemoryUsage {
         let names = [id, &self.name, &self.trace].into_iter().filter_map(Value::as_str);
-        let error_bytes = self.status_message.to_string().len();
-        let text_bytes = self.input.0.len() + self.output.0.len() + error_bytes + memory::bytes_for_long_names(names);
+        let message_bytes = self.status_message.to_string().len();
+        let text_bytes = self.input.0.len() + self.output.0.len() + message_bytes + memory::bytes_for_long_names(names);
         MemoryUsage { base_weight: TRACED_STEP_WEIGHT, text_bytes }
     }
 
