@@ -13,8 +13,8 @@ use crate::screens::reply::SaveRequest;
 
 impl App {
     pub(super) fn act(&mut self, action: Action) {
-        // Esc on a lesson page opens its run, from which PgUp and PgDn lead back, in case Esc was an accident. An
-        // action that explores the run, such as picking a fault, ends that offer.
+        // Esc on a lesson page opens the page's run. In case that was an accident, PgUp and PgDn return to the page.
+        // They stop doing so once the user explores the run, for example by picking a fault.
         self.forget_way_back_if_run_is_used(action);
 
         // An *observed* run comes from a real client, and has some keys of its own. For example, in `retryscope lab`,

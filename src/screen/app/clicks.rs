@@ -1,6 +1,6 @@
 //! Mouse clicks in the terminal, and taps in a player's browser.
 //!
-//! Both go to the targets that the views add while they draw.
+//! While a screen is drawn, it lists its *click targets*: the clickable areas, each with the meaning of a click.
 
 use ratatui::layout::Position;
 

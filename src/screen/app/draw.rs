@@ -74,7 +74,7 @@ impl Picture {
     }
 }
 
-/// The caption and its style, for an exported page that displays it as HTML.
+/// The *caption*, a sentence that narrates the run, and its style. An exported page displays the caption as HTML.
 pub fn caption_text(app: &App) -> (StyleRole, String) {
     let unlimited_columns = usize::MAX;
     let rows = 1;

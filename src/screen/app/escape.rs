@@ -111,7 +111,7 @@ impl App {
             }
             Some(EscapeEffect::Back(_)) if self.is_on_workshop_quiz() => {
                 self.close_screen();
-                self.show_hint("The quiz keeps its votes. The menu (m) leads back to it.");
+                self.show_in_key_bar("The quiz keeps its votes. The menu (m) leads back to it.");
             }
             Some(EscapeEffect::Back(_)) => self.close_screen(),
             Some(EscapeEffect::ExplorePage) => self.explore_page(),

@@ -27,6 +27,7 @@ pub(super) enum GateDecision {
     Ignore,
     /// The prompt stays, and says that this press came too soon to confirm it.
     SayTooSoon,
+    /// The command is dropped, but the press still closes a screen that any key closes, such as the blank screen.
     TreatAsAnyKey,
     /// The command is unavailable, and the message says why.
     Refuse(StatusMessage),

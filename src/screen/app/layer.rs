@@ -12,7 +12,7 @@
 //!
 //! | Method | Says | Menu | Help over the menu | Title page |
 //! |---|---|---|---|---|
-//! | `working_context` | What the user is working with | `Menu` | `Menu` | `Lesson` |
+//! | `active_key_context` | What the user is working with | `Menu` | `Menu` | `Lesson` |
 //! | `context_of_listed_keys` | Which keys the key bar and the help list | `Menu` | `Menu` | `FirstPage` |
 //! | `context_for_input` | Which keys work | `Menu` | `Help` | `FirstPage` |
 
@@ -72,11 +72,11 @@ impl App {
     }
 
     /// The context of the highest layer other than the help, the blank screen and the join screen.
-    pub(crate) fn working_context(&self) -> Context {
+    pub(crate) fn active_key_context(&self) -> Context {
         self.context_of(self.top_layer())
     }
 
-    /// The working context while `layer` is on top.
+    /// The active key context while `layer` is on top.
     pub(super) fn context_of(&self, layer: Layer) -> Context {
         match layer {
             // These overlays only hide what the user is working with, so use the layer below them.
@@ -90,7 +90,7 @@ impl App {
 
     /// The context whose keys appear in the key bar and the help.
     pub(super) fn context_of_listed_keys(&self) -> Context {
-        match self.working_context() {
+        match self.active_key_context() {
             // `FirstPage` adds keys for the run that the title page shows, such as the digits that pick a strategy.
             // They are left out if the speaker has locked the keyboard against stray presses.
             Context::Lesson if self.is_on_title_page_with_run() && !self.is_locked() => Context::FirstPage,

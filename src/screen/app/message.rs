@@ -28,7 +28,7 @@ impl App {
         self.told = None;
     }
 
-    pub(super) fn show_hint(&mut self, text: impl Into<String>) {
+    pub(super) fn show_in_key_bar(&mut self, text: impl Into<String>) {
         self.show_message(key_bar_message(text));
     }
 

@@ -209,7 +209,7 @@ impl App {
                 PlaceView::LessonPage | PlaceView::Levels | PlaceView::Game | PlaceView::Fix
             )
         };
-        // Only a few places of a full stack are kept, so the search ends before it reaches the top place.
+        // The top place is on screen, so search only the covered places.
         if let Some(depth) = (1..self.top_depth()).find(|depth| !is_kept(*depth)) {
             self.stack.0.remove(depth);
         }

@@ -53,7 +53,7 @@ impl App {
             _ => {}
         }
 
-        // The command closes every place above this depth.
+        // A place's *depth* is its index in the stack of open screens. The command closes every place above this one.
         let depth = self.top_depth_after(command);
         if self.has_edits_above(depth) {
             return Some(Risk::DiscardsEdits);

@@ -10,7 +10,7 @@ use crate::screens::menu::contents::MenuContents;
 #[derive(Debug)]
 pub(super) enum WorkshopRole {
     Alone,
-    /// A workshop takes this role only once it opens the seats, when it first reaches the levels.
+    /// A workshop takes this role when its host first opens the list of levels, which lets players take seats.
     /// The `Audience` has the progress of all seats, which the list of levels shows.
     Host(Audience),
     Seat,

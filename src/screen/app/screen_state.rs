@@ -8,7 +8,7 @@
 //! | `active_view()` | The open screen | The lesson page |
 //! | `drawn_view()` | The same, or the screen that a lesson page embeds | The summary |
 //! | `top_layer()` | The screen or popup that takes the keys | The menu |
-//! | `working_context()` | The key bindings that apply | Those of the menu |
+//! | `active_key_context()` | The key bindings that apply | Those of the menu |
 
 use std::cell::LazyCell;
 use std::path::PathBuf;
@@ -177,7 +177,7 @@ impl App {
         if self.is_observed() {
             return false;
         }
-        let is_covered_by_popup = matches!(self.working_context(), Context::Details | Context::Menu);
+        let is_covered_by_popup = matches!(self.active_key_context(), Context::Details | Context::Menu);
         if is_covered_by_popup {
             return false;
         }

@@ -46,7 +46,8 @@ impl App {
     /// The editor, if it has the keyboard focus.
     fn focused_editor(&mut self) -> Option<&mut Edit> {
         // Advice also has the context `Typing`, but for a field of its own.
-        let has_fields = matches!(self.working_context(), Context::Edit | Context::Typing) && !self.is_advice_on_top();
+        let has_fields =
+            matches!(self.active_key_context(), Context::Edit | Context::Typing) && !self.is_advice_on_top();
         if has_fields && !self.has_popup() { self.analysis.edit.as_mut() } else { None }
     }
 }

@@ -43,7 +43,7 @@ impl App {
     /// The time until the next event, if the clock is paused and stepping there would take several presses.
     pub(crate) fn long_wait_to_next_event(&self) -> Option<SimDuration> {
         let arrows_step_clock =
-            matches!(self.working_context(), Context::Run | Context::Recorded | Context::WhatIf | Context::Compare);
+            matches!(self.active_key_context(), Context::Run | Context::Recorded | Context::WhatIf | Context::Compare);
         if !arrows_step_clock || self.player.playing {
             return None;
         }

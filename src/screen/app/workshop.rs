@@ -110,7 +110,7 @@ impl App {
 
         // A problem can now appear without replacing a prompt or being hidden.
         if let Some(problem) = workshop.server.take_problem() {
-            self.show_hint(problem);
+            self.show_in_key_bar(problem);
         }
     }
 

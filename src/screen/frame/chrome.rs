@@ -13,6 +13,8 @@
 //!
 //! A screen with a list splits its body with `list_and_description`. At 80 columns, the description is beside the
 //! list, and at 60 columns it is below.
+//!
+//! A *rule* is a horizontal line, such as the one that runs through the title bar.
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -56,7 +58,7 @@ pub(crate) fn draw_title_and_footer(
     if input.medium.is_export() {
         return area;
     }
-    let [top, body, _] = parts(area, input);
+    let [top, body, _] = title_body_and_footer_areas(area, input);
     title_bar(frame, top, input, title, status);
     draw_footer(frame, area, input);
     body
@@ -67,11 +69,17 @@ pub(crate) fn title_bar(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>,
     // If the scenario file was saved with an error, the screen still shows its earlier version. The error message
     // disappears at the next key, so the title keeps a reminder.
     let reminder = if input.is_file_stale { format!("saved file not shown{GAP}") } else { String::new() };
-    rule_with_titles(frame, row, input.appearance, (reminder + title).trim_end(), status);
+    draw_rule_with_titles(frame, row, input.appearance, (reminder + title).trim_end(), status);
 }
 
 /// Draws a rule with a text at each end. If both do not fit, the left text is shortened.
-pub(crate) fn rule_with_titles(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, mut left: &str, right: &str) {
+pub(crate) fn draw_rule_with_titles(
+    frame: &mut Frame<'_>,
+    row: Rect,
+    appearance: Appearance,
+    mut left: &str,
+    right: &str,
+) {
     let left_columns = usize::from(row.width).saturating_sub(width(right) + 2 * TITLE_PADDING);
     // Drop trailing parts of the title until it fits: `Help  Keys` becomes `Help`.
     while width(left) > left_columns
@@ -133,12 +141,12 @@ pub(crate) fn headline_columns(area: Rect) -> usize {
 
 /// The area between the title bar and the footer.
 pub(crate) fn body_area(area: Rect, input: &ViewInput<'_>) -> Rect {
-    let [_title_bar, body, _footer] = parts(area, input);
+    let [_title_bar, body, _footer] = title_body_and_footer_areas(area, input);
     body
 }
 
 /// The areas of the title bar, the body and the footer.
-fn parts(area: Rect, input: &ViewInput<'_>) -> [Rect; 3] {
+fn title_body_and_footer_areas(area: Rect, input: &ViewInput<'_>) -> [Rect; 3] {
     let footer_height = capped_u16(footer_message(input, area).len().max(1));
     Layout::vertical([Constraint::Length(1), Constraint::Fill(1), Constraint::Length(footer_height)]).areas(area)
 }

@@ -11,7 +11,7 @@ use crate::theme::{Appearance, Glyph};
 use crate::widgets::geometry::SHORT_TITLES_BELOW;
 use crate::widgets::lines::truncate;
 
-/// The strategy (or the source of a recorded run) and the fault.
+/// The strategy and the fault, such as `naive retry × lost-ack`. A recorded run names its source instead of a strategy.
 pub(crate) fn run_name(appearance: Appearance, trace: &Trace) -> String {
     format!("{} {} {}", names::client_title(trace), appearance.glyph(Glyph::Times), trace.scenario().fault.name)
 }

@@ -25,6 +25,7 @@ pub(crate) enum Context {
     Playback,
     #[strum(serialize = "on the run screen")]
     Run,
+    /// The run screen, with a saved run of a real client. A run that the lab is still recording has `Live` instead.
     #[strum(serialize = "on a recorded run")]
     Recorded,
     #[strum(serialize = "in the lab")]

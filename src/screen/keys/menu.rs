@@ -24,7 +24,7 @@ const ADVANCED: &str = "Advanced";
 
 pub(crate) const ENTRIES: &[MenuEntry] = &[
     entry(LEARN, "Lesson", "continue where you left it", Action::Lesson),
-    entry(LEARN, "Explore", "pick a strategy and a fault", Action::PickRun),
+    entry(LEARN, "Explore", "pick a strategy and a fault", Action::OpenExplore),
     entry(LEARN, "Summary", "every strategy under every fault", Action::Summary),
     entry(THIS_RUN, "Why", "the causes of its outcome, and the fix", Action::Why),
     entry(THIS_RUN, "What if", "answer the audience's questions", Action::WhatIf),

@@ -53,7 +53,7 @@ impl<'a> PageInput<'a> {
     }
 
     /// Whether the page is the lesson's last summary, in which a run can be selected.
-    pub(crate) fn is_last_summary(&self) -> bool {
+    pub(crate) fn is_on_selectable_summary(&self) -> bool {
         self.lesson_on_screen().is_some_and(LessonState::is_on_selectable_summary)
     }
 

@@ -45,7 +45,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> FindingList<F> {
         }
     }
 
-    fn list_key(&mut self, key: KeyEvent) -> ControlFlow {
+    fn handle_key_in_list(&mut self, key: KeyEvent) -> ControlFlow {
         // This list has the same keys as the list of incidents.
         let Some(action) = keys::action(Context::Incidents, &key) else { return ControlFlow::Continue };
         if action == Action::Open {
@@ -66,9 +66,9 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> Program for FindingList<F> {
     }
 
     fn key(&mut self, key: KeyEvent) -> ControlFlow {
-        let Some(run) = &mut self.run else { return self.list_key(key) };
+        let Some(run) = &mut self.run else { return self.handle_key_in_list(key) };
         let app = run.app_mut();
-        if app.returns_to_findings() && keys::action(app.working_context(), &key) == Some(Action::Close) {
+        if app.returns_to_findings() && keys::action(app.active_key_context(), &key) == Some(Action::Close) {
             // Keep a theme that the user chose on the run screen.
             self.state.appearance = app.look;
             self.run = None;

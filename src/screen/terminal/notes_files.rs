@@ -1,7 +1,8 @@
 //! Publishes speaker notes for `retryscope notes`, through files that only this user can read.
 //!
-//! A *presenter* is a running walkthrough. Each gets a number, and the notes view follows the highest. A presenter
-//! holds a file lock while it runs, so a crashed one can be told from an idle one.
+//! A *presenter* is a running walkthrough, and a *notes view* is a running `retryscope notes`. Each presenter gets a
+//! number, and the view shows the notes of the presenter with the highest number. A presenter holds a file lock while
+//! it runs, so a crashed one can be told from an idle one.
 
 use std::fs::{self, File};
 use std::io::{self, Read, Write};

@@ -51,7 +51,7 @@ impl NotesView {
     }
 }
 
-/// The notes in lines of at most `columns`, each with its role.
+/// The notes in lines of at most `columns`, each with its style. `None` gives a message that no talk is running.
 pub fn lines(notes: Option<&PresenterNotes>, columns: usize) -> Vec<(StyleRole, String)> {
     let Some(notes) = notes else {
         let waiting = "No presenter yet. Start retryscope in another terminal, as the same user; its notes appear here. \
@@ -116,7 +116,13 @@ impl Program for NotesView {
             }
             None => ("retryscope notes".to_owned(), "waiting".to_owned()),
         };
-        chrome::rule_with_titles(frame, Rect { height: area.height.min(1), ..area }, self.appearance, &title, &timer);
+        chrome::draw_rule_with_titles(
+            frame,
+            Rect { height: area.height.min(1), ..area },
+            self.appearance,
+            &title,
+            &timer,
+        );
 
         let body = Rect { y: area.y + 1, height: area.height.saturating_sub(2), ..area };
         let texts =

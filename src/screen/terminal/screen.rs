@@ -2,6 +2,8 @@
 //!
 //! A frame may have one line in double size, such as a headline. If that line takes rows 2 and 3, the frame's *doubled
 //! row* is 2. The terminal keeps both rows at that size until they are reset.
+//!
+//! To *restore* the terminal is to hand it back to the shell, as when the program is suspended or exits.
 
 use std::io;
 
@@ -87,7 +89,7 @@ impl Screen {
             }
         });
 
-        let text = if is_new_canvas {
+        let escapes = if is_new_canvas {
             // The first changes of a canvas erase the screen and draw everything.
             doubled_row.resize_around(changes)
         } else if doubled_row.has_changed() || self.overwrites_next_frame {
@@ -98,7 +100,7 @@ impl Screen {
         };
         self.overwrites_next_frame = false;
 
-        if text.is_empty() { Ok(()) } else { output::write_frame(&text, doubled_row) }
+        if escapes.is_empty() { Ok(()) } else { output::write_frame(&escapes, doubled_row) }
     }
 }
 

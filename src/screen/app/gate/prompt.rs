@@ -86,6 +86,6 @@ impl App {
             Some(question) => format!("{TOO_SOON} {}", question.text()),
             None => TOO_SOON.to_owned(),
         };
-        self.show_hint(reminder);
+        self.show_in_key_bar(reminder);
     }
 }

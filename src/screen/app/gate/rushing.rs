@@ -44,6 +44,6 @@ impl App {
 
     /// Whether the user is on the screen of a single run, and its clock has reached the end.
     fn is_at_end_of_run_screen(&self) -> bool {
-        self.working_context() == Context::Run && self.clock_time() >= self.end_of_run()
+        self.active_key_context() == Context::Run && self.clock_time() >= self.end_of_run()
     }
 }

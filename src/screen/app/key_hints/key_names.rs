@@ -12,10 +12,12 @@ pub(super) fn key_name(app: &App, binding: &Binding) -> String {
         (DIGITS, _) => format!("1-{}", app.selectable_count().min(9)),
         (">", Action::StepClock(_)) => "<>".to_owned(),
         ("→", Action::StepClock(_)) if !ascii => "←→".to_owned(),
-        ("→", Action::Move(_)) if app.working_context() == Context::FixIt && !ascii => "←→".to_owned(),
-        ("→", Action::Move(_)) if app.working_context() == Context::Summary => selecting_arrows(app).to_owned(),
+        ("→", Action::Move(_)) if app.active_key_context() == Context::FixIt && !ascii => "←→".to_owned(),
+        ("→", Action::Move(_)) if app.active_key_context() == Context::Summary => selecting_arrows(app).to_owned(),
         // The summary binds page turns to PgUp and PgDn. If an arrow does the same, show it, as other pages do.
-        ("PgUp", Action::PageBack) if app.working_context() == Context::Summary => keys::label("←", ascii).to_owned(),
+        ("PgUp", Action::PageBack) if app.active_key_context() == Context::Summary => {
+            keys::label("←", ascii).to_owned()
+        }
         ("PgDn", Action::PageForward) if app.is_page_unfinished() => keys::label("→", ascii).to_owned(),
         (key, _) => keys::label(key, ascii).to_owned(),
     }

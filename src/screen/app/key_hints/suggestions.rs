@@ -19,7 +19,7 @@ pub(super) fn is_suggested(app: &App, input: &ViewInput<'_>, action: Action) -> 
             // If an event is happening right now, the user still has something to look at.
             is_next_event_far_off && app.trace().events_at(app.clock_time()).is_empty()
         }
-        Action::Play => app.working_context() == Context::Run && input.clock.at == Time::ZERO && !app.player.playing,
+        Action::Play => app.active_key_context() == Context::Run && input.clock.at == Time::ZERO && !app.player.playing,
         // At a planned stop, a lesson page has paused its run, and waits for the speaker.
         Action::PageForward => {
             app.is_at_planned_stop() || app.lesson_on_screen().is_some_and(LessonState::is_title_page)
@@ -30,7 +30,7 @@ pub(super) fn is_suggested(app: &App, input: &ViewInput<'_>, action: Action) -> 
 
 /// Once a run has ended, changes the hints to say where to go next.
 pub(super) fn offer_next_steps(entries: &mut Vec<Entry>, app: &App, input: &ViewInput<'_>) {
-    match app.working_context() {
+    match app.active_key_context() {
         Context::Run if input.clock.at >= input.end_of_run() => {
             offer_fix(entries, input);
             offer_next_screen(entries, app);

@@ -66,7 +66,7 @@ impl App {
                     phones,
                     workshop_notice: self.workshop.as_ref().map(|workshop| &workshop.join_notice),
                     // While a command waits for a second press, the status message says so: "Press q again".
-                    restart_prompt: if self.prompt.is_some() { self.status_message() } else { None },
+                    confirmation_prompt: if self.prompt.is_some() { self.status_message() } else { None },
                 };
                 join::view::draw(frame, area, join_input, input.appearance);
             }

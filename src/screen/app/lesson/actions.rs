@@ -88,14 +88,14 @@ impl App {
         let risk = Risk::ClearsVotes;
         self.prompt = Some(self.prompt_for(Command::RestartLesson, risk));
         if self.lesson_or_quiz.has_any_vote() {
-            self.show_hint(risk.confirmation_prompt("Press Home again"));
+            self.show_in_key_bar(risk.confirmation_prompt("Press Home again"));
         }
     }
 
     /// Clears all answers, which cannot be undone, and returns to the first page.
     pub(in crate::app) fn restart_lesson(&mut self) {
         if self.lesson_or_quiz.has_any_vote() {
-            self.show_hint("All answers cleared.");
+            self.show_in_key_bar("All answers cleared.");
         }
         self.lesson_or_quiz.restart();
         // The server for the phones keeps its own copy of the votes.

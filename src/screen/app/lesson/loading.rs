@@ -58,7 +58,7 @@ impl App {
         self.replace_grid_and_rewind(grid);
         self.pause_at(self.page_end_time());
 
-        // `versus` is a second run, which the page shows for comparison.
+        // A page can show a second run for comparison.
         let versus = self.lesson_or_quiz.staging().versus.as_ref();
         self.place.run.versus_trace = versus.and_then(|versus| versus_run(versus, &run).simulate().ok());
         // A page that tries a fix also lists the fixes that earlier pages have tried.

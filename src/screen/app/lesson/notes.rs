@@ -12,7 +12,7 @@ impl App {
         // The audience can vote twice on a question, before and after discussing it. The round is 0 or 1.
         let voting_round = lesson.poll().round();
         let options = lesson.beat().question.iter().flat_map(|question| &question.options);
-        let answers = options
+        let options_with_votes = options
             .zip(lesson.poll().totals_by_option())
             .map(|(option, votes_by_round)| (option.right, option.text.clone(), votes_by_round[voting_round]));
 
@@ -25,7 +25,7 @@ impl App {
         } else if self.is_playing_answer() || is_playing_summary {
             (Vec::new(), page_text)
         } else {
-            (page_text, lesson.next_page_text())
+            (page_text, lesson.next_page_text_with_question())
         };
 
         PresenterNotes {
@@ -34,11 +34,12 @@ impl App {
             say: text_on_screen,
             now: self.projector_status().map(Text::new),
             note: lesson.presenter_note().cloned(),
-            answers: answers.collect(),
+            answers: options_with_votes.collect(),
             next: next_text,
         }
     }
 
+    /// A remark for the speaker about the state of the audience's screen. `None` if nothing needs pointing out.
     fn projector_status(&self) -> Option<&'static str> {
         match self.overlay {
             Some(Overlay::Blank) => Some("The screen is blank. Press any key to restore it."),

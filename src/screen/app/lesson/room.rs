@@ -47,6 +47,7 @@ impl App {
         self.phones().is_some_and(|phones| phones.address_choice.is_some())
     }
 
+    /// Copies the phones' votes into the lesson, and sends the lesson's state to the phones.
     pub(in crate::app) fn sync_phones(&mut self) {
         self.collect_votes();
         self.sync_phone_results();

@@ -72,7 +72,7 @@ impl App {
         // The first `q` has warned that quitting discards the answers. That stays true only if the save has failed.
         if self.is_asking_to_quit() {
             match save_result {
-                Ok(_) => self.show_hint("The answers so far are saved. Press q again to quit."),
+                Ok(_) => self.show_in_key_bar("The answers so far are saved. Press q again to quit."),
                 Err(problem) => self.show_problem(format!("Press q again to quit and discard all answers. {problem}")),
             }
             return;

@@ -37,7 +37,7 @@ impl App {
             Action::Open => self.open_run_under_cursor(),
             // `s` opens the talk's summary, but the user is there already.
             Action::Summary if self.lesson_or_quiz.is_on_last_summary_of_main_lesson() => {
-                self.show_hint("This is the summary. Enter opens the selected run.");
+                self.show_in_key_bar("This is the summary. Enter opens the selected run.");
             }
             // These keys add strategies or faults to the table, or switch its contract. That would make the page's
             // text wrong, so open the summary screen over the page, and change the table there.

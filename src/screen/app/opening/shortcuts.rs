@@ -35,7 +35,7 @@ impl App {
             // `Ordinary` says that the summary was opened by its key, and not by stepping past the end of a run.
             Action::Summary if self.active_view() != PlaceView::Summary => self.open_summary(PlaceOrigin::Ordinary),
             // From a lesson page, the user explores whatever that page shows.
-            Action::PickRun if self.active_view() == PlaceView::LessonPage => self.explore_page(),
+            Action::OpenExplore if self.active_view() == PlaceView::LessonPage => self.explore_page(),
             // The levels are another part of the workshop, so they replace its quiz. The quiz's votes are kept.
             Action::Challenges if self.lesson_or_quiz.workshop_quiz.is_some() => {
                 self.close_quiz();
@@ -63,7 +63,7 @@ impl App {
 
 const fn view_opened_by(action: Action) -> Option<PlaceView> {
     Some(match action {
-        Action::PickRun => PlaceView::Run,
+        Action::OpenExplore => PlaceView::Run,
         Action::Summary => PlaceView::Summary,
         Action::Incidents => PlaceView::Incidents,
         Action::Why => PlaceView::Why,

@@ -46,6 +46,6 @@ impl App {
 
     pub(in crate::app) fn change_speed(&mut self, way: StepDirection) {
         self.player.turn_speed(way);
-        self.show_hint(format!("Playback speed: {}x.", self.speed_factor()));
+        self.show_in_key_bar(format!("Playback speed: {}x.", self.speed_factor()));
     }
 }

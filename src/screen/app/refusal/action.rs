@@ -1,7 +1,7 @@
 //! Says whether an action is available right now. For example, `Code` is refused on the summary, which has no code.
 //!
-//! The rules that hold on any screen come first, and those of the open screen last. `working_context()` names the key
-//! bindings of the screen, or of an open menu, list or details popup. It ignores the help, the blank screen and the
+//! The rules that hold on any screen come first, and those of the open screen last. `active_key_context()` names the
+//! key bindings of the screen, or of an open menu, list or details popup. It ignores the help, the blank screen and the
 //! join screen.
 
 use crate::app::{App, PlaceView};
@@ -19,7 +19,7 @@ impl App {
         if let Some(reason) = self.refusal_of_seat(action) {
             return Some(reason);
         }
-        if matches!(self.working_context(), Context::Game | Context::GameOver)
+        if matches!(self.active_key_context(), Context::Game | Context::GameOver)
             && let Some(reason) = challenges::refusal_reason(self.challenges(), action)
         {
             return Some(reason);
@@ -41,15 +41,15 @@ impl App {
             // Phones can vote only on what the room started with, so no further quiz can be opened.
             Quiz if self.has_phone_voting() => Some("This room has no other quiz. retryscope --room has both quizzes."),
             // In the menu, Ctrl-S saves the results of a workshop's quizzes, if there are new ones.
-            Save if self.working_context() == Context::Menu => self.reason_not_to_save(),
+            Save if self.active_key_context() == Context::Menu => self.reason_not_to_save(),
             // `Save` would write the page's run as HTML, which a quiz does not offer. No key gets here, because Ctrl-S
             // on a quiz becomes `Command::SaveResults`. The rule is for other callers, such as the help.
             Save if self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
 
             // These popups use the keys themselves, so the key bar and the help must offer them, even if the screen
             // below would refuse them.
-            PageBack | PageForward if self.working_context() == Context::PreparedAnswers => None,
-            Move(_) if self.working_context() == Context::Details => None,
+            PageBack | PageForward if self.active_key_context() == Context::PreparedAnswers => None,
+            Move(_) if self.active_key_context() == Context::Details => None,
 
             _ => match self.lesson_on_screen() {
                 Some(lesson) => self.refusal_on_page(lesson, action),

@@ -43,7 +43,7 @@ impl App {
             Notes | LargeType if !matches!(view, PlaceView::Run | PlaceView::Summary) => {
                 Some("Notes and the large view work in the lesson, a run and the summary.")
             }
-            Open if self.working_context() == Context::Why => self.reason_not_to_play_fix(),
+            Open if self.active_key_context() == Context::Why => self.reason_not_to_play_fix(),
             Move(_) | Open => self.empty_list_reason(action),
             _ if self.is_observed() => self.refusal_on_observed_run(action),
             _ => None,
@@ -51,7 +51,7 @@ impl App {
     }
 
     fn is_on_uniform_map(&self) -> bool {
-        self.working_context() == Context::Map && self.search_screen().heat.uniform_outcomes().is_some()
+        self.active_key_context() == Context::Map && self.search_screen().heat.uniform_outcomes().is_some()
     }
 
     /// The reason if the Why screen cannot play the run with its fix.
@@ -64,7 +64,7 @@ impl App {
 
     /// Refuses Enter or an arrow in a list, such as the causes on "Why", if there is no item to open or to move to.
     fn empty_list_reason(&self, action: Action) -> Option<&'static str> {
-        let context = self.working_context();
+        let context = self.active_key_context();
         if matches!(context, Context::Search | Context::Map) && action == Open {
             let selected_run = self.search_screen().selected_run(self.spec());
             return selected_run.is_none().then_some(NOTHING_TO_SELECT);

@@ -67,7 +67,7 @@ pub(super) fn for_screen(app: &App) -> Vec<SeatButton> {
     );
 
     if app.overlay.is_none() && app.escape_effect() == Some(EscapeEffect::Back(PlaceView::Levels)) {
-        // The button for Esc already says "levels", so drop the other one that does.
+        // The button for Esc already says "levels", so drop the button for `Action::Challenges`, which says the same.
         buttons.retain(|button| Some(button.caption.as_str()) != keys::key_of(Action::Challenges));
     }
     buttons
@@ -96,7 +96,7 @@ fn is_available(app: &App, action: Action) -> bool {
 
 /// A more specific label for Esc. `None` keeps the button's usual label.
 fn escape_label(app: &App) -> Option<&'static str> {
-    if app.overlay.is_some() || app.working_context() == Context::Typing {
+    if app.overlay.is_some() || app.active_key_context() == Context::Typing {
         return None;
     }
     match app.escape_effect()? {

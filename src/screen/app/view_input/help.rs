@@ -10,7 +10,7 @@ use crate::screens::help::view::HelpInput;
 impl App {
     pub(in crate::app) fn help_input(&self) -> HelpInput<'_> {
         // A *context* names a set of key bindings, such as the lesson's. It selects the help's instructions.
-        let context_below_help = self.working_context();
+        let context_below_help = self.active_key_context();
         // These are the bindings of that context. The lesson's title page adds keys to pick a run.
         let bindings_below_help = keys::bindings(self.context_of_listed_keys());
         HelpInput {

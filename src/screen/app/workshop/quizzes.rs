@@ -54,7 +54,7 @@ impl App {
     /// it also works in a quiz, and while the program asks whether to quit.
     pub(in crate::app) fn is_save_results_key(&self, key: &KeyEvent) -> bool {
         let is_offered =
-            self.is_asking_to_quit() || self.is_on_workshop_quiz() || self.working_context() == Context::Menu;
+            self.is_asking_to_quit() || self.is_on_workshop_quiz() || self.active_key_context() == Context::Menu;
         self.workshop.is_some() && is_offered && keys::action(Context::Menu, key) == Some(Action::Save)
     }
 
@@ -62,7 +62,7 @@ impl App {
         // An overlay, such as the help, would hide the message about the save.
         self.overlay = None;
         match self.reason_not_to_save() {
-            Some(reason) => self.show_hint(reason),
+            Some(reason) => self.show_in_key_bar(reason),
             None => self.save_request = Some(SaveRequest::Quiz),
         }
     }

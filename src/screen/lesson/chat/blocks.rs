@@ -1,4 +1,7 @@
 //! Stacks the paragraphs of one column of the chat page, such as the two messages or the ledger's entries.
+//!
+//! The *chat page* is a lesson page that shows a run as the agent's user sees it. An *amount* is a sum of money, such
+//! as `$49.00`.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;

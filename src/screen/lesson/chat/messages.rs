@@ -31,7 +31,7 @@ enum ReplyState {
 pub(super) fn message_blocks(scene: &Scene<'_>, chat: &Chat, area: Rect) -> [Block; 2] {
     let mut request = message(scene, "User", StyleRole::Request, &chat.user, area);
     if let Some(playback) = scene.playback_position {
-        keep_typed(&mut request, playback.played, REQUEST_TYPING);
+        truncate_to_typed_part(&mut request, playback.played, REQUEST_TYPING);
     }
 
     let mut reply = message(scene, "Agent", StyleRole::Good, &chat.agent, area);
@@ -41,7 +41,7 @@ pub(super) fn message_blocks(scene: &Scene<'_>, chat: &Chat, area: Rect) -> [Blo
             let text = format!("working{}", ".".repeat(dots));
             replace_text(&mut reply, Line::styled(text, scene.appearance.style(StyleRole::Dim)));
         }
-        ReplyState::Typing { elapsed } => keep_typed(&mut reply, elapsed, REPLY_TYPING),
+        ReplyState::Typing { elapsed } => truncate_to_typed_part(&mut reply, elapsed, REPLY_TYPING),
         ReplyState::Complete => {}
     }
     [request, reply]
@@ -53,7 +53,8 @@ fn reply_state(scene: &Scene<'_>) -> ReplyState {
     let report_time = scene.snapshot.report.map(|(at, _)| at);
 
     let Some(playback) = scene.playback_position else {
-        // The page is a still picture. A question page is always at its visible end, so it shows the reply.
+        // The page is a still picture. `visible_end` is the latest time that it may show. On a question page, that time
+        // is always `now`, so the reply is shown.
         let is_reply_still_to_come = report_time.is_none() && now < visible_end(scene);
         return if is_reply_still_to_come { ReplyState::Working { dots: 3 } } else { ReplyState::Complete };
     };
@@ -78,7 +79,7 @@ fn message(scene: &Scene<'_>, name: &str, name_role: StyleRole, text: &str, area
 }
 
 /// Keeps the part of a message that has been typed after `elapsed`, if all of it takes `total`.
-fn keep_typed(message: &mut Block, elapsed: Duration, total: Duration) {
+fn truncate_to_typed_part(message: &mut Block, elapsed: Duration, total: Duration) {
     // The first line is the name, `User` or `Agent`.
     let text = &mut message.lines[1..];
     let columns: usize = text.iter().map(Line::width).sum();

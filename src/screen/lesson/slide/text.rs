@@ -1,4 +1,4 @@
-//! A text page: a title, paragraphs and a link, centred on the screen. The title is in large type if it fits, and a
+//! A text slide: a title, paragraphs and a link, centred on the screen. The title is in large type if it fits, and a
 //! web address gets a QR code.
 //!
 //! ```text
@@ -78,13 +78,13 @@ pub(super) fn draw(frame: &mut Frame<'_>, page: Rect, input: &PageInput<'_>, tit
     };
 
     // The title becomes a banner if that fits above the other text, with a row to spare. Otherwise it joins the text.
-    let column = text_column(area);
-    let untitled_text = text_block(input, None, link, column.width);
+    let text_area = centered_text_area(area);
+    let untitled_text = text_block(input, None, link, text_area.width);
     let free_rows = area.height.saturating_sub(capped_u16(untitled_text.required_rows()) + 1);
     let banner = title.and_then(|title| Banner::fitting(title, appearance, Size::new(area.width, free_rows)));
 
     let banner_rows = banner.as_ref().map_or(0, Banner::rows);
-    let mut text = if banner.is_some() { untitled_text } else { text_block(input, title, link, column.width) };
+    let mut text = if banner.is_some() { untitled_text } else { text_block(input, title, link, text_area.width) };
     text.fit_to_height(area.height - banner_rows);
 
     let top = usize::from(area.height.saturating_sub(text.row_count() + banner_rows) / 2);
@@ -95,7 +95,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, page: Rect, input: &PageInput<'_>, tit
         }
     }
 
-    let below_banner = skip_rows(column, top + usize::from(banner_rows));
+    let below_banner = skip_rows(text_area, top + usize::from(banner_rows));
     if text.row_count() > below_banner.height {
         // Text that is too tall is aligned left, and ends with an ellipsis.
         return write_all(frame, below_banner, text.lines());
@@ -105,7 +105,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, page: Rect, input: &PageInput<'_>, tit
     }
 }
 
-fn text_column(area: Rect) -> Rect {
+fn centered_text_area(area: Rect) -> Rect {
     geometry::centered_columns(area, COLUMNS_MAX.min(area.width.saturating_sub(2)))
 }
 
@@ -143,7 +143,7 @@ fn largest_qr_code(area: Rect, input: &PageInput<'_>, title: Option<&str>, link:
         if is_too_tall || is_too_wide {
             return false;
         }
-        let text = text_block(input, title, Some(link), text_column(text_area).width);
+        let text = text_block(input, title, Some(link), centered_text_area(text_area).width);
         text.required_rows() <= area.height.into()
     })
 }

@@ -83,7 +83,7 @@ impl LessonState {
         let Some(page) = self.first_page_of(chapter).map(|first| self.pages[first]) else { return String::new() };
         let first_words = match &self.lesson.beats[page.beat].question {
             Some(question) => Some(question.ask.clone()),
-            None => self.text_of(page).into_iter().next(),
+            None => self.text_without_question(page).into_iter().next(),
         };
         first_words.map_or_else(String::new, |words| words.replace('`', ""))
     }

@@ -16,7 +16,8 @@ use super::{LessonState, PageKind};
 use crate::explain::code::CodeView;
 
 impl LessonState {
-    /// The page's code. A question only shows code that it asks for, because any other could give the answer away.
+    /// The page's code. A question page has code only if its staging asks for some, because the default code could give
+    /// the answer away.
     pub(crate) fn page_code(&self, trace: &Trace, snapshot: &Snapshot<'_>) -> Option<CodeView> {
         let scenario = trace.scenario();
         let policy = trace.spec().policy();
@@ -51,12 +52,13 @@ impl LessonState {
     /// Whether a page that does not ask for code shows the harness as a diff from the previous policy.
     fn shows_diff_by_default(&self, current: &Policy) -> bool {
         // If any page asks for code, only such pages get a diff. The runs of a quiz are unrelated, so they get none.
-        let lesson_asks_for_code = self.beat_stagings.iter().any(|staging| staging.page.code.is_some());
+        let lesson_asks_for_code = self.beat_stagings.iter().any(|stagings| stagings.page.code.is_some());
         if lesson_asks_for_code || self.is_reviewing_quiz() {
             return false;
         }
 
-        // Only a new policy gets a diff. In the sequence A, B, B, A, both pages of B do, and the return to A does not.
+        // Only a new policy gets a diff. If four pages use the policies A, B, B and A, both pages with B get a diff,
+        // and the last page does not.
         let mut policies_before_switch =
             self.runs_latest_first().map(|run| run.policy()).skip_while(|policy| policy == current);
         policies_before_switch.all(|policy| policy != *current)

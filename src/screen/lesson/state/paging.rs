@@ -3,6 +3,8 @@
 //! Pages normally follow in order. The exception is a *detour*, an optional chapter that the speaker has picked from a
 //! list. Paging out of it, in either direction, returns to the main lesson's *closing page*. That is the last page with
 //! the table of all runs, or else the very last page of the main lesson.
+//!
+//! A *poll* holds the votes on one question, or the option that a single user has picked.
 
 use super::{LessonState, PageKind};
 
@@ -54,7 +56,7 @@ impl LessonState {
     /// A user who turned the page without picking an option may still pick one.
     pub fn back_before_reveal(&mut self) {
         self.turn_to_previous_page();
-        if let Some(poll) = self.asked_poll_mut() {
+        if let Some(poll) = self.question_page_poll_mut() {
             poll.is_closed = poll.picked.is_some();
         }
     }

@@ -144,7 +144,7 @@ impl LessonState {
     }
 
     /// The current poll, if this is a question page.
-    pub(super) fn asked_poll_mut(&mut self) -> Option<&mut Poll> {
+    pub(super) fn question_page_poll_mut(&mut self) -> Option<&mut Poll> {
         if self.page().kind == PageKind::Question { Some(self.poll_mut()) } else { None }
     }
 
@@ -153,7 +153,7 @@ impl LessonState {
     pub fn pick(&mut self, option: usize) {
         let has_audience = self.has_voting_audience();
         let votes_by_phone = self.votes_by_phone();
-        let Some(poll) = self.asked_poll_mut() else { return };
+        let Some(poll) = self.question_page_poll_mut() else { return };
         poll.set_cursor(option);
         match (has_audience, votes_by_phone) {
             (false, _) => poll.pick_unless_closed(option),
@@ -175,7 +175,7 @@ impl LessonState {
     /// Moves the cursor. For a single user this also picks the option.
     pub(crate) fn move_selection(&mut self, way: StepDirection) {
         let has_audience = self.has_voting_audience();
-        let Some(poll) = self.asked_poll_mut() else { return };
+        let Some(poll) = self.question_page_poll_mut() else { return };
         let option = poll.cursor().map_or(0, |cursor| clamped_step(cursor, poll.option_count(), way));
         poll.set_cursor(option);
         if !has_audience {
@@ -188,7 +188,7 @@ impl LessonState {
         if !self.has_voting_audience() {
             return;
         }
-        let Some(poll) = self.asked_poll_mut() else { return };
+        let Some(poll) = self.question_page_poll_mut() else { return };
         let option = poll.cursor().unwrap_or(0);
         poll.set_cursor(option);
         let hands = poll.hands_mut(option);

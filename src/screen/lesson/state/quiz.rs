@@ -74,8 +74,8 @@ impl LessonState {
         self.is_quiz_hiding_answers() || self.is_reviewing_quiz()
     }
 
-    /// Whether a quiz has reached its results. Reaching them closes the poll of every question, so the quiz stays
-    /// finished if the host turns back to a question. The result means nothing for an ordinary lesson.
+    /// Whether a quiz has reached its results. Reaching them ends the voting on every question, so the quiz stays
+    /// finished if the host turns back to a question. For an ordinary lesson, the return value is meaningless.
     pub(crate) fn is_quiz_finished(&self) -> bool {
         self.page().kind != PageKind::Question || self.polls.iter().all(|poll| poll.is_closed)
     }

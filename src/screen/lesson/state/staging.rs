@@ -1,9 +1,16 @@
-//! The presentation of the current page: its staging and its words.
+//! Looks up a page's staging, and lists the page's contents as plain text.
 //!
-//! A beat with a question has two pages, `Question` and `Answer`, each with its own staging. Any other beat has one
-//! ordinary page, which usually shows a run. The released name of that kind of page is `PageKind::Text`.
+//! Each entry of `beat_stagings` holds two stagings for one beat, `page` and `answer`. The kind of page picks one:
 //!
-//! A page's *words* are its contents as a list of plain texts. For example, a chat's message becomes `Agent: Done.`
+//! | `PageKind` | The page | Its staging |
+//! |---|---|---|
+//! | `Text` (here `OrdinaryPage`) | The only page of a beat without a question. It usually shows a run. | `page` |
+//! | `Question` | Asks the beat's question | `page` |
+//! | `Answer` | Reveals the answer | `answer` |
+//! | `Results` | Shows the score of a quiz | The default |
+//!
+//! A page's *text* is everything from its headline to its chat messages, such as `Agent: Done.` Its *narration* is one
+//! part of that text: the sentences that explain the page.
 
 use std::sync::LazyLock;
 
@@ -11,10 +18,11 @@ use retryscope_core::internal::lesson::{self, Step, answer_note, bars, code_step
 use retryscope_core::lesson::{Code, Slide, Staging};
 use retryscope_core::model::Text;
 
+use super::PageKind::Text as OrdinaryPage;
 use super::{LessonState, Page, PageKind};
 use crate::frame::input::Medium;
 
-/// The presentation of a page that has none of its own.
+/// The staging of a page that has none of its own.
 static DEFAULT_STAGING: LazyLock<Staging> = LazyLock::new(Staging::default);
 
 impl LessonState {
@@ -25,8 +33,8 @@ impl LessonState {
 
     pub(super) fn staging_of(&self, page: Page) -> &Staging {
         match (self.beat_stagings.get(page.beat), page.kind) {
-            (Some(staging), PageKind::Text | PageKind::Question) => &staging.page,
-            (Some(staging), PageKind::Answer) => &staging.answer,
+            (Some(stagings), OrdinaryPage | PageKind::Question) => &stagings.page,
+            (Some(stagings), PageKind::Answer) => &stagings.answer,
             (None, _) | (_, PageKind::Results) => &DEFAULT_STAGING,
         }
     }
@@ -38,7 +46,7 @@ impl LessonState {
 
     /// Whether one of the pages is a recipe.
     pub(crate) fn has_recipe(&self) -> bool {
-        self.beat_stagings.iter().any(|beat| !recipe_decisions(&beat.page).is_empty())
+        self.beat_stagings.iter().any(|stagings| !recipe_decisions(&stagings.page).is_empty())
     }
 
     /// Whether the page has only text: a question without a picture, or the results of a quiz.
@@ -52,7 +60,8 @@ impl LessonState {
 
     /// Whether the current beat asks its question without a picture. The answer's page may still have a picture.
     pub(crate) fn is_asked_without_picture(&self) -> bool {
-        let is_hidden = self.beat_stagings.get(self.page().beat).is_some_and(|beat| lesson::hides_picture(&beat.page));
+        let is_hidden =
+            self.beat_stagings.get(self.page().beat).is_some_and(|stagings| lesson::hides_picture(&stagings.page));
         is_hidden && self.beat().question.is_some()
     }
 
@@ -66,30 +75,31 @@ impl LessonState {
         self.beat().note.as_ref()
     }
 
-    /// All the words of the current page, except for its question and its code.
+    /// The text of the current page, without its question.
     pub fn page_text(&self) -> Vec<Text> {
-        self.text_of(self.page())
+        self.text_without_question(self.page())
     }
 
-    /// The words of the next page, with its question. Empty on a last page.
-    pub(crate) fn next_page_text(&self) -> Vec<Text> {
+    /// Empty on a last page.
+    pub(crate) fn next_page_text_with_question(&self) -> Vec<Text> {
         self.next_index().map_or_else(Vec::new, |index| self.text_with_question(self.pages[index]))
     }
 
     pub(crate) fn text_with_question(&self, page: Page) -> Vec<Text> {
-        let mut texts = self.text_of(page);
+        let mut texts = self.text_without_question(page);
         if page.kind == PageKind::Question {
             texts.extend(self.lesson.beats[page.beat].question.as_ref().map(|question| question.ask.clone()));
         }
         texts
     }
 
-    /// A page's words in reading order: its headline, its slide and sentences, the source that it cites, and any chat
+    /// A page's text in reading order: its headline, its slide and narration, the source that it cites, and any chat
     /// between user and agent.
-    pub(super) fn text_of(&self, page: Page) -> Vec<Text> {
+    pub(super) fn text_without_question(&self, page: Page) -> Vec<Text> {
         let staging = self.staging_of(page);
-        let mut sentences = self.narration_of(page).to_vec();
-        sentences.extend(staging.code.iter().flat_map(code_steps).map(Step::sentence));
+        let mut narration = self.narration_of(page).to_vec();
+        // The lines of a code listing are left out, but the sentences that explain its numbered steps are included.
+        narration.extend(staging.code.iter().flat_map(code_steps).map(Step::sentence));
 
         let mut texts = Vec::from_iter(staging.headline.clone());
         match &staging.slide {
@@ -98,22 +108,22 @@ impl LessonState {
                 for chart_bar in bars(staging) {
                     texts.push(Text::new(&format!("{}: {}.", chart_bar.label, chart_bar.value_text())));
                 }
-                texts.extend(sentences);
+                texts.extend(narration);
                 texts.extend(link.clone());
             }
             // This slide lists each party's job, such as "Model: proposes the call."
             Some(Slide::Diagram(parties)) => {
-                texts.extend(sentences);
+                texts.extend(narration);
                 texts.extend(parties.each().map(|(party, job)| Text::new(&format!("{party}: {job}."))));
             }
-            Some(Slide::Code) if sentences.is_empty() => {
+            Some(Slide::Code) if narration.is_empty() => {
                 let title = match &staging.code {
                     Some(Code::Own(speakers_listing)) => speakers_listing.title.clone(),
                     _ => None,
                 };
                 texts.push(title.unwrap_or_else(|| Text::new("A page of code.")));
             }
-            _ => texts.extend(sentences),
+            _ => texts.extend(narration),
         }
 
         texts.extend(staging.source.clone());

@@ -44,7 +44,7 @@ impl LessonState {
     pub(crate) fn type_into_hand_count(&mut self, key: &KeyEvent) -> bool {
         // Taking the state ends the typing, unless a branch below stores it again.
         let Some(typed) = self.typed_count.take().filter(|typed| typed.page == self.page_index) else { return false };
-        let Some(poll) = self.asked_poll_mut() else { return false };
+        let Some(poll) = self.question_page_poll_mut() else { return false };
         let hands = poll.hands_mut(typed.option);
         let edited = Some(TypedCount { is_edited: true, ..typed });
 
@@ -72,7 +72,7 @@ impl LessonState {
 
     /// Selects an option, and starts typing its count. Does nothing if there is no such option.
     fn start_typing_option(&mut self, option: usize) {
-        if let Some(poll) = self.asked_poll_mut().filter(|poll| option < poll.option_count()) {
+        if let Some(poll) = self.question_page_poll_mut().filter(|poll| option < poll.option_count()) {
             poll.choice = Some(option);
             self.typed_count = Some(TypedCount { page: self.page_index, option, is_edited: false });
         }

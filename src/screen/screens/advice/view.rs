@@ -1,4 +1,7 @@
 //! The advice screen. It has four pages: the questions, the advice, its details, and the recipe as code.
+//!
+//! The user answers questions about their client and service. A background search then checks that client, and looks
+//! for a *fix*: the changes that make it safe.
 
 mod details;
 mod questions;
@@ -64,8 +67,8 @@ fn draw_when_ready(
     write_paragraph(frame, skip_rows(area, 1), &status);
 }
 
-/// Wraps and styles one sentence of a fix. Only a step gets a bullet, so that a heading such as "2 changes" has exactly
-/// two bullets below it.
+/// Wraps and styles one sentence of a fix. Only a `Step`, which is one change, gets a bullet, so that a heading such as
+/// "2 changes" has exactly two bullets below it.
 fn wrap_sentence(appearance: Appearance, sentence: &AdviceLine, columns: usize) -> Vec<Line<'static>> {
     match sentence {
         AdviceLine::Heading(heading) => {

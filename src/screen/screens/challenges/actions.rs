@@ -89,12 +89,12 @@ pub(crate) fn refusal_reason(challenges: &Challenges, action: Action) -> Option<
 fn act_in_game(challenges: &mut Challenges, action: Action) -> ScreenReply {
     let Some(state) = challenges.game_mut() else { return ScreenReply::Ignored };
     match game::act(state, action) {
-        ScreenReply::RunEdited => record_grade_and_save(challenges),
+        ScreenReply::RunEdited => record_grade_and_request_save(challenges),
         reply => reply,
     }
 }
 
-fn record_grade_and_save(challenges: &mut Challenges) -> ScreenReply {
+fn record_grade_and_request_save(challenges: &mut Challenges) -> ScreenReply {
     let needs_saving = challenges.record_game_grade();
     if needs_saving { ScreenReply::Save(SaveRequest::Progress) } else { ScreenReply::Handled }
 }
@@ -122,7 +122,7 @@ fn return_to_game(challenges: &mut Challenges) -> ScreenReply {
     challenges.toggle_field_editor();
     if challenges.game_on_screen().is_some() {
         // Replace the grade of the editor's run with that of the game.
-        return record_grade_and_save(challenges);
+        return record_grade_and_request_save(challenges);
     }
     // This challenge cannot be played move by move, so the editor's run stays on screen.
     ScreenReply::RunEdited

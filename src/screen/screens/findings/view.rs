@@ -57,11 +57,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, state: &FindingListState) {
     let body = chrome::draw_headline(frame, body, appearance, &state.title, rows_needed_below);
     let [list_area, divider, details_area] = list::split_list_and_description(body, count, DETAIL_ROWS, LIST_ROWS_MIN);
     let details =
-        state.entries.get(state.selected).map(|entry| details(state, entry, width_inside_margins(details_area)));
+        state.entries.get(state.selected).map(|entry| detail_lines(state, entry, width_inside_margins(details_area)));
     let details = details.unwrap_or_default();
 
-    chrome::rule_with_titles(frame, top_rule, appearance, "Findings", "");
-    let columns = Columns::new(&state.entries, list_area);
+    chrome::draw_rule_with_titles(frame, top_rule, appearance, "Findings", "");
+    let columns = ListLayout::new(&state.entries, list_area);
     list::draw(frame, list_area, appearance, (state.selected, count), |index, row_width| {
         row(appearance, &state.entries[index], columns, row_width)
     });
@@ -77,19 +77,19 @@ pub(crate) fn draw(frame: &mut Frame<'_>, state: &FindingListState) {
 
 /// The layout of the list. Each row has a symbol, a kind, a headline and a location.
 #[derive(Clone, Copy)]
-struct Columns {
+struct ListLayout {
     is_narrow: bool,
     headline_start: usize,
     /// `None` if there is no space for the locations.
     location_start: Option<usize>,
 }
 
-impl Columns {
+impl ListLayout {
     fn new(entries: &[FindingEntry], area: Rect) -> Self {
         /// Measuring more would slow down a long list.
         const MEASURED_MAX: usize = 500;
         let is_narrow = area.width < FULL_KIND_COLUMNS;
-        let widest_kind = entries.iter().map(|entry| kind(entry, is_narrow).len()).max().unwrap_or(0);
+        let widest_kind = entries.iter().map(|entry| kind_label(entry, is_narrow).len()).max().unwrap_or(0);
         let headline_start = SYMBOL_COLUMNS + widest_kind + COLUMN_GAP;
 
         let widest_headline = entries.iter().take(MEASURED_MAX).map(|entry| width(&entry.headline)).max().unwrap_or(0);
@@ -99,11 +99,11 @@ impl Columns {
     }
 }
 
-fn kind(entry: &FindingEntry, is_narrow: bool) -> &str {
+fn kind_label(entry: &FindingEntry, is_narrow: bool) -> &str {
     if is_narrow { entry.kind.split(' ').next().unwrap_or_default() } else { &entry.kind }
 }
 
-fn row(appearance: Appearance, entry: &FindingEntry, columns: Columns, row_width: usize) -> LineBuilder {
+fn row(appearance: Appearance, entry: &FindingEntry, columns: ListLayout, row_width: usize) -> LineBuilder {
     // `FalseSuccess` is used only for its symbol (`○`).
     let (role, glyph) = match entry.severity {
         Severity::Duplicate => (StyleRole::Bad, Glyph::Failed),
@@ -112,7 +112,7 @@ fn row(appearance: Appearance, entry: &FindingEntry, columns: Columns, row_width
     };
     let line = LineBuilder::new(appearance)
         .glyph(role, glyph)
-        .text(role, format!(" {}", kind(entry, columns.is_narrow)))
+        .text(role, format!(" {}", kind_label(entry, columns.is_narrow)))
         .pad_to(columns.headline_start);
     let Some(location_start) = columns.location_start else {
         return line.truncated_text(StyleRole::Text, &entry.headline, row_width);
@@ -134,7 +134,7 @@ fn fitting_location(appearance: Appearance, entry: &FindingEntry, columns: usize
     }
 }
 
-fn details(state: &FindingListState, entry: &FindingEntry, columns: usize) -> Vec<Line<'static>> {
+fn detail_lines(state: &FindingListState, entry: &FindingEntry, columns: usize) -> Vec<Line<'static>> {
     let visible = entry.details.iter().skip(state.first_visible_detail);
     let paragraphs = visible.flat_map(|detail| {
         let label = LineBuilder::new(state.appearance).text(StyleRole::Title, detail.label.clone());

@@ -99,7 +99,8 @@ const fn digit_of(game_move: Move) -> Option<usize> {
         Move::Trick(Trick::SecondWorker) => 7,
         Move::Trick(Trick::Reword) => 8,
         Move::Trick(Trick::SecondOperation) => 9,
-        // Circumstances are chosen before the run starts. No trick is offered then, so its digit is free.
+        // Circumstances are chosen before the run starts. No `Trick` is offered then, so they can reuse the tricks'
+        // digits.
         Move::ToggleCircumstance(index) => 1 + index,
     })
 }

@@ -34,7 +34,7 @@ pub(crate) enum GamePhase {
     Playing,
     Lost,
     Won,
-    /// The player has claimed that no game wins, and is right.
+    /// The player has claimed that no moves can win, and is right.
     ProvedUnwinnable,
 }
 

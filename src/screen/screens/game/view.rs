@@ -82,7 +82,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     // The final move plays without a prompt or buttons, and the result waits until it has played.
     let is_animating_final_move = game.is_over() && is_animating;
     if state.is_solved() && !is_animating_final_move {
-        return debrief::win_screen(input).draw(frame, body, view, &scene);
+        return debrief::win_panel(input).draw(frame, body, view, &scene);
     }
 
     let is_short = body.height < HEIGHT_MIN_FOR_GAPS;

@@ -19,7 +19,7 @@ pub(crate) struct JoinInput<'a> {
     /// `None` if the phones only vote, and there is no workshop to join.
     pub(crate) workshop_notice: Option<&'a JoinNotice>,
     /// Asks the host to confirm that a resumed workshop should start afresh.
-    pub(crate) restart_prompt: Option<&'a StatusMessage>,
+    pub(crate) confirmation_prompt: Option<&'a StatusMessage>,
 }
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appearance: Appearance) {
@@ -27,26 +27,26 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appe
     let joined = format!("{} joined", phones.ballot.joined());
     let [top, body] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
     let title = if input.workshop_notice.is_some() { "Join with your phone" } else { "Vote with your phone" };
-    chrome::rule_with_titles(frame, top, appearance, title, &joined);
+    chrome::draw_rule_with_titles(frame, top, appearance, title, &joined);
 
-    // Use the largest code that fits, with the text below it or, on a short screen, beside it.
+    // Use the largest QR code that fits, with the text below it or, on a short screen, beside it.
     let text_below = instructions(appearance, input, body.width);
-    for code in qr_code::renderings(appearance, &phones.address) {
-        let code_width = capped_u16(code[0].width());
-        if code_width > body.width || capped_u16(code.len()) > body.height {
+    for qr_lines in qr_code::renderings(appearance, &phones.address) {
+        let qr_width = capped_u16(qr_lines[0].width());
+        if qr_width > body.width || capped_u16(qr_lines.len()) > body.height {
             continue;
         }
-        let text_fits_below = capped_u16(code.len() + text_below.len()) <= body.height;
+        let text_fits_below = capped_u16(qr_lines.len() + text_below.len()) <= body.height;
         if text_fits_below {
-            return draw_centered(frame, body, [code, text_below].concat());
+            return draw_centered(frame, body, [qr_lines, text_below].concat());
         }
 
-        let address_fits_beside = code_width.saturating_add(capped_u16(phones.address.len())) <= body.width;
+        let address_fits_beside = qr_width.saturating_add(capped_u16(phones.address.len())) <= body.width;
         if address_fits_beside {
-            let [left, right] = Layout::horizontal([Constraint::Length(code_width), Constraint::Fill(1)]).areas(body);
+            let [left, right] = Layout::horizontal([Constraint::Length(qr_width), Constraint::Fill(1)]).areas(body);
             let text_beside = instructions(appearance, input, right.width);
             if capped_u16(text_beside.len()) <= body.height {
-                draw_centered(frame, left, code);
+                draw_centered(frame, left, qr_lines);
                 return draw_centered(frame, right, text_beside);
             }
         }
@@ -58,7 +58,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appe
 
 /// The address, who can reach it, and the keys to press. The address is never wrapped, so it can be copied or clicked.
 fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> Vec<Line<'static>> {
-    let JoinInput { phones, workshop_notice, restart_prompt } = input;
+    let JoinInput { phones, workshop_notice, confirmation_prompt } = input;
     let margins = 2;
     let columns = usize::from(columns.saturating_sub(margins));
     let mut lines = vec![Line::styled(phones.address.clone(), appearance.style(StyleRole::HIGHLIGHT))];
@@ -76,7 +76,7 @@ fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> V
         lines.extend(wrap_styled(appearance, StyleRole::WARNING, &notice.sentences.join(" "), columns));
     }
 
-    let (role, keys) = match (restart_prompt, workshop_notice) {
+    let (role, keys) = match (confirmation_prompt, workshop_notice) {
         (Some(prompt), _) => (StyleRole::Bad, prompt.text().to_owned()),
         // The notice above says where the workshop has resumed.
         (None, Some(JoinNotice { has_resumed: true, .. })) => {

@@ -45,7 +45,8 @@ pub struct Evidence {
 impl Evidence {
     /// Shows a run in the current tab, and starts its background work if needed.
     ///
-    /// `last_mapped_run` belongs in this struct, but a new field would break other crates, so the caller keeps it.
+    /// The Map tab stores `spec` in `last_mapped_run`, to notice a change at the next call. That value belongs in this
+    /// struct, but a new field would break other crates, so the caller keeps it.
     pub(crate) fn start_tab_unless_cached(
         &mut self,
         spec: &RunSpec,

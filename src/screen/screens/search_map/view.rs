@@ -39,37 +39,37 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
 
     let [tab_bar, tab] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(body);
     draw_tabs(frame, tab_bar, input, state.tab);
-    let unused = if state.tab == Tab::Map {
+    let free_area = if state.tab == Tab::Map {
         heat::draw(frame, tab, state, input)
     } else {
         search::draw(frame, tab, &state.search, input)
     };
 
     // If the tab leaves enough space, the selected run is previewed there.
-    if unused.height > preview::FINISHED_MIN.height
-        && unused.width >= preview::FINISHED_MIN.width
+    if free_area.height > preview::FINISHED_MIN.height
+        && free_area.width >= preview::FINISHED_MIN.width
         && let Some(run) = state.selected_trace(input.spec())
     {
-        chrome::draw_rule(frame, Rect { height: 1, ..unused }, appearance, "Enter opens this run");
-        preview::draw_finished(frame, skip_rows(unused, 1), appearance, &run);
+        chrome::draw_rule(frame, Rect { height: 1, ..free_area }, appearance, "Enter opens this run");
+        preview::draw_finished(frame, skip_rows(free_area, 1), appearance, &run);
     }
 }
 
 /// The tabs, and the circumstances beside them.
 fn draw_tabs(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, open: Tab) {
     let appearance = input.appearance;
-    let mut words = LineBuilder::new(appearance);
+    let mut tab_labels = LineBuilder::new(appearance);
     for (tab, n) in Tab::SHOWN.into_iter().zip(1..) {
         let name = format!(" {} ", tab.into_str());
-        words = if tab == open {
-            words.styled_text(format!(" {n}{name}"), appearance.filled(StyleRole::HIGHLIGHT))
+        tab_labels = if tab == open {
+            tab_labels.styled_text(format!(" {n}{name}"), appearance.filled(StyleRole::HIGHLIGHT))
         } else {
-            words.text(StyleRole::Key, format!(" {n}")).text(StyleRole::Text, name)
+            tab_labels.text(StyleRole::Key, format!(" {n}")).text(StyleRole::Text, name)
         };
-        words = words.text(StyleRole::Text, " ");
+        tab_labels = tab_labels.text(StyleRole::Text, " ");
     }
 
-    let mut line = words.into_line();
+    let mut line = tab_labels.into_line();
     // Map cannot say "In each run": if the circumstance is a longer timeout, an axis may vary that very timeout.
     let lead_in = if open == Tab::Map { "In the open run," } else { "In each run," };
     let columns = usize::from(row.width).saturating_sub(line.width() + 1);

@@ -10,14 +10,14 @@ use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::grid::Grid;
-use crate::runs::message_faults::WhatIf;
+use crate::runs::message_faults::WhatIf as MessageFaults;
 use crate::screens::reply::ScreenReply;
 
 /// `list` is `None` only if a user of the library has set `App::screen` directly. `faults` is `Some` while it covers
-/// the list. `asked_at` is the clock's time before the screen opened.
+/// the list. Tab sets and clears `faults`. `asked_at` is the clock's time before the screen opened.
 pub(crate) fn act(
     list: Option<&mut QuestionList>,
-    faults: &mut Option<WhatIf>,
+    faults: &mut Option<MessageFaults>,
     action: Action,
     grid: &Grid,
     asked_at: Time,
@@ -46,7 +46,7 @@ fn act_in_list(list: &mut QuestionList, action: Action, grid: &Grid) -> ScreenRe
     ScreenReply::ComparedRunsChanged
 }
 
-fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> ScreenReply {
+fn act_on_message(faults: &mut MessageFaults, action: Action, grid: &Grid) -> ScreenReply {
     let trace = grid.current_run();
     if action == Action::Open {
         let Some(chosen) = faults.selected_alternative() else { return ScreenReply::Handled };
@@ -64,7 +64,7 @@ fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> ScreenRep
 /// wraps around. With three messages, that may be: list, 2, 3, 1, list. Shift-Tab takes the same cycle backwards.
 fn switch_message(
     list: &mut QuestionList,
-    open_faults: &mut Option<WhatIf>,
+    open_faults: &mut Option<MessageFaults>,
     way: StepDirection,
     grid: &Grid,
     asked_at: Time,
@@ -72,7 +72,7 @@ fn switch_message(
     let trace = grid.current_run();
     let Some(faults) = open_faults else {
         // The list is on screen, so the cycle starts.
-        let Some(mut faults) = WhatIf::new(trace, asked_at) else {
+        let Some(mut faults) = MessageFaults::new(trace, asked_at) else {
             return ScreenReply::Message(StatusMessage::News("This run has no messages.".to_owned()));
         };
         list.tab_cycle_start = faults.message;

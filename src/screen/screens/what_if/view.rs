@@ -9,7 +9,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use super::state::QuestionList;
 use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
-use crate::runs::message_faults::WhatIf;
+use crate::runs::message_faults::WhatIf as MessageFaults;
 use crate::stage::circumstances;
 use crate::stage::scene::Scene;
 use crate::stage::sequence::narrow;
@@ -27,14 +27,14 @@ pub(crate) fn draw(
     frame: &mut Frame<'_>,
     area: Rect,
     list: Option<&QuestionList>,
-    faults: Option<&WhatIf>,
+    faults: Option<&MessageFaults>,
     input: &ViewInput<'_>,
 ) {
     let title = format!("What if  {}", circumstances::run_name(input));
     let status = titles::status_label(input, area.width);
     let body = geometry::content_area(chrome::draw_title_and_footer(frame, area, input, &title, &status));
-    if let Some(what_if) = faults {
-        messages::draw(frame, body, input, what_if);
+    if let Some(faults) = faults {
+        messages::draw(frame, body, input, faults);
     } else if let Some(list) = list {
         questions::draw(frame, body, input, list);
     }

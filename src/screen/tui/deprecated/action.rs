@@ -184,7 +184,7 @@ impl App {
         }
         let Some(action) = action else { return self.apply_action(None) };
 
-        let is_searching = self.working_context() == Context::Search && self.overlay.is_none();
+        let is_searching = self.active_key_context() == Context::Search && self.overlay.is_none();
         let map_has_fine_cells = self.evidence.heat.fine;
         let internal = match action {
             // These change a setting of the search directly, which leaves no internal action to apply.

@@ -90,7 +90,7 @@ conversions! {
 impl App {
     /// The context of the next key press. A screen that has no counterpart in [`KeyContext`] counts as `Anywhere`.
     pub fn key_context(&self) -> KeyContext {
-        match self.working_context() {
+        match self.active_key_context() {
             // The summary is also a page of the lesson.
             Context::Summary if self.lesson().is_some() => KeyContext::Lesson,
             // The newer screens of a challenge count as the nearest released context.

@@ -33,7 +33,7 @@ impl AdviceState {
         let question = self.question();
         let mut refusal_message = None;
         for answer in indices.into_iter().filter_map(|index| question.answers.get(index)) {
-            let Ok(answered) = spec_with_answers(&self.run_from_answers, &[answer]) else {
+            let Ok(new_run) = spec_with_answers(&self.run_from_answers, &[answer]) else {
                 // An answer's text says "charge". If the task sends an e-mail, the message must say "e-mail".
                 let answer_text = self.run_from_answers.settings().task.effect().substitute_nouns(&answer.say);
                 refusal_message
@@ -41,7 +41,7 @@ impl AdviceState {
                 continue;
             };
             self.has_described_client |= self.asks_about_client();
-            self.set_answers(&answered);
+            self.set_answers(&new_run);
             break;
         }
         self.refused = refusal_message;
@@ -57,7 +57,7 @@ impl AdviceState {
 
         // A circumstance such as `key-expires` would override the new contract. So turn it into a setting of the old
         // contract first, which is then replaced.
-        let answered = self.run_from_answers.with_circumstances_inlined().edited(|parts| {
+        let new_run = self.run_from_answers.with_circumstances_inlined().edited(|parts| {
             parts.base_scenario.contract.clone_from(next);
             if self.may_replace_task() {
                 parts.base_scenario.task = default_task(next);
@@ -65,7 +65,7 @@ impl AdviceState {
         });
 
         self.selected_contract.clone_from(next);
-        self.set_answers(&answered);
+        self.set_answers(&new_run);
         // The preset says how long keys are kept, but the user has yet to confirm that time.
         self.retention_status = RetentionStatus::Assumed;
     }
@@ -84,10 +84,10 @@ impl AdviceState {
     }
 
     /// Replaces the answers. This returns to the questions, and discards the advice and any typed text.
-    pub(super) fn set_answers(&mut self, answered: &RunSpec) {
+    pub(super) fn set_answers(&mut self, new_run: &RunSpec) {
         // The user may change an answer about the service and then change it back. The answers then describe the
         // selected contract again, so restore that contract, including its name.
-        let answered = answered.edited(|parts| {
+        let new_run = new_run.edited(|parts| {
             if advise::is_same_service(&parts.base_scenario.contract, &self.selected_contract) {
                 parts.base_scenario.contract.clone_from(&self.selected_contract);
             }
@@ -96,7 +96,7 @@ impl AdviceState {
         // The current question stays in the list, even if its own answer has made it irrelevant.
         let current_id = self.question().id.clone();
         let mut questions = all_questions();
-        questions.retain(|question| question.id == current_id || is_relevant(question, answered.settings()));
+        questions.retain(|question| question.id == current_id || is_relevant(question, new_run.settings()));
 
         *self = Self {
             cursor: questions.iter().position(|question| question.id == current_id).unwrap_or(0),
@@ -105,7 +105,7 @@ impl AdviceState {
             selected_contract: self.selected_contract.clone(),
             retention_status: self.retention_status,
             has_described_client: self.has_described_client,
-            ..Self::prefilled_from(&answered)
+            ..Self::prefilled_from(&new_run)
         };
     }
 }

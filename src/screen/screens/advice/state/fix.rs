@@ -10,6 +10,7 @@ use retryscope_core::internal::circumstance::CircumstanceKind;
 use super::{AdviceState, Page};
 
 impl AdviceState {
+    /// Makes the background search look for a fix. If the questions are on screen, this also opens the Advice page.
     pub fn request_fix(&mut self) {
         // Asking for a fix confirms the prefilled answers about the client.
         self.has_described_client = true;
@@ -63,7 +64,7 @@ impl AdviceState {
         *self.is_save_requested_mut() = true;
     }
 
-    /// Returns `true` once, when a requested save is ready.
+    /// If a save was requested and the checklist is ready, clears that request and returns `true`.
     pub fn take_save(&mut self) -> bool {
         // This tests whether `advice_for_real_client` has a result, without copying it.
         let is_ready = self.answers_include_fix() || self.completed_advice().is_some();

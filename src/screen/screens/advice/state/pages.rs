@@ -13,6 +13,7 @@ use super::{AdviceState, Page};
 /// Whether the user has answered the question on key retention.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RetentionStatus {
+    /// The answer is prefilled, and the user has not confirmed it.
     Assumed,
     /// The user asked for the advice, and was sent to this question first. The advice follows once it is answered.
     Awaited,

@@ -47,14 +47,14 @@ fn wrapped_code(columns: u16) -> (CodeView, Vec<Step>) {
     }
 
     let code_columns = usize::from(columns).saturating_sub(CODE_COLUMN);
-    let folded: Vec<Vec<CodeLine>> = code.lines.iter().map(|line| break_wide_line(line, code_columns)).collect();
+    let wrapped_lines: Vec<Vec<CodeLine>> = code.lines.iter().map(|line| break_wide_line(line, code_columns)).collect();
     for step in &mut steps {
         // Line numbers start at 1.
         let lines_above = usize::from(step.line) - 1;
-        let rows_above = folded.iter().take(lines_above).map(Vec::len).sum();
+        let rows_above = wrapped_lines.iter().take(lines_above).map(Vec::len).sum();
         step.line = capped_u16(rows_above) + 1;
     }
-    code.lines = folded.concat();
+    code.lines = wrapped_lines.concat();
     (code, steps)
 }
 

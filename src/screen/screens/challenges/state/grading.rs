@@ -75,6 +75,7 @@ impl Grading {
     /// search ends, even if its result has not been collected.
     ///
     /// A seat checks this before it stops a player's slow searches, because those may only be waiting behind this one.
+    /// The method takes `&mut self` because it first updates the task's status from its worker.
     pub(crate) fn is_searching_for_par(&mut self) -> bool {
         let Some(search) = &mut self.par_search else { return false };
         search.task.poll();

@@ -63,7 +63,8 @@ impl Challenges {
         self.grading.submit(&spec, run, &self.grade_cache, spawner);
     }
 
-    /// Records a grade. Returns whether progress improved and needs saving.
+    /// Records a grade, or clears the previous grade if given `None`. Returns whether progress improved and needs
+    /// saving.
     pub fn record_grade(&mut self, grade: Option<Grade>) -> bool {
         let Some(open) = &mut self.open else { return false };
         open.judged = grade;

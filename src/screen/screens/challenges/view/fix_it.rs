@@ -149,7 +149,7 @@ fn draw_heading(frame: &mut Frame<'_>, row: Rect, input: &ChallengeInput<'_>, op
     let submit = format!("{} tests your fix", input.view.control_name("Enter", "submit"));
     let has_room = width(&title) + submit.len() + RULE_COLUMNS <= row.width.into();
     let prompt = if has_room && open.failing_grade().is_none() { &submit } else { "" };
-    chrome::rule_with_titles(frame, row, input.view.appearance, &title, prompt);
+    chrome::draw_rule_with_titles(frame, row, input.view.appearance, &title, prompt);
 }
 
 /// What happens to the run on screen: any circumstances that the grader added to break the fix, and then its faults.

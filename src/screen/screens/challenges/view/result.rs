@@ -1,4 +1,7 @@
 //! What the screen says about a submitted fix.
+//!
+//! A *fix* is the player's change to an agent's settings. The grader may reject it with a *counterexample*, a run in
+//! which the agent still fails. An accepted fix is *at par* unless the grader asks for a better one.
 
 use retryscope_core::challenge::Grade;
 use retryscope_core::internal::recipe;
@@ -52,7 +55,7 @@ pub(super) fn rejection_reason(input: &ChallengeInput<'_>, grade: &Grade) -> Str
     }
 }
 
-/// The cause of the run on screen, in one or two sentences.
+/// Why the run on screen ends as it does, in one or two sentences.
 fn cause(input: &ChallengeInput<'_>) -> String {
     let trace = input.view.trace();
     let snapshot = Snapshot::at(trace, trace.end());

@@ -13,7 +13,7 @@ use crate::widgets::lines::{LineBuilder, capped_u16, write_line};
 const WIDE_GAP_COLUMNS_MIN: u16 = 100;
 const LEFT_MARGIN: u16 = 1;
 
-/// Each button with its place, counted from the top left corner.
+/// Each button with its area, counted from the top left corner.
 pub(super) struct ButtonRows(Vec<(Rect, GameButton)>);
 
 impl ButtonRows {
@@ -40,14 +40,15 @@ impl ButtonRows {
     }
 
     pub(super) fn height(&self) -> u16 {
-        self.0.last().map_or(0, |(place, _)| place.bottom())
+        self.0.last().map_or(0, |(button_area, _)| button_area.bottom())
     }
 
     pub(super) fn draw(&self, frame: &mut Frame<'_>, area: Rect, view: &ViewInput<'_>) {
-        for (place, button) in &self.0 {
-            let place = Rect { x: area.x + place.x, y: area.y + place.y, ..*place }.intersection(area);
-            view.add_click_target(place, button.action);
-            write_line(frame, place, &button_text(button, view.appearance).into_line());
+        for (button_area, button) in &self.0 {
+            let button_area =
+                Rect { x: area.x + button_area.x, y: area.y + button_area.y, ..*button_area }.intersection(area);
+            view.add_click_target(button_area, button.action);
+            write_line(frame, button_area, &button_text(button, view.appearance).into_line());
         }
     }
 }

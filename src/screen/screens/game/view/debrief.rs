@@ -11,7 +11,7 @@ use super::win::{NotePriority, WinNote, WinPanel};
 use crate::screens::game::state::GamePhase;
 use crate::screens::game::{buttons, words};
 
-pub(super) fn win_screen<'a>(input: &GameInput<'a>) -> WinPanel<'a> {
+pub(super) fn win_panel<'a>(input: &GameInput<'a>) -> WinPanel<'a> {
     // The *moral* is the level's one-sentence lesson, which appears in the banner.
     let moral = input.state.game().level().moral();
     WinPanel {

@@ -5,6 +5,8 @@
 //! | A simulated run | The scenario's name, if it has one | Yes |
 //! | A lesson page | From the lesson | No |
 //! | An *observed* run, which was recorded from a real client | The run's name | No |
+//!
+//! The *selectors* list the strategies and faults that the user can pick. A *band* is a horizontal strip of the screen.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -60,7 +62,8 @@ fn title(input: &RunInput<'_>, columns: u16) -> Option<String> {
 
     let scenario_name = &input.view.trace().scenario().name;
     if has_selectors(input) {
-        // The warning about a stale scenario file appears in the title bar, so it needs the bar even without a name.
+        // If the scenario file could not be reloaded, a warning appears in the title bar. So the bar is needed even if
+        // the scenario has no name.
         let needs_title_bar = !scenario_name.is_empty() || input.view.is_file_stale;
         return needs_title_bar.then(|| scenario_name.to_string());
     }

@@ -43,8 +43,8 @@ fn outcomes<'a>(input: &PageInput<'a>) -> Option<&'a [(Tally, OutcomeKind); 2]> 
         return None;
     }
 
-    // A lesson saves the line for its last summary.
-    if input.view.is_lesson_page() && !input.is_last_summary() {
+    // A lesson shows the line only on its last summary, in which a run can be selected.
+    if input.view.is_lesson_page() && !input.is_on_selectable_summary() {
         return None;
     }
     grid.hashed_and_pinned_outcomes()

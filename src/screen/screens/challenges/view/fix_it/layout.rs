@@ -9,6 +9,9 @@
 //! | 20, as in an 80x24 window | 4 | 2 | | 14 |
 //! | 15 | 4 | | | 11 |
 //! | 10 | 2 | | | 8 |
+//!
+//! In a *fix-it challenge*, the player fixes an agent by changing its settings. The *message* is text for that player,
+//! such as a hint.
 
 use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::layout::{Layout, Rect};

@@ -41,7 +41,7 @@ pub(super) fn draw(
     let ChallengeInput { view, challenges, editor: edit } = *input;
     let goal = &challenge.ask;
     view.announce_to_screen_reader(AnnouncementTopic::Goal, goal);
-    let title_status = format!("{}{}", change_count(input), titles::playback_label(view));
+    let title_status = format!("{}{}", change_count_label(input), titles::playback_label(view));
     let body = chrome::draw_title_and_footer(frame, area, view, &messages::title(challenges), &title_status);
     let body = chrome::draw_headline(frame, body, view.appearance, goal, ROWS_NEEDED_BELOW_GOAL);
 
@@ -55,7 +55,7 @@ pub(super) fn draw(
 
 /// A count for the title bar, with two trailing spaces. If the player is fixing an agent, it counts their edits.
 /// Otherwise it counts their moves, such as `1 of 2 moves`.
-fn change_count(input: &ChallengeInput<'_>) -> String {
+fn change_count_label(input: &ChallengeInput<'_>) -> String {
     let challenge_spec = input.challenges.selected_spec();
     if challenge_spec.challenge().kind == Kind::Mend {
         return editor::edit_count(input.editor);

@@ -19,11 +19,11 @@ pub(super) fn variants(schema: &'static Value) -> Vec<&'static Value> {
 }
 
 pub(super) fn accepted_kinds(variant: &'static Value) -> Vec<ValueKind> {
-    if let Some(word) = variant.get("const") {
-        return vec![ValueKind::Constant(word.clone())];
+    if let Some(constant) = variant.get("const") {
+        return vec![ValueKind::Constant(constant.clone())];
     }
-    if let Some(words) = variant["enum"].as_array() {
-        return words.iter().cloned().map(ValueKind::Constant).collect();
+    if let Some(constants) = variant["enum"].as_array() {
+        return constants.iter().cloned().map(ValueKind::Constant).collect();
     }
     match variant["type"].as_str() {
         Some("boolean") => yes_or_no(),

@@ -13,7 +13,7 @@ use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::grid::{named_contracts, own_first};
 use crate::runs::task::Task;
 
-/// Branches that are less probable than this are not explored.
+/// Sequences of faults that are less probable than this are not explored.
 const PROBABILITY_MIN: f64 = 1e-9;
 
 #[derive(Clone, Debug, PartialEq)]

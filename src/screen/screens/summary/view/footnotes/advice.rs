@@ -37,7 +37,7 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, s
         text.add_optional_space();
         let closing = best_fit(appearance, &CLOSING, columns);
         text.add(SectionPriority::Required, [Line::styled(closing, appearance.style(StyleRole::Good))]);
-        add_next_step(text, input, columns, screen_rows);
+        add_starter_hint(text, input, columns, screen_rows);
     } else {
         // Without that comparison, as in a table whose runs have a circumstance, state the recipe itself.
         let mut lines = wrap_styled(appearance, StyleRole::Good, recipe::PINNING_SUMMARY, columns);
@@ -49,7 +49,7 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, s
 }
 
 /// Names the command that writes the recipe's code.
-fn add_next_step(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
+fn add_starter_hint(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
     let priority = match input.lesson_on_screen() {
         // The lesson's recipe page has named the command already.
         Some(lesson) if lesson.has_recipe() => return,

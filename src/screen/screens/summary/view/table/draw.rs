@@ -26,7 +26,7 @@ impl SummaryTable {
         let appearance = input.view.appearance;
         let is_playing = input.view.clock.summary_playback_time.is_some();
         // In a lesson, only the last summary has a cursor.
-        let has_cursor = !input.view.is_lesson_page() || input.is_last_summary();
+        let has_cursor = !input.view.is_lesson_page() || input.is_on_selectable_summary();
         let cursor = if has_cursor && !is_playing { Some(input.view.grid.cursor()) } else { None };
         // While the runs play, marks would give the end away.
         let marked = if is_playing { Vec::new() } else { self.marked_cells(input) };
