@@ -6,8 +6,10 @@
 //! - `handout` offers the whole lesson as a download, once the talk has reached its summary.
 //! - `autosave` saves a workshop to disk, and resumes it after a restart.
 //!
-//! A device is identified by a random session cookie and has one vote per round, which it can change until the round
-//! closes. Storage is bounded, new voters are rate-limited per IP address, and forwarding headers are ignored.
+//! A device is identified by a random session cookie. The audience may vote twice on a question, and each time is a
+//! *round*. A device has one vote per round, which it can change until the round closes.
+//!
+//! Storage is bounded, new voters are rate-limited per IP address, and forwarding headers are ignored.
 
 pub(crate) mod address;
 pub(crate) mod autosave;
@@ -111,6 +113,7 @@ impl RoomState {
 
 /// The lesson's screen controls the phones through this trait.
 impl PhoneControl for Room {
+    /// Opens a question for voting. `None` closes the vote.
     fn ask(&mut self, question: Option<Question>) {
         self.ask_with_premise(question, Vec::new());
     }

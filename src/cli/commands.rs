@@ -18,7 +18,7 @@ pub use super::lesson::check as lesson_check;
 use super::output::{
     EXIT_FAILED, EXIT_OK, Failure, ignore_closed_pipe, print, print_advice, warn, with_lf_line_endings,
 };
-use super::values::{CiFormat, Format, SetOptions, SummaryFormat, Which};
+use super::values::{CiFormat, Format, SetOptions, SummaryFormat, Which as RunSelection};
 use super::{progress, summary};
 use crate::report;
 use crate::report::check::CheckResult;
@@ -27,13 +27,17 @@ use crate::report::check::CheckResult;
 const CHECK_VERDICT_LINES: usize = 3;
 
 /// `summary`: runs every selected strategy under every selected fault (16 runs by default). The strategy and fault of
-/// `given` are added, and its other settings apply to all runs.
-pub fn summary(sets: &SetOptions, given: Scenario, format: SummaryFormat) -> Result<String, Failure> {
-    summary::render(sets, &RunSpec::from_scenario(given), format)
+/// `scenario` are added to the table, and its other settings apply to all runs.
+pub fn summary(
+    strategies_and_faults: &SetOptions,
+    scenario: Scenario,
+    format: SummaryFormat,
+) -> Result<String, Failure> {
+    summary::render(strategies_and_faults, &RunSpec::from_scenario(scenario), format)
 }
 
 /// `run`: prints one run and its warnings.
-pub fn run(selection: &Which, format: Format) -> Result<u8, Failure> {
+pub fn run(selection: &RunSelection, format: Format) -> Result<u8, Failure> {
     let run = selection.run()?;
     let file = selection.file().map(|(file, _)| file);
     let late_warning = caveat::late_request(&run).map(|late| late.sentences().join(" "));
@@ -87,7 +91,8 @@ pub(super) fn check_files(files: &[PathBuf], flags: CheckFlags, format: CiFormat
     }
 
     if format == CiFormat::Text {
-        // A short report has a line limit, so the advice must leave space for one file's warnings and verdict.
+        // Without `--details`, one file's warnings, its verdict and the advice should fit in 30 lines together. So the
+        // advice gets the lines that the file with the most warnings leaves over.
         let warning_lines = warnings.iter().map(Vec::len).max().unwrap_or(0);
         let reserved_lines = warning_lines + CHECK_VERDICT_LINES;
         if let Some(advice) = check_advice(&results, ReportLength::from_details_flag(details, reserved_lines)) {

@@ -225,7 +225,7 @@ impl ExportArgs {
         let mut app = screen
             .try_open(run, at, appearance)
             .map_err(|why| format!("--screen {} cannot be drawn for this run. {why}", value_name(&screen)))?;
-        // The Map tab is computed in a background task, at a resolution that depends on the size.
+        // The Map tab's chart is computed in the background, at a resolution that depends on the size. Wait for it.
         app.resized(size.into());
         app.finish_tasks();
 

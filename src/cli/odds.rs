@@ -9,7 +9,7 @@ use clap::Args;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::{Contract, Fault, Strategy};
 use retryscope_core::search::Chances;
-use retryscope_core::search::odds::USUAL_CUT;
+use retryscope_core::search::odds::USUAL_CUT as UNLIKELY_BELOW;
 use retryscope_outside::internal::{describe_policy_for_odds, odds_json, odds_text};
 
 use super::interrupt::INTERRUPTED;
@@ -96,7 +96,7 @@ impl OddsArgs {
     ///
     /// With `--samples`, they are estimated from random runs. Otherwise the likely combinations of faults are
     /// enumerated, and the unlikely ones are approximated. The threshold between the two starts at the probability
-    /// `USUAL_CUT`, and rises if the work grows too large.
+    /// `UNLIKELY_BELOW`, and rises if the work grows too large.
     fn rows(
         &self,
         specs: &[RunSpec],
@@ -116,7 +116,7 @@ impl OddsArgs {
             let row = if let Some(runs) = self.samples {
                 Row::sampled(strategy, spec.sample(chances, runs, self.seed, stop))
             } else {
-                match spec.odds_within_work_limit(chances, USUAL_CUT, stop) {
+                match spec.odds_within_work_limit(chances, UNLIKELY_BELOW, stop) {
                     Some(Ok(odds)) => Row::exact(strategy, odds),
                     Some(Err(error)) => {
                         return Err(input::prefix_with_file_name(self.file(), &format!("{}: {error}", strategy.name)));

@@ -1,4 +1,6 @@
-//! `starter`: writes an exercise with a defective agent and service, its check, the solutions and recipes.
+//! `starter`: writes an exercise with a defective agent and service, its check, and the solutions.
+//!
+//! *The recipe* is the four steps that pin a key. The folder `recipes/` has examples of it for SDKs and frameworks.
 
 use std::fs;
 use std::path::{Path, PathBuf};

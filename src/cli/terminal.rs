@@ -20,7 +20,7 @@ use crate::tui::{self, Program};
 /// Connects the TUI to the file system, so that it can export runs and save progress.
 pub(super) fn runtime_with_saving(mut app: App) -> Runtime {
     // An app that starts on the list of challenges already has them. Any other app loads the built-in challenges and
-    // the saved progress on first use. An empty list selects the built-in challenges.
+    // the saved progress on first use. `Challenges::new` uses the built-in ones if it is given an empty list.
     if app.screen != Screen::Challenges {
         app.analysis.challenges = LazyCell::new(|| Challenges::new(Vec::new(), challenge_progress::load_or_default()));
     }

@@ -74,13 +74,14 @@ pub struct Trace {
     /// The text of each [`Key::Given`], indexed by [`KeyId`]. These are the keys that a real client has sent, or the
     /// hashed keys of a simulated run. The text of any other key is computed when needed.
     given_keys: Vec<Text>,
+    /// The events and their messages.
     log: TraceLog,
     /// What a simulated harness did between the events, such as saving a key.
     steps: Vec<HarnessStep>,
     /// Present if the run was observed on real systems rather than simulated.
     observed: Option<Arc<Observed>>,
     id_tables: OnceLock<IdTables>,
-    /// The data derived from `log`. It depends on `observed` too, so it is discarded when that field changes.
+    /// The data derived from the events, such as the ledger. It is discarded when `observed` changes.
     timeline: OnceLock<Box<Timeline>>,
 }
 

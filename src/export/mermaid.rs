@@ -117,13 +117,13 @@ fn event_statement(trace: &Trace, event: &Event) -> Option<String> {
             note("S", format!("{} waits for an earlier request with its key", name(request)))
         }
         EventKind::Remembered => {
-            // A saved success comes from a pinned key's record or from a cache. Only an answer from the record is
-            // logged as an unsent call.
+            // A saved success comes from a pinned key's record or from a cache. The trace notes that a call ended
+            // without being sent only if the record answered it.
             let is_from_record = steps::call_ended_unsent(trace, event.agent, at).is_some();
             note("A", if is_from_record { "answers from its record" } else { "uses a cached success" }.to_owned())
         }
         EventKind::Resending { attempt, .. } => note("A", format!("the HTTP library retries attempt {attempt}")),
-        // The simulator also uses the event of a crash for a repeated turn.
+        // The simulator also logs a crash if the agent starts over because a step after its tool call has failed.
         EventKind::HarnessCrashed { .. } if steps::repeats_turn(trace, event.agent, at) => {
             note("A", "a later step fails, so the agent repeats its turn".to_owned())
         }

@@ -1,7 +1,7 @@
 //! Samples a schedule into the frames of an export, which therefore has the same pace as the terminal.
 //!
 //! A `PlaybackSchedule` maps *playing time*, the real time since playback began, to simulated time. Messages cross
-//! slowly, and waits are hurried.
+//! slowly, and waits are fast-forwarded.
 //!
 //! There is a frame at each of the schedule's *boundaries*, where a movement, a wait or a caption starts. More frames
 //! fill the gaps evenly. If a message moves from 0 to 200 ms of playing time, the frames are at 0, 67, 133 and 200 ms.
@@ -20,7 +20,7 @@ use crate::tui::view::caption_text;
 /// The longest time between two frames while a message moves. Every frame adds to the file's size.
 const INTERVAL: Duration = Duration::from_millis(75);
 /// The longest time between two frames during a wait, in which little moves.
-const HURRIED_INTERVAL: Duration = Duration::from_millis(170);
+const FAST_FORWARD_INTERVAL: Duration = Duration::from_millis(170);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Frame {
@@ -115,7 +115,7 @@ fn sample(schedule: &PlaybackSchedule, mut required: Vec<Duration>) -> Vec<Frame
 /// The playing times of the frames from `start` up to, but not including, `end`.
 fn evenly_spaced(schedule: &PlaybackSchedule, start: Duration, end: Duration) -> impl Iterator<Item = Duration> {
     let length = end.saturating_sub(start);
-    let interval = if schedule.position(start).is_fast_forwarding { HURRIED_INTERVAL } else { INTERVAL };
+    let interval = if schedule.position(start).is_fast_forwarding { FAST_FORWARD_INTERVAL } else { INTERVAL };
     let count = u32::try_from(length.as_millis().div_ceil(interval.as_millis())).unwrap_or(u32::MAX).max(1);
     (0..count).map(move |index| start + length * index / count)
 }

@@ -70,10 +70,10 @@ impl Screen {
 
     /// Like [`Self::open`], but fails instead of staying on another screen.
     pub(crate) fn try_open(self, trace: Trace, at: Option<Time>, appearance: Appearance) -> Result<App, Unavailable> {
-        let is_recording = trace.observed().is_some();
+        let is_observed = trace.observed().is_some();
         let simulates_variations = matches!(self, Self::WhatIf | Self::Search | Self::Map);
-        if is_recording && simulates_variations {
-            return Err(Unavailable::Recorded);
+        if is_observed && simulates_variations {
+            return Err(Unavailable::ObservedRun);
         }
 
         let app = self.open(trace, at, appearance);
@@ -105,8 +105,8 @@ impl Screen {
 /// Why a screen cannot be drawn for a run.
 #[derive(Debug)]
 pub(crate) enum Unavailable {
-    /// The screen simulates variations of the run, which is impossible for a recording of a real client.
-    Recorded,
+    /// The screen simulates variations of the run, which is impossible if the run was observed on real systems.
+    ObservedRun,
     /// The sentence that the TUI would show.
     Refused(String),
 }
@@ -114,7 +114,7 @@ pub(crate) enum Unavailable {
 impl fmt::Display for Unavailable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Recorded => {
+            Self::ObservedRun => {
                 "A recorded run cannot be simulated again with changes. Export a scenario file, or choose another screen."
             }
             Self::Refused(why) => why,

@@ -71,7 +71,7 @@ impl Image<'_> {
     }
 }
 
-/// The elements of sorted shapes. Paths with the same pen and colour share one element.
+/// The elements of sorted shapes. Paths with the same *pen* (style of line or fill) and colour share an element.
 fn elements(shapes: &[Shape], palette: &Palette) -> Vec<Element> {
     shapes.chunk_by(share_path).map(|group| element_of(group, palette)).collect()
 }

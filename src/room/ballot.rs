@@ -108,7 +108,7 @@ impl Ballot {
         Ok(())
     }
 
-    /// Checks the capacity and the rate limit for a first-time voter.
+    /// Checks that there is space for a first-time voter, and counts that voter against the address's rate limit.
     fn admit_voter(&mut self, ip: IpAddr, now: Instant) -> Result<(), Rejection> {
         let voters_at_address = self.voters.values().filter(|voter| voter.ip == Some(ip)).count();
         if self.voters.len() >= DEVICES_MAX || voters_at_address >= DEVICES_PER_ADDRESS_MAX {

@@ -96,6 +96,7 @@ impl Site for Mutex<RoomState> {
     }
 }
 
+/// Answers `GET /question`, and counts the device as having joined.
 fn question_response(room: &mut RoomState, device: Option<DeviceId>, ip: IpAddr) -> BufferedResponse {
     let Some(device) = device else { return message_response(NOT_JOINED) };
     room.ballot.note_visit(device, ip);

@@ -50,6 +50,7 @@ fn solve_break(challenge: &ChallengeSpec) -> Result<String, String> {
     claim
 }
 
+/// The player must reproduce the ledger and the reports of the challenge's own scenario, the *target*.
 fn solve_read(challenge: &ChallengeSpec) -> Result<String, String> {
     let target = challenge.spec().simulate().map_err(|error| error.to_string())?;
     let starting_run = challenge.initial_run().simulate();

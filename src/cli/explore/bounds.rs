@@ -19,6 +19,7 @@ pub(super) fn bounds_to_search(spec: &RunSpec, args: &ExploreArgs) -> Result<Bou
     let bounds = args.requested_bounds();
 
     // If the policy fails without any fault, a short report shows only that failure, so there is no need to inject any.
+    // `pauses` is the number of jittered backoffs for which the search tries several lengths.
     let faultless = Bounds { faults: 0, pauses: 0, ..bounds.clone() };
     let has_short_report = !args.details && args.format == CiFormat::Text;
     if has_short_report && !args.sets_any_bound() && args.fails_within(spec, &faultless) {

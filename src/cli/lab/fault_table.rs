@@ -48,8 +48,8 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
         let was_last_planned = runs.len() == setups.len();
         if was_last_planned && has_streamed_call(&lab.engine) {
             queue.extend(options.early_reset_runs(setups));
-            let has_extra_runs = queue.len() > setups.len();
-            if has_extra_runs {
+            let has_queued_repeats = queue.len() > setups.len();
+            if has_queued_repeats {
                 stop_streaming(&lab.engine);
             }
         }

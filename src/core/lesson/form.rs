@@ -73,7 +73,7 @@ pub(super) struct Beat {
     /// The cells to highlight in the summary.
     #[serde(default)]
     pub(super) mark: Vec<MarkedRun>,
-    /// The panes to highlight.
+    /// The *panes* to highlight. A pane is a part of the screen, such as the Ledger column.
     #[serde(default)]
     pub(super) focus: Vec<Pane>,
     /// The panes to replace with a question mark.
@@ -85,7 +85,7 @@ pub(super) struct Beat {
     /// A second run to show, under another fault.
     #[serde(default, deserialize_with = "present")]
     pub(super) versus: Option<Versus>,
-    /// The listing that the page discusses.
+    /// The code that the page discusses.
     #[serde(default, deserialize_with = "present")]
     pub(super) code: Option<Code>,
     /// The conversation between the user and the agent.

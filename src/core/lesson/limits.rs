@@ -34,12 +34,12 @@ pub(super) const TEXT_PAGE: Limit = Limit { rows: 14, columns: 56 };
 pub(super) const CHAT: Limit = Limit { rows: 2, columns: 50 };
 /// What one party, such as the harness, provides on a diagram slide.
 pub(super) const DIAGRAM_ROLE: Limit = Limit { rows: 2, columns: 48 };
-/// The name of a fix in the title row, such as "verify then retry", and the verb of a step.
+/// The name of a fix in the title row, such as "verify then retry", and the verb that starts a [`STEP`].
 pub(super) const NAME: Limit = Limit { rows: 1, columns: 20 };
 /// The title of the ledger on a chat page, such as "Card statement", or of one of two runs on a page.
 pub(super) const PANE_TITLE: Limit = CHAPTER;
 pub(super) const BAR_LABEL: Limit = OPTION;
-/// One numbered step below a listing.
+/// One numbered explanation below a code listing.
 pub(super) const STEP: Limit = Limit { rows: 2, columns: 54 };
 /// Code above a run: its rows at 80×24, and its columns at 60×18.
 pub(super) const CODE_PANE: Limit = Limit { rows: 8, columns: 54 };

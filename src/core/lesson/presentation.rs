@@ -8,7 +8,7 @@ use crate::model::wording::Wordings;
 use crate::model::{SimDuration, Task, Text, Time};
 use crate::trace::{Snapshot, Trace};
 
-/// The numbered steps of a page's code, in order. Generated code has none.
+/// The numbered explanations of single lines of a page's code, in order. Generated code has none.
 pub fn code_steps(code: &Code) -> &[Step] {
     match code {
         Code::Own(Listing { steps, .. }) => steps,
@@ -24,7 +24,7 @@ pub fn recipe_decisions(page: &Staging) -> &[RecipeDecision] {
     }
 }
 
-/// Whether all three columns are hidden. A question then has no picture at all.
+/// Whether all three columns of the stage are hidden. A question then has no picture at all.
 pub fn hides_picture(page: &Staging) -> bool {
     [Pane::Agent, Pane::Wire, Pane::Ledger].iter().all(|pane| page.hide.contains(pane))
 }

@@ -26,7 +26,7 @@ use super::{SimDuration, Task};
 pub enum Circumstance {
     /// Every attempt waits at least this long.
     LongerTimeout(SimDuration),
-    /// There is one attempt, and an unsettled outcome goes to a person.
+    /// There is one attempt, and the agent asks a person if it cannot tell whether that attempt took effect.
     NoRetry,
     /// Every call for an operation after its first has other words.
     Rewording(Rewording),

@@ -325,7 +325,7 @@ schema!(Retention, |generator| {
 impl PriorCharge {
     /// Whether a lookup by arguments, such as customer and amount, would take this charge for one with `args`.
     pub fn looks_like(&self, args: &Args, effect: &Effect) -> bool {
-        // `alike` selects the arguments that a lookup compares.
-        effect.alike(&self.0) == effect.alike(args)
+        let compared_by_lookup = |args| effect.alike(args);
+        compared_by_lookup(&self.0) == compared_by_lookup(args)
     }
 }

@@ -153,7 +153,7 @@ impl LookupFault {
 pub(crate) struct FaultIndex(u32);
 
 impl FaultIndex {
-    /// Beyond the end of every plan.
+    /// This index is beyond the end of every plan, so looking it up gives `None`.
     const NO_FAULT: Self = Self(u32::MAX);
 
     #[inline]

@@ -42,8 +42,8 @@ impl Task {
         if is_not_text || identifies_payment {
             return true;
         }
-        // `alike` names the arguments by which a lookup identifies the effect.
-        self.effect().alike.iter().any(|identifying| identifying.as_str() == name)
+        let names_compared_by_lookup = &self.effect().alike;
+        names_compared_by_lookup.iter().any(|identifying| identifying.as_str() == name)
     }
 }
 

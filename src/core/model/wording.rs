@@ -16,7 +16,7 @@ use serde_json::{Map, Value};
 use crate::model::Task;
 use crate::model::text::{capital, fit, width};
 
-/// The argument that a task without free text gets.
+/// If a task has no free text, this argument is added, so that the model has something to reword.
 const ADDED_ARGUMENT_NAME: &str = "description";
 
 /// The two wordings of an argument that the model changes when it retries.

@@ -15,8 +15,8 @@ pub(super) struct Agent {
     // Its attempts.
     /// The current attempt, from 1. Zero before the first.
     pub(super) attempt: u32,
-    /// The number of attempts that it no longer remembers. If a crash loses attempts 1 and 2, the agent takes attempt 3
-    /// for its first.
+    /// The number of attempts that it no longer remembers. If a crash loses attempts 1 and 2, the agent treats
+    /// attempt 3 as its first.
     pub(super) forgotten_attempts: u32,
     /// The current attempt's idempotency key.
     pub(super) key: Option<Key>,
@@ -91,11 +91,12 @@ impl Agent {
         self.crashes_at != Self::NEVER
     }
 
-    /// Makes the agent take its next attempt for its first.
+    /// Makes the agent treat its next attempt as its first.
     pub(super) const fn forget_attempts(&mut self) {
         self.forgotten_attempts = self.attempt;
     }
 
+    /// The number of attempts since the agent last lost its memory, including the current one.
     #[inline]
     pub(super) const fn remembered_attempts(&self) -> u32 {
         self.attempt - self.forgotten_attempts

@@ -76,7 +76,8 @@ pub fn alternatives(trace: &Trace, message: MessageId) -> Result<Vec<Alternative
     });
     let mut all = results.collect::<Result<Vec<Alternative>, AlternativesError>>()?;
 
-    // The current run needs an entry even if no alternative matches it. A copy, for example, can only be lost.
+    // The current run needs an entry even if no alternative matches it. For example, the only alternative for a
+    // request's copy is to lose it, so nothing in the list stands for the run in which that copy arrives.
     let has_current_run = all.iter().any(Alternative::is_present);
     if !has_current_run {
         all.push(Alternative::current(trace, "is unchanged".to_owned()));

@@ -1,4 +1,15 @@
 //! The types in which the Why screen lists its causes.
+//!
+//! A *chain* leads back from a charge to its root cause. For example, after a naive retry under `lost-ack`:
+//!
+//! | Kind of link | What happened |
+//! |---|---|
+//! | `Charge` | The service charged a second time, |
+//! | `Arrival` | because request 2 reached it, |
+//! | `Message` | which the agent had sent |
+//! | `Attempt` | in attempt 2, |
+//! | `Decision` | because attempt 1 had timed out, |
+//! | `Fault` | because its response was lost. |
 
 pub use super::deprecated::Kind;
 #[expect(deprecated, reason = "kept at their released paths")]

@@ -144,7 +144,7 @@ impl<'a> Snapshot<'a> {
 }
 
 impl Gap {
-    /// The periods with a gap, as `(start, end, gap)`.
+    /// The periods in which an agent's belief disagrees with the ledger, as `(start, end, gap)`.
     #[deprecated(note = "use `Trace::ledger_statuses`")]
     pub fn stretches(trace: &Trace) -> Vec<(Time, Time, Self)> {
         let mut stretches = Vec::new();

@@ -5,6 +5,8 @@
 //!
 //! Each event is first reduced to an `ObservableEvent`, which leaves out ids, keys and deadlines. Two simulated runs
 //! must then match exactly. If either run was recorded from real systems, the comparison is approximate.
+//!
+//! Such a recorded run is called *observed*. That is unrelated to *observable*, which applies to events of any run.
 
 mod approximate;
 mod observable_event;

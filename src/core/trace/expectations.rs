@@ -18,7 +18,7 @@ impl Trace {
         }
         // A circumstance is not simulated if it would exceed the limit on agents. Such a run never passes.
         if !self.spec.unsimulated_circumstances().is_empty() {
-            // `left_out` has one clause for each unsimulated circumstance, which gives the reason.
+            // Give one clause for each such circumstance, which says why it was left out.
             return self.spec.describe_setup().left_out;
         }
 

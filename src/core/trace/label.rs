@@ -95,7 +95,7 @@ impl RepeatNumbering {
                 repeat.copy = original.copies_made;
             }
             Payload::Request { attempt, .. } => {
-                let sent = self.request_count_mut(message.agent, attempt);
+                let sent = self.request_count_or_insert(message.agent, attempt);
                 repeat.resend = *sent;
                 *sent += 1;
             }
@@ -104,7 +104,8 @@ impl RepeatNumbering {
         self.by_message.push(repeat);
     }
 
-    fn request_count_mut(&mut self, agent: AgentId, attempt: u32) -> &mut u32 {
+    /// The number of requests that an attempt has sent so far. A new attempt is inserted with a count of 0.
+    fn request_count_or_insert(&mut self, agent: AgentId, attempt: u32) -> &mut u32 {
         if self.by_agent.len() <= agent.index() {
             self.by_agent.resize_with(agent.index() + 1, Vec::new);
         }

@@ -10,7 +10,8 @@ use crate::model::{AgentId, Time};
 
 /// The state of a run after every event up to and including an instant.
 ///
-/// It is built from the nearest checkpoint, so its cost does not grow with the length of the run.
+/// The trace keeps a copy of its state at intervals. A snapshot starts from the nearest copy, so its cost does not grow
+/// with the length of the run.
 #[derive(Clone, Debug)]
 pub struct Snapshot<'a> {
     /// The instant.
@@ -25,6 +26,7 @@ pub struct Snapshot<'a> {
     pub ended: bool,
     /// The number of events applied.
     pub(super) event_count: usize,
+    /// The attempts, lookups and charges of the whole run, including those after `at`.
     timeline: &'a Timeline,
     state: TraceState,
 }

@@ -119,7 +119,7 @@ pub struct Charge {
     pub nth: u32,
 }
 
-/// The conclusion that an agent can draw from what it has seen. Later variants override earlier ones.
+/// The conclusion that an agent can draw from what it has seen. If several apply, the last one listed wins.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, strum::VariantNames)]
 #[strum(serialize_all = "lowercase")]
 pub enum Belief {

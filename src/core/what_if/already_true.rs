@@ -18,7 +18,7 @@ pub(super) fn repeats_selection(kind: CircumstanceKind, selected: &[Circumstance
 }
 
 /// Whether a selected circumstance has really happened. For example, a run can end before its restart is due, or have
-/// no room for a second worker. The question about such a circumstance may be asked again.
+/// too many agents to add a second worker. The question about such a circumstance may be asked again.
 fn has_happened(selected: &Circumstance, run: &Trace) -> bool {
     match selected {
         Circumstance::Restart { .. } => has_restart(run),

@@ -1,6 +1,7 @@
 //! The rectangles and straight lines of a drawing: how they merge, and their SVG path data.
 //!
 //! `x` and `y` are the top left corner, and `y` grows downwards. Lengths are in the units of the SVG's `viewBox`.
+//! A *pen* is the style in which a piece is painted, such as a dashed line or an opaque fill.
 
 use super::Pen;
 use crate::tui::theme::rgb::Rgb;

@@ -23,7 +23,7 @@ pub(super) struct Clips {
 struct ClipContent {
     spec: RunSpec,
     /// The part of the run that the page plays.
-    span: PlaybackRange,
+    played_range: PlaybackRange,
     kind: PageKind,
     /// The page's staging without its headline and source link, which are not part of the picture.
     staging: Staging,
@@ -46,7 +46,7 @@ impl Clips {
         let content = ClipContent {
             last_step: capture_step(app, film, frames[frames.len() - 1]),
             spec: app.trace().spec().clone(),
-            span: schedule.range(),
+            played_range: schedule.range(),
             kind: app.lesson_state().page().kind,
             staging,
         };
@@ -65,7 +65,8 @@ impl Clips {
     }
 }
 
-/// Captures one frame of a lesson page, and removes anything that would reveal what the page hides.
+/// Moves the app's clock to `frame`, and draws the picture, whose shapes are stored in `film`. The result leaves out
+/// anything that would reveal what the page hides.
 pub(super) fn capture_step(app: &mut App, film: &mut Film, frame: Frame) -> Step {
     let mut step = film.capture(app, frame);
     step.line = discussed_code(app).and_then(|code| code.lines.iter().position(|line| line.is_current));

@@ -28,7 +28,7 @@ pub(super) fn of_page(app: &App) -> Option<Element> {
 }
 
 /// The page's code with its numbered steps. The recipe's page also has a table of *decisions*, which says what the
-/// harness does after each kind of response. On that page, the code is folded below the table.
+/// harness does after each kind of response. On that page, the code is collapsed below the table.
 fn code_figure(app: &App) -> Option<Element> {
     let staging = app.lesson_state().staging();
     let code_steps = staging.code.as_ref().map(code_steps).unwrap_or_default();

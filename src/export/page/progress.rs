@@ -61,7 +61,7 @@ impl RunState<'_> {
             .count()
     }
 
-    /// `None` once the run has ended, and its cell shows the outcome.
+    /// The cell's content while its run is going on. `None` once the run has ended: the cell then shows the outcome.
     fn progress(&self) -> Option<CellProgress> {
         if self.snapshot.ended {
             return None;

@@ -1,4 +1,4 @@
-//! A page of one run, and a page of all sixteen.
+//! An HTML page of one run, and an HTML page of all sixteen, which the command line calls the *matrix*.
 //!
 //! Each run is a `<section>`. Its animation is a *clip* in the `Film`, which holds the pre-rendered frames of the page.
 
@@ -33,7 +33,7 @@ pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
     let mut film = Film::new(PictureHeight::WHOLE_WINDOW);
     let name = &run.scenario().name;
     let title = if name.is_empty() { names::run_title(run) } else { format!("{name}: {}", names::run_title(run)) };
-    let sections = vec![film_section(&mut film, run, &title, ascii)?.attribute("id", "run")];
+    let sections = vec![render_into_film(&mut film, run, &title, ascii)?.attribute("id", "run")];
     let transcript = Some(transcript([run]));
     let description = "Step through the requests, the responses and the ledger of one run.";
     let document = HtmlDocument {
@@ -62,15 +62,16 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let first_wrong = runs.iter().position(|run| run.worst() != OutcomeKind::Right);
     let mut sections = Vec::new();
     for (index, run) in runs.iter().enumerate() {
-        let section =
-            film_section(&mut film, run, &names::run_title(run), ascii)?.attribute("id", section_id(run.scenario()));
+        let section = render_into_film(&mut film, run, &names::run_title(run), ascii)?
+            .attribute("id", section_id(run.scenario()));
         sections.push(if Some(index) == first_wrong { section.class("start") } else { section });
     }
 
     // A grid varies the strategy and the fault of the run that it is given, so it has the same 16 runs.
     let grid = Grid::around(runs[0].clone());
-    let (duplicates, quiet) = report::duplicates(&runs);
-    let totals = format!("{duplicates} of {} runs charge twice, and {quiet} of these report success.", runs.len());
+    let (duplicates, reported_as_success) = report::duplicates(&runs);
+    let totals =
+        format!("{duplicates} of {} runs charge twice, and {reported_as_success} of these report success.", runs.len());
     let is_highlighted = |_cell| false;
     let link_target = |cell| Some(section_id(&grid.scenario(cell)));
     let table = outcomes::table(&grid, ShowReports::Always, is_highlighted, link_target);
@@ -93,8 +94,9 @@ fn section_id(scenario: &Scenario) -> String {
 }
 
 /// Adds a run's clip to the film, and returns a section with the title and the run's last caption.
-pub(super) fn film_section(film: &mut Film, run: &Trace, title: &str, ascii: bool) -> Result<Element, String> {
+pub(super) fn render_into_film(film: &mut Film, run: &Trace, title: &str, ascii: bool) -> Result<Element, String> {
     let mut app = App::showing(run.clone(), LessonState::built_in(), Appearance { ascii, ..Appearance::default() });
+    // The app draws only its picture, because the text and the controls are HTML.
     app.medium = Medium::Page;
     let frames = run_frames(run, Ticks::ForStepping)?;
     let steps: Vec<_> = frames.into_iter().map(|frame| film.capture(&mut app, frame)).collect();

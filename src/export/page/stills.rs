@@ -1,6 +1,6 @@
 //! The pages of a lesson, for the phones of an audience that follows a talk.
 //!
-//! A phone plays no animation. It shows a *still*: the page's text and one frame of its picture. A page has a still for
+//! A phone plays no animation. It shows a *still*: the page's text and one picture of its run. A page has a still for
 //! up to three *moments*: its start, its *stop*, at which the run waits for the speaker, and its end.
 //!
 //! A still holds only what the projector has shown by that moment, so nobody can read ahead. It also leaves out the
@@ -24,14 +24,15 @@ pub(crate) fn stills(state: &LessonState, mut keep: impl FnMut(StillId, String))
         let page = current_still_id(app).page;
         for moment in moments(app) {
             let id = StillId { page, moment };
-            let film = stage_film(app, moment);
+            // This call moves the app's clock. The HTML section below only reads the app.
+            let film = seek_and_capture_stage(app, moment);
             let section =
                 if moment == PageMoment::End { finished_section(app) } else { unfinished_section(app, moment) };
-            // `data-clip` is an index into the film, which has only one clip here.
-            let clip = if film.is_some() { Some(0) } else { None };
+            // `data-clip` tells the phone's script which animation of `film` to draw. There is only one.
+            let animation_index = if film.is_some() { Some(0) } else { None };
             let json = json!({
                 "id": id.to_string(),
-                "section": section.optional_attribute("data-clip", clip).to_string(),
+                "section": section.optional_attribute("data-clip", animation_index).to_string(),
                 "film": film.as_ref().map(Film::json),
                 "colours": film.map(|film| film.palette.colour_table()),
             });
@@ -54,8 +55,12 @@ fn moments(app: &App) -> Vec<PageMoment> {
     moments
 }
 
-/// The page's stage at this moment, if it has one. A `Film` is the export's format for animations, here with one frame.
-fn stage_film(app: &mut App, moment: PageMoment) -> Option<Film> {
+/// Hides the page's code, moves the app's clock to `moment`, and draws the stage. If the page has no stage, this
+/// returns `None` and leaves the app unchanged.
+///
+/// The phone reuses the HTML export's format, a `Film`, which is a list of animations called *clips*. So the result
+/// is a film with one clip of one picture.
+fn seek_and_capture_stage(app: &mut App, moment: PageMoment) -> Option<Film> {
     if app.slide().is_some() || lesson::is_summary(app) || hides_picture(app.lesson_state().staging()) {
         return None;
     }
@@ -68,13 +73,22 @@ fn stage_film(app: &mut App, moment: PageMoment) -> Option<Film> {
     };
 
     let mut film = Film::new(PictureHeight::SHARED_WINDOW);
-    let step = clips::capture_step(app, &mut film, *frame?);
-    film.add_clip(vec![step]);
+    let picture = clips::capture_step(app, &mut film, *frame?);
+    film.add_clip(vec![picture]);
     Some(film)
 }
 
+/// A page at its end. The stage is not in this HTML, but a *figure*, such as a table or a chart, is:
+///
+/// ```html
+/// <section>
+///   <div class="text"><p class="place">Chapter</p><h2>Headline</h2><p>Narration</p></div>
+///   <!-- The figure and the suggestions for what to do next, if the page has them -->
+/// </section>
+/// ```
 fn finished_section(app: &App) -> Element {
     let text = if app.lesson_state().page().kind == PageKind::Question {
+        // The ballot shows the question, so keep only the paragraph that repeats what is said on the stage.
         element("div").class("text").children(speech::paragraph(app))
     } else {
         lesson::text(app).children(lesson::summary_facts(app))
@@ -98,10 +112,10 @@ fn unfinished_section(app: &App, moment: PageMoment) -> Element {
         text = text.child(element("p").class("hint").text("Watch it play on the big screen."));
     }
 
-    match summary_step(app, moment) {
-        Some(step) => element("section")
-            .child(text.child(element("p").text(&step.caption)))
-            .child(outcomes::table_so_far(app.grid(), &step.cells)),
+    match summary_progress(app, moment) {
+        Some(summary) => element("section")
+            .child(text.child(element("p").text(&summary.caption)))
+            .child(outcomes::table_so_far(app.grid(), &summary.cells)),
         None => element("section").child(text),
     }
 }
@@ -114,22 +128,24 @@ fn projected_sentence(app: &App, moment: PageMoment) -> Option<&str> {
     {
         return Some(stop.headline.as_str());
     }
+    // A page can have a sentence that replaces its headline while it plays, such as "All runs play on one clock."
     if let Some(sentence) = lesson::opening_cue(app) {
         return Some(sentence);
     }
     match state.page().kind {
         // The headline would give the answer away, so the question stays until the run has played.
         PageKind::Answer => state.beat().question.as_ref().map(|question| question.ask.as_str()),
+        // `Text` is an ordinary page, which may also play a run.
         PageKind::Text => state.staging().headline.as_deref(),
         PageKind::Question | PageKind::Results => None,
     }
 }
 
 /// The cells and totals at the start or the stop, if the page is a summary.
-fn summary_step(app: &App, moment: PageMoment) -> Option<Step> {
+fn summary_progress(app: &App, moment: PageMoment) -> Option<Step> {
     if !lesson::is_summary(app) {
         return None;
     }
-    let mut steps = progress::steps(app).into_iter();
-    if moment == PageMoment::Start { steps.next() } else { steps.find(|step| step.is_stop) }
+    let mut updates = progress::steps(app).into_iter();
+    if moment == PageMoment::Start { updates.next() } else { updates.find(|update| update.is_stop) }
 }

@@ -1,7 +1,7 @@
 //! The summaries of a lesson, and the runs that their cells open.
 //!
 //! A *summary* is the table of every strategy under every fault. Each cell links to an HTML `<section>` that plays its
-//! run. The frames of those runs are recorded in the `Film`.
+//! run. To *record* a run is to draw its animation into the `Film`, which holds all pictures of the HTML file.
 
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
@@ -58,7 +58,7 @@ impl Summaries {
         }
 
         // A run with too many events gets no section, so its cell is not a link.
-        let Ok(section) = runs::film_section(film, run, &names::run_title(run), self.ascii) else { return };
+        let Ok(section) = runs::render_into_film(film, run, &names::run_title(run), self.ascii) else { return };
         let label = element("span").text("Back to the summary");
         let back = element("a").class("return").attribute("href", format!("#{summary_id}")).child(label);
         self.sections.push(section.attribute("id", section_id(self.sections.len())).class("cell-run").child(back));

@@ -43,6 +43,14 @@ const DEL: u8 = 0x7f;
 /// The string terminator as a C1 control.
 const ST: u8 = 0x9c;
 
+/// The ASCII control characters, such as Ctrl-C, are the bytes below this.
+const FIRST_PRINTABLE: u8 = b' ';
+const C1_FIRST: u8 = 0x80;
+const C1_LAST: u8 = 0x9f;
+
+// A multi-byte UTF-8 character is one lead byte, followed by continuation bytes.
+const UTF8_LEAD_FIRST: u8 = 0xc2;
+const UTF8_LEAD_LAST: u8 = 0xf4;
 const UTF8_CONTINUATION: Range<u8> = 0x80..0xc0;
 
 /// Pasted text starts with `ESC [ 200 ~`, and ends with this.
@@ -111,7 +119,7 @@ impl Decoder {
             (State::Idle, _) => self.start(byte),
 
             // In the states below, a control character aborts the sequence, so that Ctrl-C still works.
-            (_, control @ ..b' ') => self.start(control),
+            (_, control @ ..FIRST_PRINTABLE) => self.start(control),
             (State::Csi { parameters }, _) => self.continue_csi(parameters, byte),
             (State::EscapeO, _) => key_for_final_byte(byte).map(unmodified_key),
             (State::LinuxFunctionKey, b'A'..=b'E') => Some(unmodified_key(KeyCode::F(byte - b'A' + 1))),
@@ -147,13 +155,11 @@ impl Decoder {
     fn start(&mut self, byte: u8) -> Option<InputEvent> {
         match byte {
             ESC => self.wait_in(State::Escape),
-            ..b' ' => control_key(byte),
+            ..FIRST_PRINTABLE => control_key(byte),
             b' '..=b'~' => Some(typed(char::from(byte))),
             DEL => Some(unmodified_key(KeyCode::Backspace)),
-            // A C1 control.
-            0x80..0xa0 => self.after_escape(byte - 0x40),
-            // The first byte of a multi-byte UTF-8 character.
-            0xc2..0xf5 => self.wait_in(State::Utf8 { bytes: vec![byte], has_alt: false }),
+            C1_FIRST..=C1_LAST => self.after_escape(byte - 0x40),
+            UTF8_LEAD_FIRST..=UTF8_LEAD_LAST => self.wait_in(State::Utf8 { bytes: vec![byte], has_alt: false }),
             _ => None,
         }
     }
@@ -167,13 +173,13 @@ impl Decoder {
                 self.wait_in(State::String(ControlString { kind: byte, text: Vec::new() }))
             }
             // Alt with the first byte of a multi-byte UTF-8 character.
-            0xc2..0xf5 => self.wait_in(State::Utf8 { bytes: vec![byte], has_alt: true }),
+            UTF8_LEAD_FIRST..=UTF8_LEAD_LAST => self.wait_in(State::Utf8 { bytes: vec![byte], has_alt: true }),
             // Two ESCs in a row: the first was the Escape key, and the second may start a sequence.
             ESC => {
                 self.state = State::Escape;
                 Some(unmodified_key(KeyCode::Esc))
             }
-            ..b' ' => control_key(byte),
+            ..FIRST_PRINTABLE => control_key(byte),
             // Anything else is ignored, such as Alt with an ASCII key.
             _ => None,
         }
@@ -191,7 +197,7 @@ impl Decoder {
             (b"", b'[') => self.wait_in(State::LinuxFunctionKey),
             (b"", b'M') => self.wait_in(State::X10Mouse { bytes_left: 3 }),
             (b"200", b'~') => self.wait_in(State::Paste { text: Vec::new() }),
-            // The cursor position reply, which looks like F3.
+            // `ESC [ 1 ; 2 R` can mean Shift-F3, or that the cursor is in row 1, column 2. It is read as the latter.
             (position, b'R') => self.replies.read_position(position),
             ([b'<', numbers @ ..], b'M') => click(numbers),
             // Any other final byte.
@@ -221,7 +227,7 @@ impl Decoder {
         }
         // A C1 control may also arrive encoded as UTF-8.
         match u8::try_from(character) {
-            Ok(c1_control @ 0x80..0xa0) => self.start(c1_control),
+            Ok(c1_control @ C1_FIRST..=C1_LAST) => self.start(c1_control),
             _ => Some(typed(character)),
         }
     }
@@ -231,7 +237,7 @@ impl Decoder {
             BEL | ST => self.finish_string(&string),
             ESC => self.wait_in(State::StringEscape(string)),
             // The text may contain backspaces, tabs and line breaks. Any other control character aborts it.
-            0x08..=0x0d | b' '.. => {
+            0x08..=0x0d | FIRST_PRINTABLE.. => {
                 string.push(byte);
                 self.wait_in(State::String(string))
             }
@@ -349,7 +355,8 @@ mod tests {
     #[test]
     fn other_sequences_produce_no_keys() {
         let sequences: [&[u8]; 27] = [
-            // A mouse report with coordinates that do not exist, in its three forms.
+            // Mouse reports in the formats SGR (`ESC [ <`), X10 (`ESC [ M`) and urxvt (only numbers). Most name
+            // column 0, which does not exist.
             b"\x1b[<0;0;0M",
             b"\x1b[M   ",
             b"\x1b[Mqqq",

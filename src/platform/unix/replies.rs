@@ -86,7 +86,7 @@ fn double_line_support(name_and_version: &str) -> DoubleLineSupport {
     match name_and_version.split_once([' ', '(']) {
         // xterm reports half the columns, but draws garbage if its bitmap fonts are missing.
         Some(("XTerm", _)) => DoubleLineSupport::Unsupported,
-        // WezTerm and iTerm2 report physical columns, even on a line in double size.
+        // WezTerm and iTerm2 can draw a line in double size, but do not halve the columns that they report for it.
         Some(("WezTerm", _)) => DoubleLineSupport::Supported,
         Some(("iTerm2", version)) => {
             let numbers = version.split(|c: char| !c.is_ascii_digit()).map_while(|number| number.parse::<u32>().ok());

@@ -18,7 +18,7 @@ use super::lesson::{LessonOutline, SavedLesson};
 const FORMAT_VERSION: u32 = 2;
 const RESUME_AGE_MAX: Duration = Duration::from_secs(12 * 3_600);
 const DELETED_AFTER: Duration = Duration::from_secs(7 * 24 * 3_600);
-/// A vote takes about 45 bytes, so this is enough for 2,000 devices in 350 rounds.
+/// A vote takes about 45 bytes, so this is enough for 2,000 devices that each vote 350 times.
 const BYTES_MAX: u64 = 32 << 20;
 
 /// The contents of a file.

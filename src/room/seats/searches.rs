@@ -1,11 +1,11 @@
 //! Shares a few background threads fairly between the searches of all players' seats.
 //!
 //! A *search* simulates many combinations of faults, to grade a player's submission or to give advice. Each seat has an
-//! *account* of the time that its searches have used. A free thread takes the job of the seat that has used the least,
+//! *account* of the time that its searches have used. A free thread serves the seat that has used the least,
 //! so a seat that has searched for 1 s goes before one that has searched for 9 s, whichever asked first.
 //!
-//! A seat queues a job through [`Searches::spawner`]. A thread runs it, and adds its time to the account. Meanwhile,
-//! the seat's worker polls [`Searches::is_overdue`], and stops a search that takes too long.
+//! A seat queues each search as a *job*, through [`Searches::spawner`]. A thread runs it, and adds its time to the
+//! account. The thread that handles the seat's input polls [`Searches::is_overdue`], and stops an overlong search.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -50,6 +50,7 @@ impl Listing {
         }
     }
 
+    /// Returns the file's entry, which is the existing one if the file is already listed.
     fn add_file(&mut self, path: &Path) -> &mut ListedFile {
         self.found_count += 1;
         let canonical = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());

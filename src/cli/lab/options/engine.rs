@@ -37,7 +37,7 @@ impl LabOptions {
         let command_options = CommandOptions {
             at_most_once: self.at_most_once,
             error_body: self.error_body.as_deref().map(text_or_file).transpose()?,
-            // `None` is for users of the library, who have no command line.
+            // Whether the user passed `--match`. This is `None` only if the lab is used as a library.
             has_match_option: Some(!self.patterns.is_empty()),
             contract: self.contract_choice(),
         };

@@ -33,8 +33,8 @@ impl LabOptions {
         runs
     }
 
-    /// The extra runs of `--faults all` for an MCP client whose responses were streamed. They break the connection
-    /// before the response begins, because many clients do not resend after a later break.
+    /// The "(early reset)" runs of `--faults all` for an MCP client whose responses were streamed. They break the
+    /// connection before the response begins, because many clients do not resend after a later break.
     pub(in crate::cli::lab) fn early_reset_runs(&self, table_runs: &[Setup]) -> Vec<Setup> {
         if !self.asks_for_all_faults() {
             return Vec::new();

@@ -57,6 +57,7 @@ impl Game {
         if has_choice {
             return StopOutcome::Paused;
         }
+        // Make the only legal move on the player's behalf, which is to let the run proceed.
         self.record_proceed();
         StopOutcome::Passed
     }

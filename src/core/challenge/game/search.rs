@@ -75,7 +75,7 @@ fn is_worth_trying(game: &Game, next_move: Move, trick_limit: usize) -> bool {
     match next_move {
         Move::Proceed | Move::Release(_) => true,
         Move::Trick(_) => game.trick_count() < trick_limit,
-        // A switch turns a circumstance on before the run, and counts as a trick. Switching 0 and then 1 gives the same
+        // Turning a circumstance on before the run counts as a trick. Turning on number 0 and then 1 gives the same
         // game as 1 and then 0, so only ascending order is tried.
         Move::ToggleCircumstance(index) => {
             let is_ascending = game

@@ -31,7 +31,7 @@ impl Resolver {
         self.check_versus_run(path, beat.versus.as_ref(), run);
         let time_if_valid = self.resolve_time(format!("{path}.at"), beat.at, run);
 
-        // Resolving a question also writes the run and the pause of its answer page into `staging`.
+        // Resolving a question also writes the run and the `stop` of its answer page into `staging`.
         let question_if_valid = match beat.question {
             Some(question) => self.resolve_question(path, question, run, time_if_valid, &mut staging).map(Some),
             None => Ok(None),

@@ -53,8 +53,8 @@ impl Resolver {
         }
     }
 
-    /// Finds the run that the answer page plays, and the time at which it ends. How to present that page goes into
-    /// `staging`. `asked_at` is `None` if the question's own time was invalid.
+    /// Finds the run that the answer page plays, and the time at which it ends. Also sets `staging.answer_run` and
+    /// `staging.answer.stop`. `asked_at` is `None` if the question's own time was invalid.
     pub(super) fn resolve_question(
         &mut self,
         beat_path: &str,

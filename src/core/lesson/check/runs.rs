@@ -35,7 +35,8 @@ pub(super) enum InheritedRun {
 }
 
 impl Resolver {
-    /// The run of a beat. `None` after an error, which has been reported.
+    /// The run of a beat. If the beat names one, it is simulated, and becomes the run that later beats inherit.
+    /// `None` after an error, which has been reported.
     pub(super) fn stated_or_inherited_run(&mut self, path: &str, beat: &Beat) -> Option<RunIndex> {
         if let Some(file) = &beat.run {
             self.inherited_run = InheritedRun::Run(self.add_stated_run(path, file));

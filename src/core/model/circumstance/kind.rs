@@ -53,7 +53,7 @@ impl CircumstanceKind {
             Self::IgnoredKeys => ["the service ignores keys"; 2],
             Self::SlowService => ["the service is slow"; 2],
             Self::Rewording => ["the model rewords its retry", "the model rewords"],
-            // Not "before the retry", because the key may also expire between the retry and a late request.
+            // This says "early", not "before the retry": the key may also expire between the retry and a late request.
             Self::KeyExpiry => ["the key expires early"; 2],
             Self::SecondOperation if is_payment => ["the customer buys it again", "the customer buys again"],
             Self::SecondOperation => ["the user wants the same again", "the user wants another"],

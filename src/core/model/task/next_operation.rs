@@ -71,21 +71,21 @@ impl Task {
         }
     }
 
-    /// The byte range at which `text` has the ID or a tail of it as a whole word. The longest part is tried first.
+    /// The byte range at which `text` has the ID or a tail of it as a whole word. The longest tail is tried first.
     fn mention_in(&self, text: &str) -> Option<Range<usize>> {
         let suffixes = self.id.char_indices().map(|(start, _)| &self.id[start..]);
-        for part in suffixes.filter(|suffix| self.is_id_or_tail(suffix)) {
-            // A part without a digit, such as `renewal`, could be an ordinary word of the text.
-            if !part.contains(|c: char| c.is_ascii_digit()) {
+        for tail in suffixes.filter(|suffix| self.is_id_or_tail(suffix)) {
+            // A tail without a digit, such as `renewal`, could be an ordinary word of the text.
+            if !tail.contains(|c: char| c.is_ascii_digit()) {
                 continue;
             }
-            for (start, _) in text.match_indices(part) {
-                let end = start + part.len();
+            for (start, _) in text.match_indices(tail) {
+                let end = start + tail.len();
                 let is_inside_word =
                     text[..start].ends_with(char::is_alphanumeric) || text[end..].starts_with(char::is_alphanumeric);
                 // If the whole text was the ID `q3-report`, `next_operation` has already changed it to `q3-report-2`.
                 // The new text still contains the old ID, but must not advance a second time.
-                if !is_inside_word && text != next_numbered_name(part) {
+                if !is_inside_word && text != next_numbered_name(tail) {
                     return Some(start..end);
                 }
             }

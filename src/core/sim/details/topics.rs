@@ -160,10 +160,10 @@ fn agents(trace: &Trace) -> Vec<(Topic, String)> {
 
         let task = trace.task_of(agent);
         let (tool, args) = trace.tool_call_of(agent);
-        let request = task.effect().asked(args);
+        let request_in_words = task.effect().asked(args);
         let id = truncated_name(&task.id);
         let tool = truncated_name(&tool);
-        paragraphs.push((Topic::Task, format!("{start}{request} ({id}, tool {tool}). Goal: exactly once.")));
+        paragraphs.push((Topic::Task, format!("{start}{request_in_words} ({id}, tool {tool}). Goal: exactly once.")));
 
         let has_own_strategy = later_agent.is_none_or(|later| later.strategy.is_some());
         if let Some(observed) = trace.observed() {

@@ -1,6 +1,9 @@
 //! How long the harness waits after a failed attempt, before its next lookup or retry.
 //!
 //! For example, the strategy's backoff is 1 s, but the response says `Retry-After: 5`. The harness then waits 5 s.
+//!
+//! A crash can make the harness forget its earlier attempts. The backoff and the limit on attempts then start over,
+//! so both count only the `remembered_attempts`.
 
 use crate::model::draw::{self, Stream};
 use crate::model::strategy::Verify;
@@ -11,20 +14,21 @@ use crate::trace::{EventKind, Recorder};
 
 impl<R: Recorder> Run<'_, R> {
     /// Starts the wait before a retry. If no attempt or lookup would follow, it gives up at once instead.
+    /// `retry_after` is the shortest wait that the service asked for, or zero.
     #[inline]
-    pub(super) fn back_off(&mut self, at_least: SimDuration) {
+    pub(super) fn back_off(&mut self, retry_after: SimDuration) {
         let strategy = self.agent_spec.strategy;
         let attempts_made = self.agent.remembered_attempts();
         if strategy.has_no_retry_or_lookup_after(attempts_made) {
             return self.give_up();
         }
 
-        // Each attempt of each agent has its own random draw.
+        // Each attempt of each agent has its own random number.
         let draw_id = u64::from(self.agent_id.0) << 32 | u64::from(self.agent.attempt);
-        let draw = |shortest, longest| self.draw_pause(Stream::Pause, draw_id, shortest, longest);
+        let random_between = |shortest, longest| self.draw_pause(Stream::Pause, draw_id, shortest, longest);
         let retries_made = attempts_made - 1;
-        let pause = strategy.backoff.pause(retries_made, draw);
-        let until = self.now + pause.max(at_least);
+        let pause = strategy.backoff.pause(retries_made, random_between);
+        let until = self.now + pause.max(retry_after);
         self.pause_until(self.end_of_pause(until));
     }
 

@@ -51,7 +51,8 @@ impl Live {
         if args.get("object")? == CONFIRMATION { args.get("payment_intent")?.as_str().map(str::to_owned) } else { None }
     }
 
-    /// A known key is still replayed. A request that would create a charge is refused.
+    /// Handles a confirmation of an intent that is already charged or cancelled. If its idempotency key is known, the
+    /// stored response is still replayed. A request that would create a charge is refused.
     fn serve_closed_intent(&mut self, call: u32, due: ScheduledEvent) {
         let request = self.sent_call(call);
         let args_fingerprint = self.interner.args_classes.of(request.args).fingerprint;

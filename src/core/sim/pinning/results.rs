@@ -5,6 +5,9 @@
 //!
 //! A [`Run`] is the simulation in progress. These methods update the record of its current agent's operation.
 //! They do nothing if that agent does not pin its key.
+//!
+//! `log_step` adds such a change to the trace, so that the screen can show it. The `Recorder` collects the run's
+//! events, and has nothing to do with a pinned key's record.
 
 use crate::model::spec::PinOptions;
 use crate::sim::Run;

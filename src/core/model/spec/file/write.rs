@@ -1,8 +1,8 @@
 //! Writes a [`RunSpec`] as a scenario file.
 //!
 //! It starts from the JSON of the base scenario, and adds what a `Scenario` cannot hold:
-//! a pinned or hashed idempotency key, and the `whatIf` list. Both are in the spec's `parts()`, which is `None`
-//! if it has neither.
+//! a pinned or hashed idempotency key, and the circumstances, which a file calls `whatIf`. Both are in the spec's
+//! `parts()`, which is `None` if it has neither.
 
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
