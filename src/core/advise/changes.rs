@@ -43,6 +43,7 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     // A pinned key resends the first arguments, so the instruction to pin it also ends a drift.
     let fix_removes_drift = strategy_so_far.drift.is_some() && fix.strategy.drift.is_none();
     if fix_removes_drift && stands_for_pinned_key(&fix.strategy) {
+        // If the client already had one key for all attempts, its answer is unchanged, and gave no instruction above.
         if !has_key_instruction {
             instructions.insert(0, pin_the_key());
         }

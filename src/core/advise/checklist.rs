@@ -108,8 +108,10 @@ fn record_precautions(run: &RunSpec) -> Vec<String> {
             name_the_operation.into(),
             "State the material arguments, or every reworded retry goes to a person.".into(),
         ],
+        // The key is already pinned, so that step is left out.
         Some(_) => vec![name_the_operation.into()],
         None if needs_operation_id(run) => vec![name_the_operation.into(), pin_the_key.into()],
+        // The service stores no key that spans attempts, so neither step applies.
         None => Vec::new(),
     }
 }
@@ -117,8 +119,11 @@ fn record_precautions(run: &RunSpec) -> Vec<String> {
 /// Whether the harness can send the operation again without making a new key for each attempt.
 fn harness_may_resend_key(run: &RunSpec) -> bool {
     let strategy = &run.settings().strategy;
+    if strategy.key == KeyPolicy::PerAttempt {
+        return false;
+    }
     // If a pinned key is set to be sent only once, its record blocks a resend after a timeout.
-    if strategy.key == KeyPolicy::PerAttempt || run.key_source().pin_options().is_some_and(PinOptions::sends_once) {
+    if run.key_source().pin_options().is_some_and(PinOptions::sends_once) {
         return false;
     }
 

@@ -39,7 +39,13 @@ enum SearchVerdict {
 }
 
 impl SpecAdvice {
-    /// The widest search that the recommended policy passes with today's service. `None` if there is none.
+    /// The first of these searches that the recommended policy passes with today's service, if any:
+    ///
+    /// | Search | Faults |
+    /// |---|---|
+    /// | Full | All that `retryscope advise` has tried |
+    /// | Wide | The same, without the copies and long delays that this service cannot handle |
+    /// | Narrow | Only a lost request, a lost response, and an error after the effect |
     pub fn ci_search(&self) -> Option<CiSearch> {
         // If the recommended policy is safe without a change to the service, no fault has to be left out.
         if self.results().is_recommendation_safe() {

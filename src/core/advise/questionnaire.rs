@@ -79,6 +79,7 @@ pub fn is_relevant(question: &Question, scenario: &Scenario) -> bool {
     let Scenario { contract, strategy, .. } = scenario;
     match question.id.as_str() {
         id if KEY_HANDLING.contains(&id) => contract.stores_keys(),
+        // A service that rejects keys stores none, but it still matters whether the client sends one.
         CLIENT_KEY => contract.keys != Keys::Ignored,
         // Skip the question if the service offers no lookup, unless the scenario has a client that tries one anyway.
         LOOKUP => contract.reads.path != ReadPath::None || strategy.verify != Verify::None,
@@ -134,8 +135,8 @@ pub fn default_scenario(contract: Contract) -> Scenario {
     }
 }
 
-/// The task that the questions are about, if the user gives none. It is a charge, unless the service is a preset that
-/// takes no payments.
+/// The task that the questions are about, if the user gives none. It is a charge, unless the service is an unchanged
+/// preset that takes no payments.
 pub fn default_task(contract: &Contract) -> Task {
     let mut tasks_by_preset: BTreeMap<String, Task> =
         serde_json::from_str(include_str!("../assets/presets/tasks.json")).expect("the tasks are read in a test");

@@ -80,7 +80,8 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     })
 }
 
-/// Separates the changes without which the run stays wrong from the others.
+/// Separates the changes without which the run stays wrong from the others. If there are any changes, at least one
+/// counts as needed.
 fn split_by_need(run: &RunSpec, changes: &[FixChange]) -> (Vec<FixChange>, Vec<FixChange>) {
     let (mut needed, mut precautionary): (Vec<FixChange>, Vec<FixChange>) =
         changes.iter().partition(|change| !is_corrected_by(run, &without(changes, **change)));

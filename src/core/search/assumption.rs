@@ -34,7 +34,7 @@ use strum::{IntoStaticStr, VariantArray};
 use crate::model::SimDuration;
 use crate::model::spec::{HasSpec as _, KeySource, RunSpec};
 use crate::model::text::capital;
-use crate::search::fix::is_wrong as is_duplicate_or_false_report;
+use crate::search::fix::is_duplicate_or_false_report;
 use crate::trace::{OutcomeKind, Trace};
 use profile::AgentProfile;
 use witness::Witness;

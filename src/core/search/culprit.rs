@@ -82,6 +82,7 @@ impl CulpritSetting {
     pub(super) fn comes_from_circumstance(self, spec: &RunSpec) -> bool {
         let without_circumstances = spec.base_scenario();
         match self {
+            // A lease is part of the run's fault plan.
             Self::ExpiredLease(_) => false,
             Self::ConflictingAgents(one, other) => {
                 // An agent that a circumstance adds is numbered after those that the file states.

@@ -7,6 +7,7 @@
 //! A [`sweep`] runs one candidate under every plan within the bounds, such as at most 3 faults in 4 calls. The
 //! candidate *passes* if no plan has an outcome that `is_forbidden`, such as a duplicate.
 //! It must also be able to complete if there is no fault, or else always giving up would count as a fix.
+//! A sweep that had to skip a run proves nothing, and never passes.
 //!
 //! There are two usual choices for `is_forbidden`. [`is_unsafe`] forbids a duplicate and a false report of "completed".
 //! [`is_wrong`] also forbids a false report of "failed".
@@ -133,12 +134,20 @@ fn changed_settings(one: &Strategy, other: &Strategy) -> usize {
 
 /// Whether the outcome is a duplicate or a false success. This is one choice for `is_forbidden`.
 pub const fn is_unsafe(kind: OutcomeKind) -> bool {
+    is_duplicate_or_false_success(kind)
+}
+
+pub(crate) const fn is_duplicate_or_false_success(kind: OutcomeKind) -> bool {
     matches!(kind, OutcomeKind::QuietDuplicate | OutcomeKind::LoudDuplicate | OutcomeKind::FalseSuccess)
 }
 
 /// Whether the outcome is a duplicate, a false success or a false failure. This is a stricter choice for
 /// `is_forbidden`.
 pub const fn is_wrong(kind: OutcomeKind) -> bool {
+    is_duplicate_or_false_report(kind)
+}
+
+pub(crate) const fn is_duplicate_or_false_report(kind: OutcomeKind) -> bool {
     !kind.is_honest()
 }
 

@@ -148,6 +148,7 @@ impl Sweep {
         (at, until): (Time, Time),
         run: &mut impl FnMut(Time, &mut Vec<Event>),
     ) -> LookAhead {
+        // No later arrival is in range, so save the simulation.
         if at == until {
             return LookAhead::SameUntil(until);
         }

@@ -32,7 +32,7 @@ use super::counterexample::Counterexample;
 pub use super::extra::Trigger;
 use super::extra::ordinary::OrdinaryCoverage;
 use super::extra::priority;
-use super::fix::is_wrong as is_duplicate_or_false_report;
+use super::fix::is_duplicate_or_false_report;
 use crate::model::Scenario;
 use crate::model::spec::{HasSpec, RunSpec};
 use crate::trace::{OutcomeKind, Verdict};

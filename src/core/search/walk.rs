@@ -148,6 +148,7 @@ impl<'a> PlanWalk<'a> {
         let next_pause = self.next_pause_to_decide(node);
         let result = self.classify(node, next_pause);
 
+        // Only these two decisions add a fault. The others choose a time, so the limit on faults does not stop them.
         let fault_count = node.plan.len();
         if fault_count < self.bounds.faults as usize {
             self.branch_on_faults(node, next_pause, children);

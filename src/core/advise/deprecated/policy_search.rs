@@ -13,7 +13,7 @@ use crate::advise::{Remedy, bounds};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{OnExhausted, Reaction};
 use crate::model::{Scenario, Strategy};
-use crate::search::fix::{Fix, is_wrong as is_duplicate_or_false_report, least_wrong};
+use crate::search::fix::{Fix, is_duplicate_or_false_report, least_wrong};
 use crate::search::{Bounds, safety};
 
 pub(super) fn find(scenario: &Scenario, stop: &AtomicBool) -> Remedy {

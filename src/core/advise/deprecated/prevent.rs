@@ -17,10 +17,8 @@ use super::policy_search;
 use crate::advise::searched::with_time_for_requests_to_overlap;
 use crate::advise::{Answer, Remedy, bounds, is_affordable};
 use crate::model::Scenario;
-#[expect(clippy::unsafe_removed_from_name, reason = "the name is about retries, not memory safety")]
 use crate::search::fix::{
-    Fix, SweepResult, is_unsafe as is_duplicate_or_false_success, is_wrong as is_duplicate_or_any_false_report,
-    passing_candidates,
+    Fix, SweepResult, is_duplicate_or_false_report, is_duplicate_or_false_success, passing_candidates,
 };
 use crate::search::{Bounds, safety};
 use crate::sim::simulate;
@@ -112,7 +110,7 @@ fn forbidden_in_search(scenario: &Scenario) -> fn(OutcomeKind) -> bool {
         is_duplicate_or_false_success
     } else {
         // The problem was at worst a false "failed", so the search has to forbid that too.
-        is_duplicate_or_any_false_report
+        is_duplicate_or_false_report
     }
 }
 
@@ -133,7 +131,7 @@ fn smallest_that_passes_rerun(scenario: &Scenario, mut fixes: Vec<Fix>) -> Optio
 /// `system_changes` are already applied to `scenario`, and are needed only for the description.
 fn rerun(scenario: &Scenario, fix: Fix, system_changes: &[Answer]) -> Option<Prevention> {
     let trace = simulate(&Scenario { strategy: fix.strategy.clone(), ..scenario.clone() }).ok()?;
-    if trace.kinds().into_iter().any(is_duplicate_or_any_false_report) {
+    if trace.kinds().into_iter().any(is_duplicate_or_false_report) {
         return None;
     }
 

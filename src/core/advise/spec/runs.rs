@@ -29,6 +29,8 @@ impl SpecAdvice {
 
     /// The run to save for CI. It has the fixed client if the advice proposes changes, and otherwise the current one.
     ///
+    /// It has no fault, with one exception: an unsafe policy that survives a lost response is saved with that fault.
+    ///
     /// To let requests overlap, the safety check gives an instant service without a lock 2 s of processing time. The
     /// saved run keeps those 2 s.
     pub fn recommended_spec(&self) -> RunSpec {

@@ -5,7 +5,7 @@
 
 use crate::model::spec::RunSpec;
 use crate::search::extra::priority::needs_service_change;
-use crate::search::fix::{SweepResult, is_wrong as is_duplicate_or_false_report};
+use crate::search::fix::{SweepResult, is_duplicate_or_false_report};
 
 /// Adds the run under the stated fault to the safety check's `results`, if that run fails. If the run has too many
 /// events to simulate, marks the results as inconclusive.

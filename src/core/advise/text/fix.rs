@@ -49,6 +49,12 @@ impl SpecAdvice {
     }
 
     /// Part 2: how the fixed client fares against today's service, without the changes of part 3.
+    ///
+    /// | The fixed client | Part 3 | Part 2 |
+    /// |---|---|---|
+    /// | Does not pass the check | Any | The remaining problems |
+    /// | Passes | Has changes | Is empty |
+    /// | Passes | Is empty | "With these changes it is safe …", and "Not tested: …" |
     fn describe_fixed_client(&self, changes: &Changes) -> Vec<String> {
         let fixed_client = self.recommended_spec();
         let fixed_client_check = self.results().recommended_results();

@@ -37,6 +37,8 @@ pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumpti
         }
         // Two agents can have different assumptions of one kind, as when one allows a request 1 h and the other 2 h.
         for (index, assumption) in assumptions.iter().enumerate().filter(|(_, assumption)| assumption.kind == kind) {
+            // If a queue delivered the request again, "the network never delivers a request twice" would blame the
+            // wrong component. The text then names the queue's *lease*: how long it waits for a response.
             let assumption = lease::reworded_if_queue_made_copy(assumption.clone(), run, &duplicates);
             causes.push(Cause { index, assumption });
         }
@@ -46,24 +48,26 @@ pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumpti
 
 /// The kinds of assumption to blame, in the order of the duplicates that they explain. A kind may appear repeatedly.
 ///
-/// Suppose that duplicate 1 has an expired key, and duplicate 2 is a second worker's. Blame by origin gives
-/// `[[], [StartedOnce]]`. Resimulation finds `KeyRetention`, which fills the gap: `[KeyRetention, StartedOnce]`.
+/// | Harm | By origin | By resimulation | Result |
+/// |---|---|---|---|
+/// | A second worker's duplicate | `StartedOnce` | Nothing | `StartedOnce` |
+/// | The same, after a duplicate with an expired key | `StartedOnce` | `KeyRetention` | `KeyRetention`, `StartedOnce` |
+/// | A false "failed", so `duplicates` is empty | Nothing | `FailedIsTrue` | `FailedIsTrue` |
 fn blamed_kinds(
     run: &Trace,
     harm: OutcomeKind,
     duplicates: &[Duplicate],
     assumptions: &[Assumption],
 ) -> Vec<AssumptionKind> {
-    let mut blamed: Vec<Vec<AssumptionKind>> =
+    let by_origin: Vec<Vec<AssumptionKind>> =
         duplicates.iter().map(|duplicate| blamed_by_origin(*duplicate, assumptions)).collect();
-
-    // Resimulation judges the run as a whole. So if there are several gaps, all its findings go into the first.
     let by_resimulation = Resimulation::new(run, harm, assumptions).causes();
-    match blamed.iter_mut().find(|kinds| kinds.is_empty()) {
-        Some(first_gap) => *first_gap = by_resimulation,
-        None => blamed.push(by_resimulation),
-    }
-    blamed.concat()
+
+    // Resimulation judges the whole run, and cannot say which duplicate a finding explains. So list all its findings
+    // at the first duplicate that its origin does not explain.
+    let first_unexplained = by_origin.iter().position(Vec::is_empty).unwrap_or(by_origin.len());
+    let (earlier, later) = by_origin.split_at(first_unexplained);
+    [earlier.concat(), by_resimulation, later.concat()].concat()
 }
 
 /// Those of the policy's `assumptions` that the duplicate's origin disproves. Empty if the origin explains nothing.
@@ -100,13 +104,17 @@ impl<'a> Resimulation<'a> {
     }
 
     fn causes(&self) -> Vec<AssumptionKind> {
+        // If origins explain all the harm, nothing is left to cure, and any assumption would pass as a cure below.
         if !self.has_unexplained_harm(&self.spec) {
             return Vec::new();
         }
 
-        // Blame each assumption that cures the harm on its own.
+        // An unrelated change to the run could hide the harm. So suspect only the assumptions that can cause this kind
+        // of harm: an expired lock can cause a duplicate, but is never blamed for a false report.
         let kinds = self.assumptions.iter().map(|assumption| assumption.kind);
         let suspects: Vec<AssumptionKind> = kinds.filter(|kind| kind.can_cause(self.harm)).collect();
+
+        // Blame each suspect that cures the harm on its own.
         let single_cures: Vec<AssumptionKind> =
             suspects.iter().copied().filter(|kind| self.is_cured_by(&[*kind])).collect();
         if !single_cures.is_empty() {

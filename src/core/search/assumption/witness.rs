@@ -19,7 +19,7 @@ use crate::model::{Fault, FaultPlan, Scenario, SimDuration};
 use crate::search::bounds::{Bounds, FaultKind};
 use crate::search::extra::exhaustion::MessageCount;
 use crate::search::extra::{Trigger, with_fault_plan};
-use crate::search::fix::is_wrong as is_duplicate_or_false_report;
+use crate::search::fix::is_duplicate_or_false_report;
 use crate::sim::TooManyEvents;
 use crate::trace::{OutcomeKind, Trace};
 
@@ -209,6 +209,7 @@ impl Witness {
     }
 
     fn run(self) -> Result<JudgedRun, WitnessError> {
+        // A witness may add a rewording to any policy, but not every kind of key allows one.
         let is_invalid = self.spec.rewording().is_some() && self.spec.check().is_err();
         if is_invalid {
             return Err(WitnessError::InvalidScenario);
@@ -217,7 +218,7 @@ impl Witness {
         // An effect with the wrong arguments, such as another amount, counts as harm too.
         let run = JudgedRun::checking_arguments(with_fault_plan(&self.spec, self.plan).simulate()?);
         // A run that does harm may be shown to the user, so drop its faults on calls that were never made.
-        if run.is_wrong() { Ok(without_unused_faults(&run.trace)?) } else { Ok(run) }
+        if run.does_harm() { Ok(without_unused_faults(&run.trace)?) } else { Ok(run) }
     }
 }
 
@@ -265,7 +266,7 @@ impl JudgedRun {
     }
 
     /// Whether any agent has caused a duplicate or made a false report.
-    pub(in crate::search) fn is_wrong(&self) -> bool {
+    pub(in crate::search) fn does_harm(&self) -> bool {
         self.outcomes.iter().copied().any(is_duplicate_or_false_report)
     }
 

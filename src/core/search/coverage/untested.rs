@@ -112,7 +112,8 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
     names
 }
 
-/// The kinds of fault that neither the search nor an ordinary event has injected.
+/// The kinds of fault that neither the search nor an ordinary event has injected. It leaves out service crashes, which
+/// [`main_gaps`] lists, and the faults of lookups if no agent makes a lookup.
 ///
 /// A [`Hazard`] is any kind of fault that can be simulated. A [`FaultKind`] is one that a user can select for a search.
 fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl Iterator<Item = Hazard> {
@@ -137,7 +138,8 @@ fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl I
     })
 }
 
-/// The name of a circumstance, if no run had it and no other entry covers it.
+/// The name of a circumstance, if no run had it, no other entry covers it, and it can happen to this client and
+/// service.
 fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRuns) -> Option<&'static str> {
     let is_in_file = spec.circumstances().iter().any(|stated| stated.kind() == kind);
     if is_in_file || extra.ordinary_coverage.circumstances.contains(&kind) {

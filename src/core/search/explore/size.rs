@@ -96,6 +96,7 @@ fn estimate_from_pauses(participants: &Participants<'_>, bounds: &Bounds) -> u64
     /// A low guess, because the other estimates cover late messages.
     const CRITICAL_DELAYS: u64 = 1;
 
+    // Without jitter, each backoff has only one length, and adds no plans.
     if !participants.scenario.has_jitter() {
         return 0;
     }
@@ -147,9 +148,13 @@ fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) ->
 /// One fault can make a run much longer. For example, a service may store an error under the key, and replay it to
 /// every retry. A policy with a thousand attempts then uses them all, which gives many critical delays and pauses.
 fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
+    // This search has no first fault to measure.
+    if bounds.faults == 0 {
+        return 0;
+    }
     // A longer run adds plans only if there is more to decide in it: another fault, or the length of a pause.
     let has_more_to_decide = bounds.faults > 1 || participants.scenario.has_jitter();
-    if bounds.faults == 0 || !has_more_to_decide {
+    if !has_more_to_decide {
         return 0;
     }
     // Skip late messages, which `estimate_from_first_call` covers.

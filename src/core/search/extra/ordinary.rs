@@ -9,7 +9,8 @@
 //! | each fault on call 1, and each on call 2 | 2 × 12 |
 //! | a lost request or response, and then each fault on call 2 or lookup 1 | 2 × (12 + 2) |
 //!
-//! Each plan runs in three *variants*: as it is, with a slow service, and with a second operation. That makes 159 runs.
+//! Each plan runs in three *variants*: as it is, with a slow service, and with a second operation. That makes 159 runs
+//! by default. The number changes if the user limits the faults, or lists the delays to try.
 
 use std::collections::BTreeSet;
 
@@ -39,7 +40,8 @@ pub(in crate::search) struct OrdinaryCoverage {
 }
 
 /// Runs the ordinary faults within `bounds`. Recording a trace costs far more than finding the outcome, so each
-/// variant returns only the first trace with each outcome.
+/// variant returns at most two traces for an outcome: the first that needs a change to the service, and the first
+/// that does not.
 pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, OrdinaryCoverage) {
     let plans = plans(spec, bounds);
     let mut simulator = Simulator::default();
@@ -185,7 +187,8 @@ pub(in crate::search) fn trusted_lock_duration(settings: &Scenario) -> Option<Si
     if states_processing_time && processing < lock { Some(lock) } else { None }
 }
 
-/// The time that the slow service takes: one and a half timeouts, but less than a [`trusted_lock_duration`].
+/// The time that the slow service takes: one and a half timeouts, but less than a [`trusted_lock_duration`], and
+/// never less than its normal processing time.
 pub(crate) fn slow_processing_time(settings: &Scenario) -> SimDuration {
     let usual = settings.strategy.timeout.scaled_and_rounded(3, 2);
     let slow = match trusted_lock_duration(settings) {

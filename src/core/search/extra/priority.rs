@@ -5,8 +5,7 @@
 
 use crate::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
 use crate::model::{Contract, FaultPlan, Scenario, SimDuration};
-#[expect(clippy::unsafe_removed_from_name, reason = "the name is about retries, not memory safety")]
-use crate::search::fix::is_unsafe as is_duplicate_or_false_success;
+use crate::search::fix::is_duplicate_or_false_success;
 use crate::trace::OutcomeKind;
 
 /// The failure with the lowest rank is shown: the fields are compared in order, and `false` comes first.

@@ -309,6 +309,7 @@ impl Tree<'_> {
         };
 
         let (ranges, is_complete) = self.range_splitter.split_lengths(participants, plan, delay.range, simulate_length);
+        // The splitter gave up, so the ranges may omit some lengths, and the probabilities would not add up to 1.
         if !is_complete {
             self.problem = Some(TooManyEvents);
         }

@@ -129,6 +129,7 @@ impl ExtraRuns {
 
     /// The assumptions that explain a failure.
     fn causes_of(&self, failure: &Failure) -> Vec<Cause> {
+        // A `Failure` keeps only the input of its run, and blame needs the events.
         let Ok(run) = failure.spec().simulate() else { return Vec::new() };
         cause::causes_of_harm(&run, failure.counterexample.kind, &self.assumptions)
     }

@@ -7,7 +7,7 @@
 //!
 //! | Run | Can be the example | Counts in the totals |
 //! |---|---|---|
-//! | A plan of the search, or an exhaustion | Yes | Yes |
+//! | A plan of the search, or an exhaustion beyond its bounds | Yes | Yes |
 //! | Any other extra run | Yes | No |
 //!
 //! So a policy that fails only after a crash has an example of a failure, but zero failing plans.
@@ -23,7 +23,7 @@ use crate::model::{FaultPlan, Scenario};
 use crate::search::bounds::Bounds;
 use crate::search::extra::exhaustion;
 use crate::search::extra::priority::FailureRank;
-use crate::search::fix::{self, SweepResult, is_wrong as is_duplicate_or_false_report};
+use crate::search::fix::{self, SweepResult, is_duplicate_or_false_report};
 use crate::trace::OutcomeKind;
 
 /// Checks for a duplicate or any false report. Each simulated plan is added to `progress`.

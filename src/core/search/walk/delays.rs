@@ -41,6 +41,7 @@ impl PlanWalk<'_> {
             // Decisions are made in the order of simulated time, so that no plan is reached twice.
             let after_last_decision = node.frontier.earliest_arrival(target, events);
             let earliest = earliest_late_arrival(kind, delay_start, latency).max(after_last_decision);
+            // No time is left to try here, as when the message is sent only after the undecided pause.
             if earliest > latest {
                 continue;
             }

@@ -78,6 +78,7 @@ impl PlanWalk<'_> {
     }
 
     /// The distinct times at which a message reaches the service, or the service resumes a request that had to wait.
+    /// Only times in `period` count, and only the calls and lookups that the bounds allow to have a fault.
     fn arrivals_at_service(&self, period: &RangeInclusive<Time>) -> Vec<Time> {
         // IDs count up in the order of sending, so `push` puts each message at the index of its ID. A response has no
         // target.

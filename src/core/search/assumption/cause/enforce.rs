@@ -13,7 +13,7 @@ use crate::search::assumption::AssumptionKind;
 
 impl AssumptionKind {
     /// Changes a run so that the assumption holds, or so that the client no longer depends on it. The comments quote
-    /// what is assumed.
+    /// what is assumed. The last two arms change nothing, because their assumptions are never blamed in this way.
     ///
     /// The circumstances must already be applied to the scenario, so that `second-worker`, for example, is an agent in
     /// `others`.

@@ -117,6 +117,7 @@ fn call_counts_before_change(profile: &AgentProfile) -> Vec<u32> {
         let unchanged_attempts = drift.from_attempt.get() - 1;
         counts.extend([unchanged_attempts, unchanged_attempts * calls_per_attempt]);
     }
+    // Without an SDK, both columns are equal, and would give the same runs twice.
     counts.dedup();
     counts
 }

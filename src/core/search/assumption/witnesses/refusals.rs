@@ -7,7 +7,8 @@
 //! 3. The harness sees only that refusal. It concludes that nothing was charged, and marks the key's record as *ready*
 //!    to be sent as if for the first time.
 //!
-//! Three kinds of harm can follow, one for each `then_` function.
+//! Three kinds of harm can follow, one for each `then_` function. Not every system has a second worker, so a run with
+//! one only illustrates a risk. Harm in any other run makes the verdict of `explore` "Not safe".
 
 use super::{
     FAULTS_THAT_HIDE_AN_EFFECT, ONE_MS, processing_within_timeout, refusals_that_prove_no_effect, slow_service,
@@ -87,5 +88,6 @@ fn then_expired_key(run: &Witness, refusal: InjectedFault, profile: &AgentProfil
 fn possible_last_calls_of_attempt(attempt: u32, profile: &AgentProfile) -> Vec<u32> {
     let if_sdk_stops = attempt + 1;
     let if_sdk_resends = attempt * profile.client.requests_per_attempt();
+    // If the SDK sends only 2 requests, both rows end attempt 1 with call 2, so one run is enough.
     if if_sdk_resends > if_sdk_stops { vec![if_sdk_stops, if_sdk_resends] } else { vec![if_sdk_stops] }
 }

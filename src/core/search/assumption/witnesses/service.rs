@@ -36,6 +36,7 @@ pub(super) fn service_crashes(profile: &AgentProfile) -> Vec<Witness> {
         // The network delivers a copy.
         crash().with_fault_on_call(1, CopyAfter(profile.service.processing + ONE_SECOND)),
         with_restart(crash(), profile),
+        // Not every system has a second worker, so `with_second_worker_at` makes this run an illustration.
         with_second_worker_at(crash(), round_trip(profile) + ONE_MS),
     ]
 }

@@ -15,7 +15,7 @@ use super::{strategy_of, with_own_crash};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{AgentId, Scenario, SimDuration};
-use crate::search::fix::is_wrong as is_duplicate_or_false_report;
+use crate::search::fix::is_duplicate_or_false_report;
 
 /// The hint for a run that went wrong because `agent` crashed. `None` if saving does not help.
 pub(in crate::search) fn hint(crashed_run: &RunSpec, agent: AgentId) -> Option<String> {
@@ -67,9 +67,12 @@ fn suggested_crash_time(scenario: &Scenario, crash: &Crash) -> SimDuration {
     preferred.max(latest_start)
 }
 
-/// Whether the run ends without a duplicate or a false report if the agent crashes in this way.
+/// Whether the run ends without a duplicate or a false report if the agent crashes in this way. False if the
+/// run is too long to simulate, because the hint is then untested.
 fn is_harmless(spec: &RunSpec, agent: AgentId, crash: &Crash) -> bool {
-    // If agents share a strategy and crash twice, the safety check crashes them together. Test the hint likewise.
+    // Normally only this agent gets the crash, in its own copy of the strategy. But agents that share a strategy may
+    // also have a second crash, from the circumstance `agent-restarts`. A copy loses that crash in the simulator, which
+    // could make the hint look harmless. So for those agents, change the shared strategy.
     let with_hint = if agents_sharing_two_crashes(spec).contains(&agent) {
         with_shared_crash(spec, agent, Some(crash.clone()))
     } else {
