@@ -155,10 +155,12 @@ fn keys(trace: &Trace, disclosure: Disclosure) -> Option<Paragraph> {
     for key in first_keys(trace).into_iter().take(keys_shown) {
         let badge = wording::key_name(trace, key);
         let text = trace.key_text(key);
+        // A real client's short key is its own badge, and needs no explanation.
         if badge != text {
             sentences.push(format!("{badge} stands for {}.", truncated_name(&text)));
         }
     }
+    // A recording shows its keys, but not how the client made them.
     if trace.observed().is_none() {
         sentences.extend(origin_of_key(trace.spec().key_source()));
     }
@@ -182,7 +184,9 @@ fn first_keys(trace: &Trace) -> Vec<Key> {
 /// How a key is derived from the call, and what becomes of it on a retry.
 fn origin_of_key(source: &KeySource) -> Option<String> {
     let text = match source {
+        // These derive no key from the call.
         KeySource::None | KeySource::PerAttempt | KeySource::PerRun | KeySource::AfterFirst => return None,
+        // This harness sends once, so the text below, about resending, would mislead.
         KeySource::Pinned(pin) if pin.sends_once() => return None,
         KeySource::Pinned(_) => {
             "The key is made from the operation ID, the tool and a hash of the first arguments. It is pinned: saved \

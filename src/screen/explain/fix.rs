@@ -107,6 +107,7 @@ fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<
             FixText { main_change: pin_the_key, further_changes: ask_a_person, closing_remark: remark_on_resending }
         }
     };
+    // The run that plays the fix must have the repaired service that the text asks for.
     let spec = if advice == Advice::RepairService { with_standard_service(&simulated.spec) } else { simulated.spec };
     Some(Fix::new(spec, text))
 }
@@ -163,6 +164,7 @@ fn with_client_following_recipe(recorded: &Scenario) -> RunSpec {
 fn with_standard_service(spec: &RunSpec) -> RunSpec {
     let recorded = &spec.base_scenario().contract;
     let standard = Contract { processing: recorded.processing, ledger: recorded.ledger.clone(), ..Contract::default() };
+    // A contract that differs from the preset must not carry the preset's name.
     let name = if standard == Contract::default() { standard.name.clone() } else { Text::new("fixed") };
     spec.edited(|parts| parts.base_scenario.contract = Contract { name, ..standard })
 }

@@ -127,6 +127,7 @@ impl Grid {
         let strategies = self.strategies.iter().skip(sets.strategies.len()).map(names::strategy_title);
         let faults = self.faults[sets.faults.len()..].iter().map(|fault| fault.name.to_string());
         let custom_names: Vec<String> = strategies.chain(faults).filter(|name| !name.is_empty()).collect();
+        // If every preset is shown, the further columns or rows include presets, which are too many to name.
         if custom_names.is_empty() || sets.every_strategy || sets.every_fault {
             return format!("the {all} runs");
         }

@@ -12,6 +12,9 @@
 //!
 //! In a *hold*, the simulated clock stands still. A *tick* is one simulated second.
 //!
+//! A lesson page can *stop* for the speaker. [`SpeakerStop::at`] is that point in simulated time, and the schedule
+//! computes its playing time. Above, a stop at 00:02 would be reached after 2.5 s.
+//!
 //! Building a schedule takes time in proportion to the events that it plays. Every query is a binary search.
 
 mod captions;
@@ -91,7 +94,7 @@ pub struct PlaybackSchedule {
     picture: Picture,
     segments: Vec<Segment>,
     captions: Vec<ScheduledCaption>,
-    stop_time: Option<Duration>,
+    stop_playing_time: Option<Duration>,
 }
 
 impl PlaybackSchedule {
@@ -102,9 +105,9 @@ impl PlaybackSchedule {
 
         let segments = divide::divide_range(runs, &pace, range);
         let captions = if pace.caption_hold.is_zero() { Vec::new() } else { captions::schedule(&segments) };
-        let stop_time =
+        let stop_playing_time =
             segments.iter().find(|segment| segment.kind == SegmentKind::Stop).map(|stop| stop.playing_start);
-        Self { range, picture: pace.picture, segments, captions, stop_time }
+        Self { range, picture: pace.picture, segments, captions, stop_playing_time }
     }
 
     pub const fn range(&self) -> PlaybackRange {
@@ -118,7 +121,7 @@ impl PlaybackSchedule {
 
     /// The playing time at which the stop is reached. A brief hold always follows, so this is less than the duration.
     pub const fn stop_time(&self) -> Option<Duration> {
-        self.stop_time
+        self.stop_playing_time
     }
 
     /// The position after playing for this long. It stays at the end once the duration has passed.
@@ -126,6 +129,7 @@ impl PlaybackSchedule {
         let played = played.min(self.duration());
         let remaining = self.duration().saturating_sub(played);
         let Some(segment) = self.segment_at(played) else {
+            // Playback has finished, or there was nothing to play.
             let end = self.range.end;
             let event_limit = self.event_limit(played, end);
             return PlaybackPosition {
@@ -142,6 +146,7 @@ impl PlaybackSchedule {
         let exact_time = segment.time_at(played);
         let latest_caption = self.captions[..self.started_caption_count(played)].last();
         PlaybackPosition {
+            // After an event at 2.5 s, a clock that rounded down to 2 s would hide that event.
             clock_time: tick_at_or_before(exact_time).max(segment.last_event_at),
             exact_time,
             is_fast_forwarding: segment.kind == SegmentKind::FastForward,
@@ -155,8 +160,9 @@ impl PlaybackSchedule {
     /// The stop's event limit, if playback has reached the stop's simulated time and has not yet gone on.
     fn event_limit(&self, played: Duration, simulated: Time) -> Option<usize> {
         let stop = self.range.stop?;
-        // The simulated clock reaches `stop.at` first. Playback then goes on until `stop_time`, where it pauses.
-        let is_at_stop = stop.at == simulated && played <= self.stop_time?;
+        // The simulated clock stays at `stop.at` during the hold after the stop. So only the playing time shows whether
+        // the speaker has gone on, which reveals the remaining events of that instant.
+        let is_at_stop = stop.at == simulated && played <= self.stop_playing_time?;
         if is_at_stop { stop.event_limit } else { None }
     }
 

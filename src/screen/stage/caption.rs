@@ -45,7 +45,13 @@ impl Caption {
     }
 }
 
-/// The caption at the current time. The first kind of caption that applies is the only one shown.
+/// The caption at the current time. The first kind of caption that applies is the only one shown:
+///
+/// 1. The outcome, once the run has ended.
+/// 2. The job and the coming fault, at the start of a simulated run outside a lesson.
+/// 3. A wrong belief of the agent.
+/// 4. A request that is still in flight after the agent's report.
+/// 5. The current event or wait.
 pub(crate) fn for_scene(scene: &Scene<'_>) -> Caption {
     let Scene { trace, snapshot, .. } = scene;
     if snapshot.ended {
@@ -66,6 +72,7 @@ pub(crate) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRol
     let Caption { role, headline, details } = for_scene(scene);
     let text = [headline, details.join(" ")].join(" ");
     let fitting = fitting_sentences(text.trim_end(), |part| wrap(part, columns).len() <= rows);
+    // If not even the first sentence fits, show its start instead of an empty caption.
     let shown = if fitting.is_empty() { &text } else { fitting };
     (role, lines::wrap_to_rows(scene.appearance, shown, columns, rows))
 }
@@ -110,6 +117,7 @@ fn about_moment(scene: &Scene<'_>) -> Caption {
 /// `The ledger already holds a charge of $49.00, which the agent cannot see.`
 fn describe_unseen_effect(scene: &Scene<'_>) -> Option<String> {
     let trace = scene.trace;
+    // The sentence says "a charge", so it is true only of exactly one.
     let misses_effect =
         |agent: &AgentId| scene.snapshot.gap_of(*agent) == Gap::Unseen && scene.snapshot.charged_for(*agent) == 1;
     let agent = trace.agents().find(misses_effect)?;

@@ -101,6 +101,7 @@ pub(crate) fn draw_shared(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'
     let mut marks: Vec<(u16, Mark)> = runs.iter().flat_map(|run| marks_until(&scale, run, now)).collect();
     // The marks of all runs would merge into clumps, so only timeouts and duplicates get one.
     marks.retain(|(_, mark)| *mark != Mark::Effect);
+    // `draw_bar` needs the marks by column, with the most important of each column last.
     marks.sort_unstable();
 
     let fast_forward_mark = if input.clock.is_fast_forwarding { input.appearance.fast_forward_mark() } else { "" };

@@ -54,6 +54,7 @@ fn width_with_flaw(line: &CodeLine) -> usize {
 }
 
 /// Draws the lines that fit, in the middle of the area. The [`caption`] goes above them if a row is spare.
+/// Otherwise it appears only if lines are hidden, beside a short line.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, code: &CodeView) {
     if area.is_empty() {
         return;
@@ -131,7 +132,8 @@ pub(crate) fn with_diff_sign(builder: LineBuilder, code: &CodeView, line: &CodeL
     }
 }
 
-/// Appends the line and its flaw. If the line is wider than `columns`, its comment is left out.
+/// Appends the line and its flaw. If the line is wider than `columns`, its comment is left out, unless nothing
+/// would remain.
 pub(crate) fn with_text(builder: LineBuilder, line: &CodeLine, columns: u16) -> LineBuilder {
     let code = without_comment(line);
     if builder.width() + width(&line.text) > columns.into() && !code.is_empty() {

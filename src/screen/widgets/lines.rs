@@ -251,7 +251,8 @@ fn round_to(duration: SimDuration, precision_ms: u64) -> SimDuration {
     SimDuration::ms((duration.as_ms() + precision_ms / 2) / precision_ms * precision_ms)
 }
 
-/// Formats a percentage, with a decimal near 0 and 100.
+/// Formats a percentage, with a decimal below 10 and above 99. Only none reads `0 %` and only all reads `100 %`, so
+/// a share that is very close to those reads `<0.1 %` or `>99.9 %`.
 #[expect(clippy::cast_precision_loss, reason = "the counts are far below 2^53")]
 pub(crate) fn percent(part: u64, whole: u64) -> String {
     let share = part as f64 * 100.0 / whole.max(1) as f64;

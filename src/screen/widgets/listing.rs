@@ -129,6 +129,7 @@ impl<'a> Listing<'a> {
     fn draw_unboxed(&self, frame: &mut Frame<'_>, area: Rect) -> u16 {
         let free_rows = area.height - capped_u16(self.explanation_rows()).min(area.height / 2);
         let area = Rect { height: free_rows.min(capped_u16(self.code.lines.len() + TITLE_ROWS)), ..area };
+        // Without steps there are no numbers to show, so the ordinary listing is enough.
         if self.steps.is_empty() {
             code::draw(frame, area, self.appearance, self.code);
             return area.height;

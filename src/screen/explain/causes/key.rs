@@ -18,10 +18,12 @@ impl RunHistory<'_> {
     fn clause_about_keys(self, original: &Charge, duplicate: &Charge) -> String {
         let trace = self.trace;
         let is_observed_run = trace.observed().is_some();
+        // The contract of a recorded service may be unknown, and must not be blamed then.
         let is_known_to_ignore_keys = trace.knows_contract() && !trace.scenario().contract.stores_keys();
 
         let clause = match (original.key, duplicate.key) {
             // Neither request had a key.
+            // A recording may have missed a key, so its clause claims less.
             (None, None) if is_observed_run => "no key was seen that would have marked the repeat",
             (None, None) if is_known_to_ignore_keys => {
                 "the requests had no key, and this service would not have honoured one"
@@ -83,7 +85,8 @@ impl RunHistory<'_> {
             return "the repeated turn made a new key, so it looked like a new task";
         }
 
-        // Message IDs are in the order of sending.
+        // If request 1 was delayed, that request made the duplicate, so the clause must not blame the retry. Message
+        // IDs are in the order of sending.
         let retry_took_effect_first = duplicate.request < original.request;
         if retry_took_effect_first {
             "the first request had another key than the retry, so it looked new"

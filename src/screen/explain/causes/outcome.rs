@@ -19,6 +19,8 @@ use crate::explain::wording::agent_name;
 const NOTHING_WRONG: &str = "Nothing is wrong with the ledger so far.";
 
 impl RunHistory<'_> {
+    /// Lists causes only for a final outcome. A run has none if its verdict is unknown, it is still playing, a report
+    /// was not observed, or it has a caveat.
     pub(super) fn explain_outcome(self) -> Explanation {
         let trace = self.trace;
         if let Some(reason) = trace.unknown_verdict_reason() {
@@ -70,7 +72,7 @@ impl RunHistory<'_> {
     }
 
     /// Explains a failure, an unknown outcome or a false report. The headline is the outcome, and the detail is its
-    /// main cause.
+    /// main cause. Once a person has resolved an unknown outcome, their decision is the headline instead.
     fn explain_other_outcome(self, agent: AgentId, kind: OutcomeKind) -> Explanation {
         let obstacles = self.obstacle_causes(agent, kind);
         // A shortcut can also mislead, as when the service replays another operation's charge.
@@ -94,18 +96,13 @@ impl RunHistory<'_> {
         Explanation { headline, detail, causes: latest_causes(causes) }
     }
 
-    /// Whether a real client performed more operations than the trace's scenario lists. For example, the client charged
-    /// three invoices, but the scenario of its recording lists one operation.
-    fn has_unlisted_operations(self) -> bool {
-        self.trace.has_more_tasks()
-    }
-
     /// The agent's report beside the contents of the ledger, as a sentence.
     fn outcome_sentence(self, agent: AgentId, kind: OutcomeKind) -> String {
         let name = capital(&agent_name(self.trace, agent));
         let effect = self.trace.task_of(agent).effect();
         let noun = &effect.noun;
-        let has_unlisted_operations = self.has_unlisted_operations();
+        // A real client may have charged three invoices, although the scenario of its recording lists only one.
+        let has_unlisted_operations = self.trace.has_more_tasks();
         let has_several_operations = self.snapshot.charged_each().len() > 1 || has_unlisted_operations;
         let of_operation = if has_unlisted_operations {
             // One agent has performed several operations, so "its operation" would be ambiguous.
@@ -137,8 +134,9 @@ impl RunHistory<'_> {
     fn reason_for_report(self, agent: AgentId, kind: OutcomeKind, shortcut: Option<&Cause>) -> Option<Cause> {
         let name = agent_name(self.trace, agent);
         let (at, report) = self.snapshot.report_of(agent)?;
-        // A shortcut, such as a replay, may have given the agent a successful response. So may an unlisted operation.
-        let may_have_seen_success = shortcut.is_some() || self.has_unlisted_operations();
+        // A shortcut, such as a replay, may have given the agent a successful response. So may another operation
+        // of a real client.
+        let may_have_seen_success = shortcut.is_some() || self.trace.has_more_tasks();
         let clause = match (kind, report) {
             // Give no reason, because "without a successful response" might be untrue.
             (OutcomeKind::FalseSuccess, _) if may_have_seen_success => return None,

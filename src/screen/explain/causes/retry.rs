@@ -7,6 +7,10 @@
 //! | One request arrived twice | `the network delivered request 1 twice` |
 //! | Two agents each sent a request | `agent 1 and agent 2 both worked on task-42` |
 //! | One agent sent two requests | `response 1 was lost, so the agent retried` |
+//!
+//! `original` and `duplicate` name the two effects, and `first` and `second` name their requests in the order of
+//! sending. These orders can differ: if request 1 is delayed, request 2 makes the original, and request 1 the
+//! duplicate.
 
 mod same_agent;
 
@@ -95,6 +99,7 @@ impl RunHistory<'_> {
         // If the first request was delayed, it may be the one that made the duplicate.
         let effect_of_first_request =
             if self.request_as_sent(duplicate_delivery).id == first.id { duplicate } else { original };
+        // If the service forgot a pinned key sooner than the harness assumed, the causes blame that assumption.
         let key_expired_early = self.has_key_expired_early(original, duplicate);
         self.explain_retry(&FirstRequest { request: first, effect: effect_of_first_request, key_expired_early }, second)
     }
@@ -133,6 +138,7 @@ impl RunHistory<'_> {
 fn times_in_words(count: usize) -> String {
     const THREE_TO_TEN: [&str; 8] = ["three", "four", "five", "six", "seven", "eight", "nine", "ten"];
     match count {
+        // Two effects prove two deliveries, so never say fewer.
         0..=2 => "twice".to_owned(),
         3..=10 => format!("{} times", THREE_TO_TEN[count - 3]),
         _ => format!("a total of {count} times"),

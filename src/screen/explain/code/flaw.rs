@@ -53,6 +53,7 @@ pub(super) fn of_harness(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<
     if trace.strategy_of(original.agent) != strategy || trace.strategy_of(duplicate.agent) != strategy {
         return None;
     }
+    // No change to the key would help if both requests had the same key, or if the service stores no keys.
     let is_service_to_blame = have_same_key(original, duplicate) || !trace.scenario().contract.stores_keys();
     if is_service_to_blame {
         return None;
@@ -116,6 +117,7 @@ pub(super) fn of_service(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<
         // There is no duplicate. But a service that saves the key first may have crashed before it made the effect.
         return has_lost_effect_in_crash(trace, snapshot).then_some(Flaw { id: SaveFirst, note: "its own commit" });
     };
+    // Without a common key, the service had no way to recognise the repeat.
     if !have_same_key(original, duplicate) {
         return None;
     }

@@ -202,6 +202,7 @@ fn key_line(run: &RunSpec, task: &Task) -> Option<String> {
 pub(super) fn key_line_id(run: &RunSpec) -> HarnessLineId {
     let strategy = &run.settings().strategy;
     let is_made_per_attempt = matches!(strategy.key, KeyPolicy::PerAttempt | KeyPolicy::AfterFirst);
+    // A hash of unchanging arguments is the same on every attempt, so its line can stay above the loop.
     let hashes_changing_args = run.key_source().is_hashed() && first_changed_attempt(run).is_some();
     if is_made_per_attempt || hashes_changing_args { HarnessLineId::KeyInLoop } else { HarnessLineId::KeyBeforeLoop }
 }
@@ -262,6 +263,7 @@ fn results_leading_to(strategy: &Strategy, reactions: &[Reaction]) -> Vec<Messag
         (RESET, strategy.on_reset),
         (CONFLICT, strategy.on_conflict),
         (UNAVAILABLE, strategy.on_unavailable),
+        // A strategy has one setting for both "unavailable" and "rate limited".
         (RATE_LIMITED, strategy.on_unavailable),
     ];
     rules.into_iter().filter(|(_, reaction)| reactions.contains(reaction)).map(|(names, _)| names).collect()

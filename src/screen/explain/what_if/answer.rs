@@ -163,6 +163,7 @@ impl RunEnding {
             }];
         }
 
+        // A total would hide both errors: 2 and 0 charges would read "2 operations end with 2 charges".
         if self.duplicates() > 0 && self.missing() > 0 {
             let there_are = if self.duplicates() == 1 { "there is" } else { "there are" };
             let extra = effect.counted(self.duplicates());

@@ -7,7 +7,11 @@
 //! *share* three settings of the user's strategy with the presets: its timeout, whether the agent crashes, and whether
 //! the model rewords a retry. If the timeout is shared, all five columns wait 10 s.
 //!
-//! Each constructor below says which of these settings it shares.
+//! | Constructor | Shares the timeout | Shares the crash and the rewording |
+//! |---|---|---|
+//! | `with_unchanged_presets` | No | No |
+//! | `around` | Yes | No |
+//! | `with_presets_adapted_to`, `around_edited_spec` | Yes | Yes |
 
 use std::sync::{Arc, OnceLock};
 

@@ -5,6 +5,8 @@
 //! - A *chosen* circumstance comes from a file or from the "What if" screen.
 //! - A *shared* circumstance copies a crash or a rewording from the user's strategy, so that all strategies face the
 //!   same test. If the user's strategy crashes after 10 s, the others get a `Circumstance::Restart` after 10 s.
+//!
+//! A circumstance is not shared if one of its kind is chosen. Nor is a rewording shared if the operation starts over.
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{RunSpec, SpecParts, crash_and_rewording_of_strategy};

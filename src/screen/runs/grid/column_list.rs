@@ -10,17 +10,18 @@ use retryscope_core::internal::spec::Policy;
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{SimDuration, Strategy};
 
-use super::Sets as ShownPresets;
+use super::Sets;
 use super::column::{ColumnKey, StrategyColumn};
 
 /// The grid's columns, from left to right.
 ///
+/// - `presets` says which preset strategies the grid shows.
 /// - `user_columns` holds two versions of the user's strategy: as opened, and as last edited.
 /// - `on_screen` is the column of the open run, which can be a preset or one of `user_columns`. It is always included
 ///   unchanged, so that one cell reproduces that run exactly.
 /// - `shared_timeout` is `None` if the presets keep their own timeouts.
 pub(super) fn list_columns(
-    presets: &ShownPresets,
+    presets: &Sets,
     user_columns: &[StrategyColumn],
     on_screen: &StrategyColumn,
     model_rewords: bool,
@@ -58,7 +59,7 @@ pub(super) fn list_columns(
 }
 
 /// The columns of `presets.strategies`. If the grid shows every built-in strategy, the remaining ones follow.
-fn preset_columns(presets: &ShownPresets, timeout: Option<SimDuration>) -> Vec<StrategyColumn> {
+fn preset_columns(presets: &Sets, timeout: Option<SimDuration>) -> Vec<StrategyColumn> {
     let extra_presets = if presets.every_strategy { Strategy::known() } else { &[] };
     let mut columns = Vec::new();
     for preset in presets.strategies.iter().chain(extra_presets) {
@@ -70,7 +71,7 @@ fn preset_columns(presets: &ShownPresets, timeout: Option<SimDuration>) -> Vec<S
     columns
 }
 
-fn is_preset_with_default_settings(presets: &ShownPresets, strategy: &Strategy) -> bool {
+fn is_preset_with_default_settings(presets: &Sets, strategy: &Strategy) -> bool {
     presets.strategies.iter().any(|preset| Policy::is_same_strategy(preset, strategy))
 }
 

@@ -130,6 +130,7 @@ fn hold_before_arrival(movements: &mut Vec<Segment>, length: Duration) {
     if length.is_zero() {
         return;
     }
+    // The last movement is empty if no arrow arrives, and then there is nothing to interrupt.
     let Some(last) = movements.pop_if(|last| last.clock_from < last.clock_to) else { return };
 
     let near_end = last.clock_from + SimDuration::ms(last.clock_to.since(last.clock_from).as_ms() * 3 / 4);

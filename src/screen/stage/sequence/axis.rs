@@ -138,6 +138,7 @@ impl Stage<'_> {
     fn draw_clock(&self, frame: &mut Frame<'_>, x: u16) {
         let appearance = self.scene.appearance;
         let line = self.row_area(self.columns.gutter(), self.present_row);
+        // The clock's row may have scrolled out of view.
         if line.is_empty() {
             return;
         }
@@ -157,6 +158,7 @@ impl Stage<'_> {
         let line = self.row_area(self.columns.gutter(), index);
         let margin = self.gutter_margin();
         let text = self.axis_time_text(at);
+        // Leave out a time that does not fit, because a clipped time would be misread.
         if text.len() < usize::from(line.width.saturating_sub(margin)) {
             write_clipped(frame, (line.x + margin, line.y), &text, text.len(), style);
         }

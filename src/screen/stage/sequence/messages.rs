@@ -109,6 +109,7 @@ impl Stage<'_> {
         }
 
         // Any other arrow has only its name: `req 2`, or `charged: ch_1`
+        // A slow response is called unread only in the row where it lands.
         let words = if self.is_unread(message) && !matches!(arrow, Arrow::Departure(_)) {
             ["response unread", "unread"].map(str::to_owned).into()
         } else {
@@ -159,6 +160,7 @@ impl Stage<'_> {
         let Scene { trace, is_game, causes, .. } = self.scene;
         // The game and the list of causes refer to requests by name.
         let is_named_elsewhere = *is_game || !causes.is_empty();
+        // A key alone would not say that a request is lost, or which of several agents sent it.
         let needs_name = is_named_elsewhere || message.arrives_at().is_none() || trace.agents().len() > 1;
         if needs_name {
             return None;

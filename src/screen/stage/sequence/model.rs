@@ -61,6 +61,7 @@ impl Stage<'_> {
         }
     }
 
+    /// Only free text, such as a description, is "reworded". Another amount is "a change".
     fn retry_verbs(&self, agent: AgentId, call: ModelCall) -> &'static [&'static str] {
         if !self.model_changed_wording(agent, call) {
             &["retries"]

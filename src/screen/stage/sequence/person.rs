@@ -22,7 +22,7 @@ use retryscope_core::trace::{EventKind, Report, Trace};
 
 use super::Stage;
 use super::columns::text_area;
-use super::diagram::{AgentEntry, Row, RowKind, Wait};
+use super::diagram::{AgentEntry, Row, RowKind, WaitRow};
 use super::label::{FieldRank, Label, padded_forms};
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
@@ -77,7 +77,7 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let now = self.scene.revealed_until();
         // A `Wait` row has no event. It only shows time passing since the previous event.
-        if let RowKind::Wait(Wait { from: previous_event_at, .. }) = row.kind {
+        if let RowKind::Wait(WaitRow { from: previous_event_at, .. }) = row.kind {
             return self.person_wait_label(row, previous_event_at);
         }
 
@@ -123,7 +123,9 @@ impl Stage<'_> {
     /// view after the person was asked.
     fn row_for_wait_label(&self, asked_at: Time) -> Option<&Row> {
         let mut rows = self.rows_in_view().map(|(_, row)| row);
-        rows.find(|row| matches!(row.kind, RowKind::Wait(Wait { shows_duration: true, from, .. }) if from >= asked_at))
+        rows.find(
+            |row| matches!(row.kind, RowKind::Wait(WaitRow { shows_duration: true, from, .. }) if from >= asked_at),
+        )
     }
 
     fn is_person_waiting(&self, at: Time) -> bool {

@@ -63,6 +63,8 @@ impl CountState {
     }
 }
 
+/// Three cases have no count to judge, and so no [`CountState`]: the page hides the ledger, the evidence gives no
+/// verdict, or the errors of two operations offset each other.
 pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
     if scene.staging.hide.contains(&Pane::Ledger) {
         return StatusBar::undecided(StyleRole::Unknown, vec!["?".to_owned()], Vec::new());

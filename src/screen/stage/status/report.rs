@@ -6,6 +6,7 @@
 //! | Every agent has reported the same | `Reported: completed` |
 //! | Two operations differ | `Reported: invoice-7 completed, invoice-8 nothing yet` |
 //! | A person has decided | `Reported: unknown; the person chose "failed"` |
+//! | The ledger contradicts "failed" | `Reported: failed`, followed by the label of a false failure |
 //!
 //! Each list of texts holds alternatives, of which the bar shows the first that fits.
 
@@ -144,6 +145,7 @@ fn choice_of_person(scene: &Scene<'_>) -> Option<&'static str> {
         if let Some((reported_at, Report::UnknownEscalate)) = scene.snapshot.report_of(agent)
             && let Some(decision) = steps::latest_person_decision(scene.trace, agent, scene.last_complete_instant())
             && let StepKind::PersonDecides { found: effect_in_ledger, is_accepted: true } = decision.kind
+            // An earlier decision was about an earlier report, after which the agent ran again.
             && reported_at <= decision.at
         {
             return Some(if effect_in_ledger.is_some() { "completed" } else { "failed" });

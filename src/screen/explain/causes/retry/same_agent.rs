@@ -51,7 +51,8 @@ impl<'a> RunHistory<'a> {
     /// response. They end with the decision to send again.
     ///
     /// Several reasons can apply, and the first of these wins: a person's decision, a restart, a lookup, the obstacle.
-    /// For example, if a request is delayed and a lookup then misses it, the reason is the lookup.
+    /// For example, if a request is delayed and a lookup then misses it, the reason is the lookup. If none applies,
+    /// the repeat was needless.
     fn explain_interval(self, first: &FirstRequest<'a>, interval: &Interval<'a>) -> Repeat {
         let Interval { previous, retry, initiator, .. } = *interval;
         let agent_id = first.request.agent;

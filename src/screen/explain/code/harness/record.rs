@@ -1,7 +1,9 @@
 //! The lines of the harness's pseudocode that check a pinned key's record, `op`, before each attempt.
 //!
-//! A check returns a saved result, or stops the call. It appears only if the run can need it. For example, an agent
-//! that can restart gets three checks. The caller sorts all lines by the [`HarnessLineId`] shown on the right.
+//! A check returns a saved result, or stops the call. `CannotResend` always appears, and the others only if the run can
+//! need them. For example, an agent that can restart gets three checks.
+//!
+//! The caller sorts all lines by the [`HarnessLineId`] shown on the right.
 //!
 //! ```text
 //! for attempt in 1 to 3:

@@ -27,6 +27,7 @@ pub(super) fn ignored_keys(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<
         && after.has_effects_with_same_key()
         && after.effect_count() > before.effect_count();
     if ignoring_adds_duplicate {
+        // The advice below changes a setting that only a pinned key has.
         if !after.has_pinned_key() {
             return Some("The retry has the same key, but a key helps only if the service honours it.".to_owned());
         }

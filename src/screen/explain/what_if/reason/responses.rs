@@ -108,6 +108,7 @@ pub(super) fn longer_timeout(before: RunFacts<'_>, after: RunFacts<'_>) -> Optio
     if after.has_timeout() && after.longest_delay() > after.trace.scenario().strategy.timeout {
         return Some(format!("The delay of {delay} is still longer than the timeout of {timeout}."));
     }
+    // The last sentence explains a change of the outcome, so it needs one.
     if ends_as_before {
         return None;
     }
@@ -131,6 +132,7 @@ pub(super) fn no_retry(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<Stri
             if after.is_duplicated_by_copy() && is_alone { ", and it is the network that repeats it" } else { "" };
         return Some(format!("The agent sends only one request anyway{copy}."));
     }
+    // Both sentences below say that there was no retry and that a person has to check, so both facts must hold.
     if after.outcome() != OutcomeKind::HonestUnknown || after.has_retry() {
         return None;
     }
@@ -140,6 +142,7 @@ pub(super) fn no_retry(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<Stri
             "Without a retry there is no second {noun}, but the agent cannot know the outcome, so a person has to check."
         ));
     }
+    // If the original run was unknown even with its retries, their absence is not the cause.
     if before.outcome() != OutcomeKind::HonestUnknown {
         return Some("Without a retry, the agent cannot learn the outcome, so a person has to check.".to_owned());
     }

@@ -22,7 +22,8 @@ pub(super) fn reason(changed: RunFacts<'_>) -> Option<String> {
         ));
     }
 
-    // The remaining sentences apply only if the second agent's requests made exactly one effect.
+    // The remaining sentences say that the second operation went well, so it must have exactly one effect. An effect
+    // without a request existed before the run.
     let new_effect_count =
         changed.trace.ledger().iter().filter(|effect| effect.agent == second_agent && effect.request.is_some()).count();
     if new_effect_count != 1 {

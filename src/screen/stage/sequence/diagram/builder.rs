@@ -153,7 +153,7 @@ impl<'a> DiagramBuilder<'a> {
                 self.rows.set_activity(agent, AgentActivity::BackingOff { since: at });
             }
             EventKind::Reported(report) => self.add_report(cell, report),
-            // The end gets a row only if some messages had yet to arrive.
+            // The end gets a row only to explain why some messages never land: `run ends without 1 message`.
             EventKind::Ended { never_landed: 0 } => {}
             // These events go in the Ledger column.
             any_event!(Stood | Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard)

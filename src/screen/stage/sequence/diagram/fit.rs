@@ -14,7 +14,7 @@ use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Trace;
 
 use super::builder::DiagramBuilder;
-use super::{Diagram, LayoutInput, Row, Spacing, Wait};
+use super::{Diagram, LayoutInput, Row, Spacing, WaitRow};
 use crate::runs::clock::event_count_until;
 
 /// No row holds more events than this, so `EVENTS_PER_ROW_MAX * height` events always fill the stage.
@@ -112,7 +112,7 @@ impl Diagram {
     /// The longest of the waits that begin before `end`.
     pub(super) fn longest_wait(&self, input: LayoutInput<'_>, end: Time) -> Option<SimDuration> {
         let compact = self.spread(input, Spacing::COMPACT);
-        compact.rows.iter().filter_map(Row::wait).filter(|wait| wait.from < end).map(Wait::duration).max()
+        compact.rows.iter().filter_map(Row::wait).filter(|wait| wait.from < end).map(WaitRow::duration).max()
     }
 }
 

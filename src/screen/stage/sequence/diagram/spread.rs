@@ -80,6 +80,7 @@ impl Spreader {
         // Before the first event, the only rows are those of the top margin.
         let is_first = self.rows.len() == self.spacing.margin;
         let follows_wait = self.add_wait_if_long(row.at, row.activities_before);
+        // A wait already separates two events, and the first event has nothing above it.
         if !follows_wait && !is_first {
             let blank_rows = match row.gap {
                 Gap::None => 0,

@@ -11,6 +11,13 @@
 //! ```
 //!
 //! The *spacing* says how many rows the waits and the blank gaps get. It grows with the height of the stage.
+//!
+//! | Function | Result |
+//! |---|---|
+//! | `DiagramBuilder::build` | Only the rows of the events |
+//! | `Diagram::spread` | Those rows, with the waits and gaps of a given spacing |
+//! | `Diagram::compact` | Both steps, with the least spacing. `None` if the run is far too long for the height. |
+//! | `Diagram::fitted` | Both steps, with the best spacing for a height. Of such a long run, only a part. |
 
 use proptest::prelude::*;
 use retryscope_core::model::by_name::Preset as _;
@@ -52,6 +59,7 @@ prop_compose! {
             fault
         }).collect();
         let others: Vec<Value> = others.iter().map(|start| json!({"startsAt": start})).collect();
+        // The file supplies the faults, the latency and the other agents. Its strategy is replaced below.
         let file = json!({
             "strategy": "naive-retry", "fault": {"name": "generated", "plan": plan},
             "network": {"latency": latency}, "others": others,
@@ -65,8 +73,8 @@ fn input(trace: &Trace) -> LayoutInput<'_> {
     LayoutInput { trace, until: trace.end(), options: RowOptions::default(), hidden_panes: &[], is_side_by_side: false }
 }
 
-/// The diagrams of the whole run, from the most compact to a very spacious one. For each height,
-/// `Spacing::best_for_height` chooses a spacing, and `spread` inserts its waits and blank rows.
+/// The diagrams of the whole run, from the most compact to a very spacious one. `fitted` would not do here, because
+/// it leaves out most of a long run.
 fn diagrams_of(input: LayoutInput<'_>) -> impl Iterator<Item = Diagram> {
     let unspaced = DiagramBuilder::build(input, 0..input.trace.event_count());
     [0, 12, 20, 40, 120].into_iter().map(move |height| {
@@ -86,9 +94,6 @@ fn fitted_alone(trace: &Trace, height: usize, now: Time) -> Diagram {
     Diagram::fitted(input(trace), PartToFit::SharedWith(no_other_runs), height, now)
 }
 
-/// A `Wait` value describes only one row. Its `from` and `until` are those of the whole wait.
-type WaitRow = Wait;
-
 /// Groups the rows by the wait that they belong to. The picture above gives one group, with 00:10 and 00:20.
 fn rows_by_wait(diagram: &Diagram) -> Vec<Vec<WaitRow>> {
     let rows: Vec<WaitRow> = diagram.rows.iter().filter_map(Row::wait).collect();
@@ -100,6 +105,8 @@ proptest! {
     fn time_never_decreases_downwards(trace in trace()) {
         for diagram in diagrams(&trace) {
             prop_assert!(diagram.rows.is_sorted_by_key(|row| row.at));
+            // An entry can be later than its row: the row of a request sent at 00:00 holds its charge at 00:02.
+            // So also check the times within each row, from left to right.
             let times = diagram.rows.iter().flat_map(|row| {
                 [Some(row.at), row.agent_cell.map(|cell| cell.at), row.ledger.map(|cell| cell.at)]
             });
@@ -182,6 +189,8 @@ proptest! {
         //     ...
         //     harness resends the saved call   a resend: `is_new` is false
         //       acme  $49  "March invoice"     the saved arguments, which have no row of their own
+        //
+        // Known gap: `trace()` simulates a bare `Scenario`, which has no record, so no assertion below is reached.
         let options = RowOptions { scripted_calls: 2, draws_record_box: true, ..RowOptions::default() };
         for diagram in diagrams_of(LayoutInput { options, ..input(&trace) }) {
             let entry = |index: usize| diagram.rows[index].agent_cell.map(|cell| cell.entry);
@@ -213,8 +222,6 @@ proptest! {
 
     #[test]
     fn spacing_never_adds_rows_beyond_the_stage(trace in trace(), height in 1_usize..60) {
-        // `compact` lays out the whole run with the least spacing. It uses `height` only to return `None` for a run
-        // that is far too long, which this test skips.
         let Some(least_spaced) = Diagram::compact(input(&trace), height) else { return Ok(()) };
         let fitted = fitted_alone(&trace, height, Time::ZERO);
         // If the run is too tall even with the least spacing, it must not get any taller.
@@ -236,6 +243,7 @@ fn a_part_of_a_long_run_has_the_rows_of_the_whole_run() {
 
         // The last screenful of rows before the clock, and the counts of the attempts and effects above it.
         let on_screen = |diagram: &Diagram| {
+            // Every row above the first unfinished one has been played, so that index is also their number.
             let rows_before_clock = diagram.first_unfinished_row(now);
             let top = rows_before_clock.saturating_sub(height);
             let rows: Vec<_> =

@@ -71,6 +71,8 @@ impl Stage<'_> {
             EventKind::Refused { refusal, .. } => {
                 self.with_fault_text(label, Glyph::Trouble, &names::of_refusal(refusal).forms())
             }
+            // The label says what the service does with the key only if its contract is known, which a recorded
+            // service's may not be.
             EventKind::Began { request, .. } => match self.key_of(request) {
                 // `claims key 25D8 and starts`
                 Some(key) if trace.knows_contract() && contract.locks_keys() => self
@@ -96,6 +98,7 @@ impl Stage<'_> {
                 let stores_errors =
                     trace.knows_contract() && contract.stores_keys() && contract.stores == StoredOutcomes::Everything;
                 let label = self.with_fault_text(label, Glyph::Trouble, &[SERVER_ERROR.long, SERVER_ERROR.short]);
+                // An error is stored under its key. Saying so explains why a retry later gets `the old error`.
                 if stores_errors && self.key_of(request).is_some() {
                     label.with_optional(FieldRank::High, StyleRole::Text, ["stored"])
                 } else {
@@ -121,6 +124,7 @@ impl Stage<'_> {
                 let forms = [format!("run ends without {messages}"), "the run ends".to_owned(), "end".to_owned()];
                 label.with_required(StyleRole::Text, forms)
             }
+            // Any other event is an effect, or does not belong in the Ledger column.
             _ => label,
         }
     }

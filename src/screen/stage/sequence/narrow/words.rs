@@ -42,7 +42,8 @@ pub(super) struct AgentSide {
 }
 
 impl AgentSide {
-    /// The same words in grey, for a row in the past.
+    /// The same words in grey, for a row in the past. An ordinary symbol turns grey too, but that of a fault or an
+    /// outcome keeps its colour.
     pub(super) fn faded(self) -> Self {
         let role = if matches!(self.role, StyleRole::Request | StyleRole::Title) { StyleRole::Dim } else { self.role };
         Self { role, label: self.label.faded(), ..self }

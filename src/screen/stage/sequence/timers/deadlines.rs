@@ -18,7 +18,7 @@ use retryscope_core::model::Time;
 
 use super::WAIT_ROLE;
 use crate::stage::sequence::Stage;
-use crate::stage::sequence::diagram::{Row, Wait};
+use crate::stage::sequence::diagram::{Row, WaitRow};
 use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{write_clipped, write_line};
@@ -97,7 +97,7 @@ impl Stage<'_> {
     fn draw_future_times(&self, frame: &mut Frame<'_>, wait: &ProjectedWait, free_indices: Range<usize>) {
         let now = self.scene.snapshot.at;
         for (index, row) in (wait.first_index..).zip(&wait.rows) {
-            let Some(Wait { axis_time: Some(time), .. }) = row.wait() else { continue };
+            let Some(WaitRow { axis_time: Some(time), .. }) = row.wait() else { continue };
             if free_indices.contains(&index) && time > now {
                 self.draw_time(frame, index, time, self.scene.appearance.style(StyleRole::Dim));
             }

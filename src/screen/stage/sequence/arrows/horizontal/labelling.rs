@@ -49,7 +49,7 @@ impl Stage<'_> {
         let mut free_cells = label_area.width;
 
         // The Why screen numbers each cause of the outcome. `Pane::Wire` is the column of the messages.
-        if !is_lost(message) {
+        if message.arrives_at().is_some() {
             label = self.with_cause_numbers(label, row_index, Pane::Wire);
         } else if let Some(number) = self.lowest_cause_number_in(row_index, Pane::Wire) {
             // A lost message has its number in the gap before the receiver: `│ 1  × response lost┤`.
@@ -75,7 +75,7 @@ impl Stage<'_> {
         const VISIBLE_LINE: u16 = 2;
 
         // A lost message, a resend and a copy have long labels, which may cover the whole line.
-        let has_long_label = is_lost(message) || names::is_resend_or_copy(self.scene.trace, message.id);
+        let has_long_label = never_arrives(message) || names::is_resend_or_copy(self.scene.trace, message.id);
         let line_cells = if label_area.width >= VISIBLE_LINE_WIDTH_MIN && !has_long_label { VISIBLE_LINE } else { 0 };
 
         cells_for_arrow_ends(message, segment, label_area) + line_cells + LABEL_PADDING
@@ -140,6 +140,7 @@ fn head_x(segment: &Segment, label_area: Rect, label_width: u16) -> u16 {
     }
 }
 
-fn is_lost(message: &Message) -> bool {
+/// True of a lost message, and also of a request whose connection is refused. Both lines stop short of the receiver.
+fn never_arrives(message: &Message) -> bool {
     message.arrives_at().is_none()
 }

@@ -1,8 +1,8 @@
 //! Adds the rows for the *steps* of a harness, such as receiving the model's call or blocking it. A trace keeps its
 //! steps in a list of their own, apart from its events.
 //!
-//! Most steps get no row, because they lead to an attempt, which has its own. A step gets rows if a person decides, or
-//! if a harness with a pinned key sends nothing:
+//! Most steps get no row, because they lead to an attempt, which has its own. A step gets rows if a person decides,
+//! if another agent has completed the record, or if a harness with a pinned key sends nothing:
 //!
 //! ```text
 //! model asks again

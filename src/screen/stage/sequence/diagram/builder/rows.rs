@@ -111,6 +111,7 @@ impl<'a> RowsBuilder<'a> {
     /// Adds a ledger entry, such as a charge. `cause` is the message that led to it. If that message has just arrived,
     /// the entry goes beside its arrow. Otherwise the entry gets a new row, directly below the last one.
     pub(super) fn push_ledger(&mut self, cell: Cell<LedgerEntry>, cause: Option<MessageId>) {
+        // If the service worked for a long time, the entry needs its own row, so that a wait can be drawn above it.
         let follows_closely = cell.at.since(self.latest_time) <= self.quick_travel_max;
         let has_just_arrived = cause.is_some() && cause == self.message_ending_in_last_row() && follows_closely;
         match self.diagram.rows.last_mut() {
@@ -184,6 +185,8 @@ impl RowsBuilder<'_> {
         }
     }
 
+    /// Unlike a request, a response never joins the last row. A quick response gets a row when it arrives, beside the
+    /// agent's reaction. A slow or lost response gets a row now.
     pub(super) fn send_to_agent(&mut self, message: &Message) {
         match travel_time(message) {
             // The error of a refused connection takes a whole round trip. That is its normal speed, so it gets no lane.

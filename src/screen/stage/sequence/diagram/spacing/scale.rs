@@ -12,7 +12,7 @@
 
 use retryscope_core::model::{SimDuration, Time};
 
-use crate::stage::sequence::diagram::{Row, RowKind, Wait};
+use crate::stage::sequence::diagram::{Row, RowKind, WaitRow};
 
 pub(super) const SECOND: u64 = 1_000;
 const MINUTE: u64 = 60 * SECOND;
@@ -55,7 +55,7 @@ impl WaitScale {
         let scale_ms = if is_to_scale { self.ms_per_row } else { None };
 
         (0..count).map(move |index| {
-            let mut wait = Wait { from, until, shows_duration: index == count / 2, axis_time: None };
+            let mut wait = WaitRow { from, until, shows_duration: index == count / 2, axis_time: None };
             let Some(scale_ms) = scale_ms else {
                 // Without a scale, the rows share the wait equally, and the axis shows no times.
                 let starts_at = from + SimDuration::ms(duration.as_ms() * index / count);
