@@ -126,6 +126,7 @@ impl<Message: Clone> Coordinator<Message> {
             Ok(step) => step,
             // The journal has failed. A request that waits for a call can still get its response, so it keeps waiting.
             Err(_) if pending.binding.is_some() => AdmissionStep::Wait,
+            // A write must not be sent without a record, or its retry would not be recognised.
             Err(error) => {
                 AdmissionStep::Reply(ReplyContent::JournalUnavailable(error.to_string()), ClientLearns::NothingToRecord)
             }
@@ -152,8 +153,8 @@ impl<Message: Clone> Coordinator<Message> {
     }
 
     /// Marks the stored results as outdated, because a *relayed* write may undo their calls. The proxy relays a write
-    /// to an idempotent tool straight to the server. It calls this method before sending that write, and after its
-    /// response.
+    /// to an idempotent tool straight to the server. It calls this method before sending that write, and again after
+    /// its response, because the write may also undo a call that started in between.
     pub(super) fn note_relayed_write(&mut self, store: &mut impl JournalStore) {
         // This fact must not be lost. If the journal fails, the flag stays set until a transaction has recorded it.
         self.has_unrecorded_relayed_write = true;

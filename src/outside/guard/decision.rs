@@ -10,6 +10,9 @@
 //! | has an unknown outcome | `RefuseUntilResolved` | `WithholdAndWarn` |
 //! | has succeeded, and a retry has already got the result | `SendAsNewWrite` | `SendAsNewWrite` |
 //!
+//! That is the ordinary case. The options in [`SafetyOptions`], `--identity`, and a write in between (see
+//! [`ResultSharing`]) each change some cells.
+//!
 //! All guards of a user share one journal of calls, so an earlier call may come from another client.
 
 mod doubt;

@@ -70,8 +70,13 @@ pub(super) fn revise_if_sdk_may_throw(
     schema: Option<&OutputSchema>,
 ) -> SendOutcome {
     let Some(result) = response.json.get("result") else { return outcome };
+    // The output schema describes only the tool's final result.
     let is_interim = matches!(outcome, SendOutcome::BackgroundTask { .. } | SendOutcome::NeedsInput);
-    if is_interim || result["isError"] == true {
+    if is_interim {
+        return outcome;
+    }
+    // An error need not fit the schema, and the model sees an error whether or not the SDK throws.
+    if result["isError"] == true {
         return outcome;
     }
 

@@ -170,9 +170,11 @@ impl Proxy<'_> {
                 Some(Event::LongServerLine(pieces)) => self.on_long_line(&pieces),
                 Some(Event::Closed(Peer::Client)) => self.is_client_open = false,
                 Some(Event::Closed(Peer::Server)) => self.is_server_output_open = false,
+                // A line may still be queued after the client has gone. Drop it, so that it starts no new write.
                 Some(Event::ClientLine { .. }) | None => {}
             }
 
+            // Both steps may send a waiting request, which a server that has closed its output could not answer.
             if self.is_server_output_open && polled_at.elapsed() >= POLL_INTERVAL {
                 self.end_discovery_if_timed_out();
                 self.reconsider_waiting_requests();

@@ -80,7 +80,7 @@ impl ToolRequest {
         }
     }
 
-    /// The request for the server, with the guard's id and the journal's arguments and key.
+    /// The request for the server, with the guard's id. A call with a `key` also gets the journal's arguments and key.
     pub(super) fn line_for_server(&self, id: &Value, arguments: &str, key: Option<&str>) -> String {
         // A resend must use the first arguments and key. A call without a key is never resent, so only its id changes.
         key.and_then(|key| self.line_for_server_with_key(id, arguments, key))

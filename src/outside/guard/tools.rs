@@ -37,12 +37,14 @@ impl ToolCatalog {
             let Some(name) = definition["name"].as_str() else { continue };
             let output_schema = self.learn_schema(&definition["outputSchema"]);
             let tool = Tool::new(definition, output_schema, options);
+            // A client may list the tools many times, so warn only about a tool that is not in the catalog yet.
             let is_new = !self.tools.contains_key(name);
             if is_new {
                 let identity_arguments = options.identity_arguments(name).unwrap_or_default();
                 let missing = identity_arguments.iter().filter(|argument| !tool.argument_names.contains(argument));
                 warnings.extend(missing.map(|argument| format!("--identity: {name} has no argument {argument}")));
             }
+            // Limit the memory. A tool that is left out has no hints, and so is guarded by default.
             if is_new && self.tools.len() >= TOOLS_MAX {
                 continue;
             }

@@ -66,7 +66,8 @@ pub(super) fn next_step<Message>(
     );
     if is_turned_down && let Some(binding) = request.binding {
         // The request has waited for call 7, but gets a warning or a refusal instead of its result. Record that the
-        // request no longer waits, with the same update as when a client gives up.
+        // request no longer waits, with the same update as when a client gives up. Otherwise the client's next
+        // request would find call 7 still awaited, as if its result were about to be delivered.
         journal.update(&binding.gave_up_update())?;
     }
     Ok(step)

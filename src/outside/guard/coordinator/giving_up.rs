@@ -40,7 +40,8 @@ impl<Message: Clone> Coordinator<Message> {
     /// Records that the client has disconnected, and has presumably given up on all its requests.
     ///
     /// A request that waits for a call stays pending, and still gets its reply. The client may have closed only the
-    /// guard's input, and still be reading its output. A request that is not yet bound to a call is dropped.
+    /// guard's input, and still be reading its output. A request that is not yet bound to a call is dropped, so
+    /// that no new write starts for a client that has left.
     pub(in crate::guard) fn note_client_disconnected(&mut self, store: &mut impl JournalStore, now: Timestamp) {
         self.pending.retain(|pending| pending.binding.is_some());
         let mut updates = Vec::new();
@@ -78,6 +79,7 @@ impl<Message: Clone> Coordinator<Message> {
         reason: CancellationReason,
         now: Timestamp,
     ) -> Vec<JournalUpdate> {
+        // A request that was neither sent nor joined to a call has no record to update.
         let Some(binding) = cancelled.binding else { return Vec::new() };
         let call = binding.send_id.call;
         if self.is_awaited(call, now) {

@@ -68,7 +68,8 @@ impl ReplyContent {
             // Only a repeat from the same directory is ever refused.
             Self::RefusedUntilResolved(blocking) => Some(blocking),
             // A warning can need a person too. With `--strict`, for example, the email "Hi" is withheld until a person
-            // has checked the earlier "Hello".
+            // has checked the earlier "Hello". The question says that the outcome is unknown, so it does not fit a
+            // call that is still running or has a result.
             Self::WithheldWithWarning(calls) => calls.iter().find(|blocking| {
                 blocking.reason.withheld_until == WithheldUntil::ResolvedByPerson
                     && blocking.earlier.current_state == State::Unknown

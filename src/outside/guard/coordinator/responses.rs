@@ -2,6 +2,7 @@
 //!
 //! For example, request 1 was sent as call 7, so it is the *sender*. An identical request 2 has only *joined* that
 //! call, and waits for it. When the server responds "email sent", the guard records that, and replies to both requests.
+//! The exception is a request for which the response may no longer be true, as [`next_step`] explains.
 
 use super::{CallBinding, Coordinator, PendingRequest, ProxyAction, ReplyContent, RequestRole, SendId};
 use crate::guard::decision::ResultSharing;
@@ -31,7 +32,8 @@ impl<Message: Clone> Coordinator<Message> {
         let state = outcome.state();
         let requests_to_answer = self.end_waits(send_id, state, response);
 
-        // If no client waits, the journal has the only copy of the result, so it must survive a power loss.
+        // If no client waits, the journal has the only copy of the result, so it must survive a power loss. Otherwise
+        // a faster commit will do: losing it only leaves the call unknown.
         let is_awaited = requests_to_answer.iter().any(|pending| now < pending.client_deadline);
         let durability = if is_awaited { Durability::SurvivesProcessCrash } else { Durability::SurvivesPowerLoss };
         let change = RecordChange::SendEnded { send_number: MessageNumber::Exactly(send_id.send_number), outcome };
@@ -40,6 +42,7 @@ impl<Message: Clone> Coordinator<Message> {
 
         let mut replies = Vec::new();
         for pending in requests_to_answer {
+            // `end_waits` returns only requests that have a binding.
             let Some(binding) = pending.binding else { continue };
             let answer = match response {
                 Some(response) if binding.role == RequestRole::Sender => {
@@ -81,7 +84,7 @@ fn next_step(binding: Option<CallBinding>, ended_send: SendId, state: State, res
     if !is_wait_over {
         return NextStep::KeepWaiting;
     }
-    // Any request may be told that no response will come.
+    // "No response will come" claims no success, so it cannot mislead a request, even if sharing is denied.
     if response.is_none() {
         return NextStep::Reply;
     }

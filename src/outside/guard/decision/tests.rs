@@ -19,7 +19,8 @@
 //!
 //! A result is *seen* once the client has read a reply that says clearly what happened. Until then, the result is
 //! *unseen*, or in other words, the client *lacks the outcome*. A reply that invites a retry, such as "disk full",
-//! starts a *warning period* of 10 minutes.
+//! starts a *warning period* of 10 minutes. A call is *possibly undone* once another write has followed it, as `delete`
+//! may follow `create`.
 
 mod fixtures;
 mod warnings;
@@ -152,7 +153,6 @@ fn a_repeat_joins_or_resends_a_running_call_whose_client_gave_up() {
     expected.assert_after(&unseen_and_too_old_to_replay(State::Running));
 }
 
-/// A call is *possibly undone* once another write has followed it, as `delete` may follow `create`.
 #[test]
 fn a_repeat_joins_a_possibly_undone_call_but_is_denied_its_result() {
     let expected = Expected {

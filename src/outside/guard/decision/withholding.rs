@@ -12,7 +12,8 @@
 //! | 4. may be a retry for any other reason | the client has had one warning |
 //!
 //! A withheld request is answered, and never queued. The last column, [`WithheldUntil`], says when the client can get
-//! through by asking again.
+//! through by asking again. If a person has confirmed call 7's effect, rule 1 withholds the request for ever, and
+//! rule 2 no longer applies.
 
 use super::RelationToEarlierCall::{self, RepeatInOtherDirectory, RepeatInSameDirectory};
 use super::{Decision, DecisionInput, EarlierCall};
@@ -46,6 +47,7 @@ impl DecisionInput<'_> {
     /// Returns `Wait` or `WithholdAndWarn`, or `None` if the request may be sent.
     pub(super) fn withhold_possible_retry(&self, earlier_calls: &[EarlierCall]) -> Option<Decision> {
         let mut reasons = Vec::new();
+        // A call without an effect, such as a rejected one, cannot be duplicated.
         for earlier in earlier_calls.iter().filter(|earlier| earlier.current_state.may_have_effect()) {
             // Skip a call that the request cannot be retrying, as when both its arguments and its directory differ.
             let Some(relation) = self.relation(earlier) else { continue };

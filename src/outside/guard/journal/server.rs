@@ -8,6 +8,7 @@
 //! | `node server.js` | `node /app/server.js` | The script is a local file. |
 //! | `npx acme.mail` | `npx acme.mail` | A package is the same everywhere. |
 //! | `npm start` | `npm start /app` | The directory decides what runs. |
+//! | `npm start --prefix /mail` | `npm start --prefix /mail` | The option decides what runs. |
 
 use std::ffi::OsString;
 use std::path::{self, Path};
@@ -20,7 +21,8 @@ use crate::guard::request::digest;
 const PACKAGE_RUNNERS: &str = "npx bunx pnpx uvx pipx";
 /// Programs whose `run` or `start` finds the server in the current directory.
 const PROJECT_RUNNERS: &str = "npm pnpm yarn bun uv poetry cargo go dotnet";
-/// The options that make a project runner look outside the current directory.
+/// Options that say where the server comes from: another directory, or a package, as in `uv run --with mail mail`. Such
+/// a command is assumed to start the same server from any directory.
 const LOCATION_OPTIONS: &str = "--directory --project --prefix --cwd --dir --manifest-path --with -C";
 
 /// The server whose calls a guard records.
@@ -47,7 +49,10 @@ impl ServerIdentity {
     }
 }
 
-/// Identifies the working directory. A server may act on it, even if its command line does not name it.
+/// Identifies the working directory, which each call stores separately from its [`ServerIdentity`].
+///
+/// `npx acme.files` is one server in `/shop` and `/blog`, so its calls are found from both. But it may write to its
+/// working directory, so a result from `/shop` must not answer a request from `/blog`.
 pub(in crate::guard) fn working_directory_id() -> DirectoryId {
     // 15 hex digits are 60 bits, which always fit a positive `i64`.
     const HEX_DIGITS: usize = 15;

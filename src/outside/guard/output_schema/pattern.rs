@@ -84,6 +84,7 @@ impl Pattern {
     /// through [`undecidable`].
     pub(super) fn to_schema(&self) -> Value {
         let required = self.required.iter().map(|part| json!({ "pattern": part }));
+        // `pattern` accepts every non-string. Without `type`, its negation would therefore reject the number 7.
         let forbidden = self.forbidden.iter().map(|part| json!({ "not": { "type": "string", "pattern": part } }));
         let parts: Value = required.chain(forbidden).collect();
         json!({ "if": self.disputed_text_schema(), "then": undecidable(), "else": { "allOf": parts } })
@@ -109,6 +110,7 @@ impl Pattern {
     fn check_node(&mut self, node: &Ast, source: &str) -> Result<(), NotPortable> {
         match node {
             Ast::Empty(_) => {}
+            // JavaScript lacks `(?i)`, and Python lacks `\p{L}`.
             Ast::Flags(_) | Ast::ClassUnicode(_) => return Err(NotPortable),
             Ast::Literal(literal) => check_literal(literal)?,
             // `.` matches these line breaks in Python, but not in JavaScript.
@@ -118,10 +120,13 @@ impl Pattern {
                 AssertionKind::StartLine => {}
                 // In Python, `$` also matches before a final newline.
                 AssertionKind::EndLine => self.dispute_text_matching(r"\n$"),
+                // `\b` depends on `\w`, which differs outside ASCII.
                 AssertionKind::WordBoundary => self.dispute_text_matching(NOT_ASCII),
+                // For example, JavaScript lacks `\A` and `\z`.
                 _ => return Err(NotPortable),
             },
             Ast::ClassBracketed(class) => {
+                // The other kind is a set operation, such as `[a-z&&b]`, which the SDKs read as plain characters.
                 let ClassSet::Item(item) = &class.kind else { return Err(NotPortable) };
                 let text = text_at(source, class.span);
                 // `--` can be a set difference in Rust. A leading `]` ends the class in JavaScript, but not in Python.
@@ -159,6 +164,7 @@ impl Pattern {
             ClassSetItem::Range(range) => check_literal(&range.start).and(check_literal(&range.end))?,
             ClassSetItem::Perl(class) => self.dispute_perl_class(class),
             ClassSetItem::Union(union) => union.items.iter().try_for_each(|item| self.check_class_item(item))?,
+            // Python lacks `[[:alpha:]]`, `[\p{L}]` and nested classes such as `[a[b]]`.
             ClassSetItem::Empty(_) | ClassSetItem::Ascii(_) | ClassSetItem::Unicode(_) | ClassSetItem::Bracketed(_) => {
                 return Err(NotPortable);
             }

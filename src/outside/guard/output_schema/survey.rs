@@ -36,7 +36,7 @@ pub(super) fn is_supported(schema: &Value, draft: Draft) -> bool {
         return false;
     }
 
-    // An inner `$id` changes the targets of the references below it.
+    // An inner `$id` changes the targets of the references below it, but the guard resolves them all from the root.
     let has_moved_targets = survey.has_reference && survey.has_inner_id;
     !has_moved_targets && fits_metaschema(&without_patterns, draft)
 }
@@ -59,7 +59,7 @@ impl Survey {
             return Err(Unsupported);
         }
 
-        // A subschema must not select another version of JSON Schema than the root.
+        // The guard reads the whole schema in the root's version of JSON Schema, so no subschema may select another.
         let switches_draft = schema.get("$schema").is_some() && Draft::chosen_by_python(schema) != Some(self.draft);
         if switches_draft {
             return Err(Unsupported);

@@ -101,6 +101,7 @@ impl Validator {
         HAS_UNDECIDABLE_VALUE.set(false);
         let is_valid = self.schemas.validate(content, self.root).is_ok();
 
+        // Subschemas were skipped after the deadline, so `is_valid` proves nothing.
         if HAS_TIMED_OUT.get() {
             return Validity::Undecidable;
         }

@@ -36,6 +36,7 @@ enum CancelledId {
 impl Proxy<'_> {
     /// | The client sends | The guard |
     /// |---|---|
+    /// | A line that is too long or is not UTF-8 | Refuses it |
     /// | The response to a question | Records the user's answer |
     /// | One tool call | Guards or relays it, depending on the tool |
     /// | A batch, a notification or invalid JSON that may contain a guarded call | Refuses it |
@@ -169,6 +170,7 @@ impl Proxy<'_> {
     }
 
     /// Whether the server might find a guarded call in a batch, a notification or text that the guard cannot parse.
+    /// The guard checks only single, valid requests for repeats, so relaying such a message could duplicate a write.
     fn may_hide_guarded_call(&self, message: &Message) -> bool {
         if message.is_unreadable_tool_call() {
             return true;

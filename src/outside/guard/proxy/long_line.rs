@@ -67,6 +67,7 @@ impl Proxy<'_> {
         match handling {
             Handling::Collect => self.on_server_line(String::from_utf8_lossy(line.trim_ascii_end()).into_owned()),
             Handling::Stream => {
+                // The line was cut short. End it, or the guard's next message would become part of it.
                 if !has_line_break {
                     self.stream(b"\n");
                 }
@@ -105,6 +106,7 @@ impl Proxy<'_> {
 
     fn choose_handling(&self, id: &Value, message_bytes: usize) -> Handling {
         let fits = message_bytes <= MESSAGE_BYTES_MAX;
+        // The client does not know the guard's ids, so it could not use this response as it is.
         if self.is_guard_request_id(id) {
             return if fits { Handling::Collect } else { Handling::Discard };
         }

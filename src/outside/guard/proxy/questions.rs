@@ -79,7 +79,11 @@ impl Proxy<'_> {
     /// Replies with `content`, unless a call with an unknown outcome blocks the request and the user can be asked about
     /// that call.
     pub(super) fn ask_user_or_reply(&mut self, request: Rc<ToolRequest>, content: ReplyContent, receipt: ReplyReceipt) {
-        if request.has_user_declined_to_decide || !self.is_client_open {
+        if !self.is_client_open {
+            return self.reply(&request, content, receipt);
+        }
+        // A stateless client repeats the call even after "Leave it open", so asking again would never end.
+        if request.has_user_declined_to_decide {
             return self.reply(&request, content, receipt);
         }
         let Some(blocking_call) = content.call_to_ask_about() else { return self.reply(&request, content, receipt) };
@@ -149,6 +153,7 @@ impl Proxy<'_> {
         for (id, send_in_doubt) in open {
             // Even if the status goes unused, reading it retries any journal updates that have failed.
             let status = self.coordinator.question_status(&mut self.journal, send_in_doubt, now());
+            // The guard is shutting down, so a held request must not start a write whose result nobody would get.
             if !self.is_client_open || !self.is_server_output_open {
                 continue;
             }
@@ -159,6 +164,7 @@ impl Proxy<'_> {
                         self.submit(held.request);
                     }
                 }
+                // Without the earlier call's record, a resubmitted retry would pass as a new write.
                 QuestionStatus::CallDeleted => {
                     for held in self.withdraw_question(&id) {
                         self.reply(&held.request, ReplyContent::EndedElsewhereAndDeleted, held.receipt);

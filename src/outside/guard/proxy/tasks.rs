@@ -79,6 +79,7 @@ impl Proxy<'_> {
     /// Every response to `tasks/result` ends the call.
     fn on_result_response(&mut self, request: BackgroundTaskRequest, response: Message) {
         let mut end = self.read_tool_response(&request.task_id, &response);
+        // "Task not found" is not the tool's own error, so it says nothing about the effect.
         if server_forgot_task(&request, &response) {
             end.outcome = SendOutcome::Unknown;
         }
@@ -98,7 +99,8 @@ impl Proxy<'_> {
             return self.deliver_task_end(request, end, response);
         }
 
-        // The task has no outcome yet. A poll shows that the client is still waiting for it.
+        // The task has no outcome yet. A poll shows that the client is still waiting for it, whereas a
+        // cancellation was already recorded by `note_task_request`.
         if request.method == Method::Get {
             let lifetime_micros = task_lifetime(&response.json["result"]);
             self.coordinator.note_task_polled(&mut self.journal, request.task_id, lifetime_micros, now());

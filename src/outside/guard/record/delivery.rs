@@ -85,6 +85,7 @@ impl Record {
         // Only a write from this call's working directory counts. Old journals did not store directories, so a write
         // without one is assumed to match.
         let is_same_directory = write_directory.is_none_or(|directory| self.is_from_directory(directory));
+        // A write that was sent before the client saw the error cannot be the client's fix for it.
         let was_sent_after_result = self.client_saw_result_at.is_some_and(|seen_at| seen_at < write_sent_at);
         is_same_directory && was_sent_after_result
     }

@@ -9,7 +9,8 @@
 //! | An ordinary result that says "timed out", perhaps quoting a log | `ReadsLikeTimeout` | gets one warning |
 //!
 //! A call can have several numbered *sends*, each with its own response. That is because `--trust-keys` lets the guard
-//! *resend* a call under its idempotency key.
+//! *resend* a call under its idempotency key. After a resend, or with `--strict` or `--identity`, all three responses
+//! above lead to `Unknown`.
 
 use super::{Record, SendOutcome, State};
 
@@ -20,7 +21,8 @@ impl Record {
         if matches!(self.state, State::Succeeded | State::SucceededButSdkMayThrow) {
             return false;
         }
-        // A success from any send replaces every other state, even a person's finding (`Applied` or `NotApplied`).
+        // A success from any send proves the effect. It even replaces a person's finding of `NotApplied`, because the
+        // person may have looked before a slow request arrived.
         if matches!(outcome, SendOutcome::Success | SendOutcome::SuccessButSdkMayThrow) {
             return true;
         }

@@ -31,6 +31,7 @@ pub(in crate::guard) struct Warning {
 impl Record {
     /// Whether `client` had been warned about this call when its new request, which may be a repeat, arrived.
     pub(in crate::guard) fn was_client_warned(&self, client: Client, is_repeat: bool, arrived_at: Timestamp) -> bool {
+        // A request that was already on its way is not the model's decision to go ahead despite the warning.
         let mut warnings = self.warnings_to(client).filter(|warning| warning.at <= arrived_at);
         if is_repeat {
             // A repeat needs a warning that answered a repeat. Suppose that call 7 emails Ada, and an email to Bob gets
@@ -44,6 +45,7 @@ impl Record {
     }
 
     pub(super) fn add_warning(&mut self, client: Client, is_repeat: bool, at: Timestamp) {
+        // The earlier warning already lets this client through, so a copy would only fill the list.
         if self.warnings_given.iter().any(|given| given.process == client.process && given.is_repeat == is_repeat) {
             return;
         }

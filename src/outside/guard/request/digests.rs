@@ -13,18 +13,18 @@ use sha2::{Digest as _, Sha256};
 
 use super::non_empty_argument;
 use super::raw_json::canonical;
-use crate::evidence::fields::is_key as is_well_known_key_name;
+use crate::evidence::fields;
 use crate::guard::decision::AnswerDigests;
 use crate::guard::options::Options;
 
 /// The digest of the arguments without the idempotency key, which a model may change in a retry.
 pub(super) fn arguments_digest(arguments: &BTreeMap<String, &str>, options: &Options) -> String {
-    let fields: BTreeMap<&String, String> = arguments
+    let value_digests: BTreeMap<&String, String> = arguments
         .iter()
-        .filter(|(name, _)| !is_well_known_key_name(name) && options.key.as_ref() != Some(name))
+        .filter(|(name, _)| !fields::is_key(name) && options.key.as_ref() != Some(name))
         .map(|(name, value)| (name, digest(&canonical(value))))
         .collect();
-    digest(&json!(fields).to_string())
+    digest(&json!(value_digests).to_string())
 }
 
 /// A server may ask a question, such as "Confirm?". The client then repeats the call with its answer, "yes", and with

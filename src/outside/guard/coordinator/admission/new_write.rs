@@ -124,12 +124,18 @@ impl<Message> Admission<'_, Message> {
     }
 }
 
-/// Replaces the request's own key in `record` with the key of the `continued` call, unless that key has failed twice.
+/// Chooses the key of `record`, which starts with the request's own key.
 ///
 /// A key has *failed* if it was sent, and a person then found no effect. After two failures, the service may be
 /// replaying an error that it has stored under the key, so only another key can get through.
+///
+/// | The `continued` call's key "a" | The request's key | Chosen key |
+/// |---|---|---|
+/// | has failed at most once | "a" or "b" | "a" |
+/// | has failed twice | "b" | "b" |
+/// | has failed twice | "a" | A fresh one that the guard has generated |
 fn choose_key(record: &mut Record, continued: &Record, incoming: &NewRequest) {
-    // Some tools take no idempotency key.
+    // The tool may take no key, or `insert_separate_record` may have given the old key to another request.
     if incoming.key.is_none() || continued.key.is_none() {
         return;
     }
@@ -142,8 +148,7 @@ fn choose_key(record: &mut Record, continued: &Record, incoming: &NewRequest) {
         return;
     }
 
-    // The request keeps its own key. But if that is the failed key, it gets a fresh one that the guard has generated.
-    // The guard generates none if the tool's schema does not declare a key, and then the failed key is sent again.
+    // The guard generates no key if the tool's schema does not declare a key, and then the failed key is sent again.
     let brings_failed_key = incoming.key == continued.key;
     if brings_failed_key && incoming.generated_key.is_some() {
         record.key.clone_from(&incoming.generated_key);

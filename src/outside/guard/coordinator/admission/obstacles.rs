@@ -8,7 +8,13 @@
 //! model can see what has already happened.
 //!
 //! Several guards share one journal of calls. So a blocking call with another working directory or other environment
-//! variables may be another client's, and less of it is quoted.
+//! variables may be another client's, and less of it is quoted:
+//!
+//! | The blocking call is from | Quoted |
+//! |---|---|
+//! | this directory and environment | Its arguments and response |
+//! | this directory, with other variables | Its arguments |
+//! | another directory | Nothing |
 
 use super::{Admission, AdmissionStep, find_call};
 use crate::guard::coordinator::{BlockingCall, ClientLearns, ReplyContent};

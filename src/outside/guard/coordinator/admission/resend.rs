@@ -43,6 +43,7 @@ impl<Message> Admission<'_, Message> {
         self.journal.mark_results_outdated_except(Some(record.id))?;
 
         self.journal.save(&record)?;
+        // The call is running again, so an old response such as "timed out" must not pass for that of this send.
         self.journal.set_response(record.id, None)?;
 
         // The binding links the request to the call whose response it now waits for.
@@ -53,7 +54,8 @@ impl<Message> Admission<'_, Message> {
     /// Whether the call has ended, and is past its *replay period*, the 10 minutes after its start.
     ///
     /// For example, if the guard resends yesterday's `backup`, the server may replay yesterday's result. A later
-    /// request for today's backup must not get that result.
+    /// request for today's backup must not get that result. A call that is still running has no old result,
+    /// however long ago it started.
     fn is_old_and_ended(&self, earlier: &EarlierCall) -> bool {
         let is_replay_period_over = matches!(earlier.record.replay_limit, ReplayLimit::Until(end) if end <= self.now);
         let has_ended = earlier.current_state == State::Unknown;

@@ -41,9 +41,9 @@ const RETRY_WAS_SENT: &str = "a possible retry";
 
 /// The guards have the defect, but are judged as if they had none.
 fn world_with_defect(setup: Setup, planted_defect: Option<Defect>) -> World {
-    let judged_as = setup;
-    let run_as = Setup { planted_defect, ..setup };
-    World::new(judged_as, run_as)
+    let promised = setup;
+    let actual = Setup { planted_defect, ..setup };
+    World::new(promised, actual)
 }
 
 #[test]

@@ -36,8 +36,9 @@ pub(super) enum RequestStatus {
     Waiting,
     /// The reply is on its way. Until the next request is made, the client can still time out and drop the reply.
     JustAnswered,
-    /// The client gave up without saying so.
+    /// The client gave up without saying so, and its guard may still reply.
     TimedOut,
+    /// The reply was read, the request was cancelled, or its guard has crashed.
     Done,
 }
 

@@ -24,6 +24,7 @@ use crate::guard::record::{END_OF_TIME, ReplayLimit, SECOND, State, Timestamp};
 use crate::guard::store::JournalTable as _;
 
 const CLIENT_TIMEOUT: i64 = 20 * SECOND;
+/// The two sets of arguments from which a client chooses, by an `arguments_index`.
 const ARGUMENTS: [&str; 2] = ["first", "reworded"];
 
 /// Each client has its own guard, number 0 or 1.

@@ -89,6 +89,7 @@ impl<'a> Rewriter<'a> {
             // `prefixItems` and `items`.
             "items" if is_tuple => LeftToCopy::Value { keyword: "prefixItems", kind },
             "additionalItems" if is_tuple => LeftToCopy::Value { keyword: "items", kind },
+            // JSON Schema ignores this keyword unless `items` is a tuple.
             "additionalItems" => LeftToCopy::Nothing,
             _ => LeftToCopy::Value { keyword, kind },
         })

@@ -52,7 +52,8 @@ pub(super) fn describe_blocking_call(blocking: &BlockingCall) -> String {
     text
 }
 
-/// If the client repeats a call whose result it has missed, that result is normally replayed. This says why it was not.
+/// If the client repeats a call whose result it has missed, that result is normally replayed. This explains two
+/// exceptions: another environment, and an outdated result. Others, such as the result's age, get no sentence.
 fn why_not_replayed(
     BlockingCall { reason, earlier, is_from_other_environment, .. }: &BlockingCall,
 ) -> Option<&'static str> {

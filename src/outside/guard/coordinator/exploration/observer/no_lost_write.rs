@@ -51,6 +51,7 @@ impl Observer {
             }
             // No response is stored (`None`), so the guard reports that a person has confirmed the effect.
             ReplyContent::Replay(label, None) => Some(label.call),
+            // A warning or an error does not claim that this request was carried out.
             _ => None,
         }
     }

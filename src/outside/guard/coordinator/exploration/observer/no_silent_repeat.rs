@@ -10,7 +10,8 @@
 //! | A timeout, and then a late "sent" | After a warning, as the model may have seen only the timeout | Yes |
 //! | Only a timeout | Normally not. It must get the first write's result. | After a warning |
 //!
-//! "Disk full" and a late "sent" are *apparent failures*. A timeout or a crash leaves the client *in doubt*.
+//! "Disk full" and a late "sent" are *apparent failures*. A timeout or a crash leaves the client *in doubt*. With
+//! `--strict`, a warning alone is never enough: a person must first check the write.
 //!
 //! There may be a second client, with another working *directory* (another project) or other *environment* variables
 //! (another database). Its "Hello" can look like a retry too.

@@ -34,8 +34,9 @@ impl Observer {
         self.requests[request].status = RequestStatus::Done;
     }
 
-    /// A person presses the client's Stop button. Unlike a timeout, that does not count as trouble. If the request is
-    /// `JustAnswered`, the client keeps the reply.
+    /// A person presses the client's Stop button. Unlike a timeout, that does not count as trouble, because the guard
+    /// must handle it with a warning, without asking a person. If the request is `JustAnswered`, the client keeps the
+    /// reply.
     pub(in super::super) fn press_stop(&mut self, request: usize) {
         if self.requests[request].status == RequestStatus::Waiting {
             self.stopped_by_person.extend(self.writes_identical_to(request));

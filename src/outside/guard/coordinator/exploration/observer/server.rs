@@ -46,6 +46,7 @@ impl Observer {
 
     /// Finds the earlier write with this idempotency key. The server honours keys only in the tests of `--trust-keys`.
     /// Each `environment`, a set of environment variables, stands for a separate database with its own keys.
+    /// A write without an effect has not used up its key, so the tool runs again.
     fn write_recognised_by_key(&self, key: Option<&str>, environment: usize) -> Option<usize> {
         if !self.setup.safety.trust_keys {
             return None;

@@ -64,7 +64,8 @@ impl World {
             if self.guards[guard].pending_count() > 0 {
                 events.push(Event::ReconsiderRequests { guard });
             }
-            // To keep the search finite, only a guard that has never restarted gets `Event::Crash`.
+            // To keep the search finite, only a guard that has never restarted gets `Event::Crash`. A guard without any
+            // request has nothing to lose in a crash.
             let has_had_request = self.observer.requests.iter().any(|request| request.guard == guard);
             if has_had_request && !self.has_restarted(guard) {
                 events.push(Event::Crash { guard });
