@@ -53,6 +53,8 @@ fn known_contribution(call: &Call, source: Source) -> Option<Contribution> {
         return Some(Contribution::SharesEffect);
     }
 
+    // No delivery has a counted effect, so only an uncertain one is possible. Without deliveries, the payment service
+    // may just have no log, so only a rejection rules out a charge.
     let surely_had_no_effect = if call.deliveries.is_empty() {
         call.client_view().outcome == Outcome::Rejected
     } else {

@@ -21,7 +21,7 @@ use serde_json::Value;
 use super::access::Access;
 use super::task::{Call, CallOutcome, Found, LoggedKey, Task};
 use crate::evidence::history::LinkReason;
-use crate::evidence::{Outcome as ClientOutcome, Source};
+use crate::evidence::{Outcome, Source};
 
 /// How many calls, changed arguments and lookups a finding lists.
 pub(super) const ITEMS_PER_FINDING_MAX: usize = 20;
@@ -169,7 +169,7 @@ fn has_sign_of_duplicate(task: &Task) -> bool {
 
 fn suggests_unwanted_repeat(call: &Call) -> bool {
     // After a failure such as a timeout, the client may retry a call that has already taken effect.
-    if call.client_view().outcome == ClientOutcome::Ambiguous {
+    if call.client_view().outcome == Outcome::Ambiguous {
         return true;
     }
     match call.link_reason {
@@ -189,7 +189,7 @@ fn suggests_unwanted_repeat(call: &Call) -> bool {
 /// be sure which id names the created object, so this suggests two comments without proving them.
 fn responses_suggest_two_objects(task: &Task) -> bool {
     let successes: Vec<_> =
-        task.calls.iter().map(Call::client_view).filter(|view| view.outcome == ClientOutcome::Success).collect();
+        task.calls.iter().map(Call::client_view).filter(|view| view.outcome == Outcome::Success).collect();
     successes.windows(2).any(|pair| {
         let (earlier, later) = (&pair[0], &pair[1]);
         // A change from `paymentId: null` to `paymentId: 5` does not count, because it only updates the same object.
@@ -282,17 +282,20 @@ impl FindingCall {
             Some(CallOutcome::Unconfirmed) => "not confirmed".to_owned(),
             Some(CallOutcome::NotSent) => "never sent".to_owned(),
             Some(CallOutcome::Status(status)) => {
+                // The client's view interprets the logged status as a success, a rejection or an ambiguous failure.
                 let word = match call.client_view().outcome {
-                    ClientOutcome::Rejected => "rejected",
-                    ClientOutcome::Ambiguous if is_status_real && status >= 500 => "server error",
-                    ClientOutcome::Ambiguous => "failed",
+                    Outcome::Rejected => "rejected",
+                    Outcome::Ambiguous if is_status_real && status >= 500 => "server error",
+                    Outcome::Ambiguous => "failed",
                     _ => "succeeded",
                 };
                 if is_status_real { format!("{word} ({status})") } else { word.to_owned() }
             }
         };
+        // Avoid printing "timed out: timed out".
         let result = call.result_excerpt.as_deref().filter(|result| *result != outcome).map(Text::new);
         Self {
+            // Lines count from 1, so 0 means that the line is unknown.
             line: (call.line > 0).then_some(call.line),
             key: call.key.text().map(Text::new),
             arguments: call.arguments.as_ref().map_or(Value::Null, |arguments| arguments.to_shown_map().into()),

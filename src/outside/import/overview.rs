@@ -69,7 +69,9 @@ impl Finding {
             add("", format!("and {} more", self.call_count - CALLS_MAX));
         }
 
+        // "Changed" and "Checked" describe what happened between calls.
         if self.calls.len() > 1 {
+            // If the log lacks a call's arguments, an empty list of changes does not show that none changed.
             let are_arguments_logged = self.calls.iter().all(|call| call.arguments.is_object());
             if are_arguments_logged && self.changed_arguments.is_empty() {
                 add("Changed", "no argument".to_owned());

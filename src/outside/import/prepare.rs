@@ -36,7 +36,8 @@ pub(super) fn for_display(task: &mut Task) {
 fn merge_redirects(task: &mut Task) {
     let mut followed = 0;
     // Suppose that `POST /a` is redirected to `POST /b`. Some clients log that as one call, which then has two
-    // deliveries. Remove the deliveries that only redirected, but always keep the last delivery.
+    // deliveries. Remove the deliveries that only redirected, but keep the last, because the log does not show the
+    // client following that one.
     for call in &mut task.calls {
         let last = call.deliveries.pop();
         followed +=
@@ -60,6 +61,7 @@ fn merge_redirects(task: &mut Task) {
     }
 }
 
+/// Excludes 303 See Other, which points to the result of a request that was carried out.
 const fn is_redirect(status: Option<u16>) -> bool {
     matches!(status, Some(301 | 302 | 307 | 308))
 }
@@ -78,6 +80,7 @@ fn is_followed_redirect(call: &Call, next: &Call) -> bool {
 /// arrive before 100 ms, so the shift is at least 90 ms. The response cannot leave after 150 ms, so the shift is at
 /// most 110 ms. The middle, 100 ms, is chosen.
 fn align_clocks(task: &mut Task) {
+    // If no call is in both logs, there are no times to compare.
     let Some(least_shift) = least_clock_shift(task) else { return };
     let greatest_shift = greatest_clock_shift(task);
     let are_aligned = least_shift <= 0 && greatest_shift.is_none_or(|greatest| greatest >= 0);
@@ -154,8 +157,10 @@ fn separate_resends(task: &mut Task) {
     }
 }
 
-/// Turns each delivery into a call. Every request is assumed to have had the latency of the first. For example, if a
-/// call is sent at 0 s, and arrives at 1 s and at 31 s, its resend was sent at 30 s.
+/// Turns each delivery into a call, if all came directly from the client.
+///
+/// Every request is assumed to have had the latency of the first. For example, if a call is sent at 0 s, and arrives
+/// at 1 s and at 31 s, its resend was sent at 30 s.
 fn split_by_delivery(mut call: Call) -> Vec<Call> {
     if call.deliveries.len() < 2 {
         return vec![call];

@@ -95,7 +95,12 @@ fn merge_redeliveries(mut task: Task) -> Task {
 
 /// A call that follows a success, or overlaps the one before, is not a retry: a queue redelivered its job.
 fn is_redelivery(call: &Call, next: &Call) -> bool {
-    if next.is_transport_retry || call.deliveries.is_empty() || next.deliveries.is_empty() {
+    // A resend by the HTTP library is simulated by `strategy.transport` instead.
+    if next.is_transport_retry {
+        return false;
+    }
+    // A redelivery is a second arrival, so both calls must have arrived.
+    if call.deliveries.is_empty() || next.deliveries.is_empty() {
         return false;
     }
     let Some(ended_at) = call.ended_at() else { return false };
@@ -195,7 +200,7 @@ impl Proposal {
         }
     }
 
-    /// The horizon must cover the last arrival in the log.
+    /// Makes the horizon cover the last arrival in the log. Otherwise the simulation would end before a late effect.
     fn extend_horizon(&mut self, task: &Task) {
         let Some(last_arrival) = task.deliveries().map(|delivery| delivery.arrived_at).max() else { return };
         let Some(last_end) = task.calls.iter().filter_map(Call::ended_at).max() else { return };
@@ -233,17 +238,22 @@ fn certainty_of_faults(
     }
 }
 
-/// How long a call's request or its response travelled, whichever was faster. `None` without the service's log.
+/// How long a call's request or its response travelled, whichever was faster. `None` if the service's log does not
+/// show a normal trip.
 fn one_way_ns(call: &Call) -> Option<u64> {
     let delivery = call.deliveries.first()?;
-    // A synthetic delivery is made up from the client's response, and has no real times. A request that arrived
-    // after its timeout had a fault, so it does not show the normal latency.
+    // A synthetic delivery is made up from the client's response, and has no real times.
+    if delivery.is_synthetic {
+        return None;
+    }
+    // A request that arrived after its timeout had a fault, so it does not show the normal latency.
     let arrived_late = call.timed_out_at().is_some_and(|at| delivery.arrived_at >= at);
-    if delivery.is_synthetic || arrived_late {
+    if arrived_late {
         return None;
     }
 
     let request_ns = delivery.arrived_at.saturating_sub(call.sent_at);
+    // A call without a status ended in another way, as by a timeout, so its end does not time the response.
     if call.status().is_some()
         && let (Some(responded_at), Some(received_at)) = (delivery.responded_at, call.ended_at())
         && responded_at <= received_at

@@ -7,7 +7,8 @@
 //! A *conversation* is one agent's messages in one chat or session. A file may hold many conversations.
 //!
 //! The platforms Langfuse and `LangSmith` export each action of an agent as a *traced step*. An export may show one
-//! tool call twice: as a traced step, and in the model's messages. The import then ignores the messages.
+//! tool call twice: as a traced step, and in the model's messages. The import then ignores the messages, unless they
+//! have a session id.
 //!
 //! The importer passes each record to [`Transcripts::add_message`] or [`Transcripts::add_traced_step`], and finally
 //! calls [`Transcripts::analyze`].
@@ -174,7 +175,7 @@ impl Transcripts {
             || self.conversations.all.iter().any(|conversation| !conversation.call_identities.is_empty())
     }
 
-    /// The conversations in which the import looks for duplicates.
+    /// The conversations that were read from messages, without those that only repeat traced steps.
     fn conversations_except_trace_copies(&self) -> impl Iterator<Item = &Conversation> {
         let has_traced_tools = self.traced_steps.has_tools();
         self.conversations

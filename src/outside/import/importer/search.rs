@@ -106,6 +106,7 @@ impl<'a> TaskSearch<'a> {
         self.report_unchecked_lines(file_index, &contents.damaged_lines, orphan_result_lines);
 
         self.builder.summary.spans += contents.span_count;
+        // HAR entries have no trace ID, and are numbered within their file, so the IDs of two files would collide.
         if contents.span_formats.contains(&LogFormat::Har) {
             self.analyze_spans(contents.spans);
         } else {
@@ -168,6 +169,7 @@ impl<'a> TaskSearch<'a> {
         summary.rerun_commands += rerun_commands;
         self.add_to_unchecked_total(unread_calls);
 
+        // The warning explains an empty result. Among other inputs, a conversation without tools is unremarkable.
         let is_only_input = self.files.len() == 1 && spans_in_file == 0;
         if is_transcript && tool_call_count == 0 && is_only_input {
             self.warn(file_index, "The transcript has no tool calls.");

@@ -101,7 +101,7 @@ impl<R: Read> JsonStream<R> {
         self.cursor += bytes;
     }
 
-    /// The next byte that is not white space, or `None` at the end.
+    /// Skips white space, record separators and byte order marks, and returns the next byte. `None` at the end.
     pub(super) fn peek(&mut self) -> Result<Option<u8>, StreamError> {
         loop {
             self.fill(UTF8_BOM.len())?;
@@ -183,7 +183,8 @@ impl<R: Read> JsonStream<R> {
     ///
     /// This looks 1 MiB ahead, and then further until the object fits. But a member such as `"spans": [...]` may be
     /// most of the file. `is_streamed` names the members that the caller will step through. If the text ahead ends
-    /// inside such a member, the keys so far are returned.
+    /// inside such a member, the keys so far are returned. The same goes for invalid JSON, and for an object that is
+    /// larger than `VALUE_BYTES_MAX`.
     ///
     /// The search always stops at `resourceSpans`, which holds all spans in OTLP, OpenTelemetry's format.
     pub(super) fn peek_keys(&mut self, is_streamed: impl Fn(&str) -> bool) -> Result<Vec<String>, StreamError> {
@@ -247,6 +248,7 @@ impl<R: Read> JsonStream<R> {
             Err(error) => {
                 let length = self.buffer_value()?;
                 let repaired = repair_unicode(&self.buffered_input()[..length]);
+                // If the repair does not help, report the first error, whose position refers to the real file.
                 let Ok(value) = serde_json::from_str(&repaired) else { return Err(error) };
                 (value, length)
             }
@@ -313,6 +315,7 @@ impl<R: Read> JsonStream<R> {
     fn locate_serde_error(&self, error: &serde_json::Error) -> StreamError {
         let text = error.to_string();
         let problem = text.rsplit_once(" at line ").map_or(text.as_str(), |(problem, _)| problem);
+        // Only the value's first line can start in the middle of a line of the file.
         let column =
             if error.line() > 1 { error.column() } else { self.position.column + error.column().saturating_sub(1) };
         let position = Position { line: self.position.line + error.line().saturating_sub(1), column };

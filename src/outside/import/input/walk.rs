@@ -57,7 +57,8 @@ pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl RecordSink) -> 
 /// Why some objects held no records. Neither problem stops the walk, because records may follow.
 #[derive(Debug, Default)]
 pub(in crate::import) struct FormatProblems {
-    /// The error for the first top-level object that holds no record, such as `{"colour": "red"}`.
+    /// The error for the first top-level object that holds no record, such as `{"colour": "red"}`. An empty log and
+    /// OTLP metrics do not count, because their formats are known.
     pub unknown_object_error: Option<ImportError>,
     /// The first unsupported format that an object resembled, such as a Chrome trace. It is reported if the file has
     /// no records.
@@ -234,7 +235,7 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
         container: ExpectedContent,
         parent: Parent,
     ) -> Result<MemberRole, StreamError> {
-        // Only `log.entries` holds HAR entries.
+        // Only `log.entries` holds HAR entries. Reading any other `entries` as HAR would fail on its missing fields.
         if key == "entries" && parent != Parent::LogMember {
             return Ok(MemberRole::Skipped);
         }
@@ -279,6 +280,7 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
     }
 
     fn note_object_without_records(&mut self, keys: &[String], position: Position, expected: ExpectedContent) {
+        // A collector may write metrics and spans to one file, so metrics are a problem only if it has no records.
         if keys.iter().any(|key| OTLP_NON_SPAN_KEYS.contains(&key.as_str())) {
             self.format_problems.unsupported_format.get_or_insert(UnsupportedFormat::OTLP_WITHOUT_SPANS);
             return;
@@ -293,6 +295,7 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
             return;
         }
 
+        // A nested object without records is ordinary data, as in `{"result": {"ok": true}}`.
         let is_top_level = expected == ExpectedContent::Document;
         if is_top_level && self.format_problems.unknown_object_error.is_none() {
             let keys = fit(&Text::new(&keys.join(", ")), 80, "...");

@@ -114,7 +114,8 @@ fn deliveries_by_key(task: &Task) -> Vec<Vec<Delivery>> {
     by_key.into_values().collect()
 }
 
-/// The deliveries of one key that got HTTP 409 after that key had taken effect.
+/// The deliveries of one key that got HTTP 409 after that key had taken effect. An earlier 409 may only mean that the
+/// first request was still in progress.
 fn conflicts_after_effect(deliveries: &[Delivery]) -> impl Iterator<Item = &Delivery> {
     let first_effect = deliveries.iter().flat_map(|delivery| &delivery.effect_times).min().copied();
     deliveries.iter().filter(move |delivery| {

@@ -42,6 +42,8 @@ impl Proposal {
         self.infer_exhaustion(task);
     }
 
+    /// The log shows the limit only if the client gave up. If it stopped for another reason, it may have had attempts
+    /// left.
     fn infer_max_attempts(&mut self, task: &Task, attempts: &[&[Call]]) {
         let default = self.scenario.strategy.max_attempts.get() as usize;
         let last_call_failed = task.calls.last().is_some_and(|call| !call.succeeded());
@@ -266,6 +268,7 @@ const fn roughly_equals(delay_ns: u64, median_ns: u64) -> bool {
 fn roughly_doubles(delay_ns: u64, next_ns: u64) -> bool {
     // Both sides are multiplied by 10, so that the comparison needs only integers.
     let allowed_tenths = delay_ns.saturating_mul(17)..=delay_ns.saturating_mul(25);
+    // Twice zero is zero, so immediate retries would otherwise pass for exponential backoff.
     rounded_duration(delay_ns) > SimDuration::ZERO && allowed_tenths.contains(&next_ns.saturating_mul(10))
 }
 

@@ -88,7 +88,7 @@ fn headers(message: &mut JsonObject, direction: &'static str) -> Result<Attribut
     Ok(headers.map(|(name, value)| (format!("http.{direction}.header.{}", name.to_lowercase()), value)).collect())
 }
 
-/// A JSON or form body as named values. Any other body is named `body`.
+/// The fields of a JSON object or a form. Any other body becomes one field named `body`. `None` if there is no body.
 fn body(mut post_data: JsonObject) -> Result<Option<Map<String, Value>>, Error> {
     let mime_type = post_data.take_text("mimeType")?;
     let text = post_data.take_text("text")?;

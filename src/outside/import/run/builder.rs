@@ -16,7 +16,7 @@ mod contents;
 
 use std::sync::Arc;
 
-use retryscope_core::model::key::canonical as canonical_json;
+use retryscope_core::model::key::canonical;
 use retryscope_core::model::{AgentId, Scenario, TaskId, Text, Time};
 use retryscope_core::trace::observed::Observed;
 use retryscope_core::trace::{
@@ -112,7 +112,7 @@ fn saturating_u32(index: usize) -> u32 {
 
 impl<'a> TraceBuilder<'a> {
     fn new(task: &'a Task, scenario: Scenario) -> Self {
-        let task_args_json = canonical_json(&scenario.task.args.to_value());
+        let task_args_json = canonical(&scenario.task.args.to_value());
         let mut trace = Trace::new(Arc::new(scenario));
         let call_contents = contents::assign_ids(&task.calls, task_args_json, &mut trace);
         let start = task.calls.iter().map(|call| call.sent_at).min().unwrap_or_default();
@@ -241,6 +241,7 @@ impl<'a> TraceBuilder<'a> {
         } else {
             (Response::Error { replayed: false }, Some(EventKind::Failed { request, replayed: false }))
         };
+        // If only the client logged the response, it may be a gateway's, so the service is not shown acting.
         if is_from_service && let Some(service_event) = service_event {
             self.add_event(sent_at, Phase::ServiceActs, service_event);
         }
@@ -271,8 +272,11 @@ impl<'a> TraceBuilder<'a> {
 
     /// The response for a success and, if it is a replay, the service's `Replayed` event.
     ///
-    /// The response refers to the commit of its own request. A replay has none, so it refers to the first commit with
-    /// the same key, or else to the latest commit.
+    /// | The response | Refers to |
+    /// |---|---|
+    /// | Is the service's, after its request committed | That commit |
+    /// | Is a replay, after some commit | The first commit with the same key, or else the latest commit |
+    /// | Is any other success | No commit, because the log does not show which one it confirms |
     fn success_response(&self, pending: &PendingResponse) -> (Response, Option<EventKind>) {
         let request = pending.request;
         let earlier_commits = &self.commits[..self.commits.partition_point(|commit| commit.at <= pending.sent_at)];

@@ -178,7 +178,7 @@ fn called_names(code: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Whether the `POST` requests only read. They are judged by the code's GraphQL documents if there are any, and
-/// otherwise by their URLs, such as `/search`.
+/// otherwise by their URLs, such as `/search`. Without any URL, the target is unknown, so a `POST` may write.
 fn are_all_posts_reads(literals: &[String]) -> bool {
     let mut urls = literals.iter().filter(|literal| literal.contains("://")).peekable();
     if urls.peek().is_none() {

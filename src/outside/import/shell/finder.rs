@@ -93,7 +93,7 @@ impl Finder {
         let file_printed_last = PrintedFile::at_end_of(&commands);
 
         for (mut command, own_preconditions) in commands.into_iter().zip(preconditions_per_command) {
-            // Only the first command is offered the line's input.
+            // The input can be read only once, and the first command is assumed to consume it.
             let line_input = input.take();
             command.input = command.input.or(line_input);
 
@@ -114,6 +114,7 @@ impl Finder {
         if let Some((file, contents)) = command.written_file() {
             self.written_files.insert(scripts::base_name(file).to_owned(), contents);
         }
+        // These write to no other system either, so there is nothing to search.
         if words::list_contains(INFALLIBLE, program) {
             return;
         }

@@ -21,6 +21,7 @@ pub(in crate::import) struct Preconditions {
 impl Preconditions {
     /// Whether the whole output of a failed line shows that the command did not run.
     pub(in crate::import) fn are_unmet(&self, output: &str) -> bool {
+        // A marker that is missing from shortened output may only have been cut out.
         let is_whole = output.len() <= OUTPUT_BYTES_MAX && !output.contains("truncated");
         if is_whole && self.marker.as_deref().is_some_and(|marker| !output.contains(marker)) {
             return true;
@@ -30,9 +31,11 @@ impl Preconditions {
     }
 }
 
-/// The preconditions of each command. There are none in a line with branches, loops or subshells.
+/// The preconditions of each command. There are none if a missing marker would prove nothing:
+///
+/// - In a line with branches, loops or subshells, a later command may run although an `echo` was skipped.
+/// - After `exec >log`, the output no longer shows what the line prints.
 pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
-    // After `exec >log`, the output no longer shows what the line prints.
     if commands.iter().any(|command| command.line_has_nesting || command.words[0] == "exec") {
         return vec![Preconditions::default(); commands.len()];
     }
@@ -69,7 +72,8 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
         if chain_follows_or {
             continue;
         }
-        // An `echo` or `cd` counts only if it runs in this shell, and its output is visible.
+        // A pipe or a redirection may hide the marker.
+        // In a pipeline or after `&`, a failed `cd` need not stop the chain.
         let next = commands[index + 1..].iter().find(|next| !next.is_substituted);
         let is_in_pipeline = command.separator_before == Separator::Pipe
             || next.is_some_and(|next| next.separator_before == Separator::Pipe);

@@ -1,6 +1,7 @@
 //! Decides whether one command writes to another system. [`write_of`] is the entry point.
 //!
-//! A program has the first kind that fits, so `./bin/gh` is a service client, and not a script.
+//! A program has the first kind that fits, so `./bin/gh` is a service client, and not a script. No program
+//! writes if it has an option such as `--dry-run` or `--help`.
 //!
 //! | Kind of program | Judged by | Writes | Does not write |
 //! |---|---|---|---|
@@ -165,6 +166,7 @@ fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramW
     if words::list_contains(LOCAL_UTILITIES, program) {
         return None;
     }
+    // The program is taken for a database client that `DATABASE_CLIENTS` lacks.
     if arguments.iter().any(|word| word.to_lowercase().starts_with("insert into ")) {
         return database_write(program, arguments, None);
     }

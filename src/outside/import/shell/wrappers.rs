@@ -122,7 +122,7 @@ pub(super) fn wrapped_command(command: &Command) -> Option<WrappedCommand> {
 fn ssh_command(arguments: &[String]) -> Option<WrappedCommand> {
     let takes_value = |option: &str| words::list_contains(SSH_VALUE_OPTIONS, option);
     let (host, rest) = skip_options(arguments, takes_value).split_first()?;
-    // The remote shell parses the joined words again.
+    // ssh also accepts options after the host. It joins the remaining words, and the remote shell parses them again.
     let line = skip_options(rest, takes_value).join(" ");
     let inner = if line.is_empty() { InnerSource::StandardInput } else { InnerSource::Line(line) };
     Some(WrappedCommand { target: host.clone(), inner })

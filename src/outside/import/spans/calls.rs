@@ -77,6 +77,7 @@ impl CallNode {
         let call = Call {
             sent_at: span.start,
             is_logged_by_client,
+            // A server's span does not show how the call ended for the client, because the response may have been lost.
             end: if is_logged_by_client { end } else { None },
             key: request.key.clone(),
             arguments: request.arguments.clone(),
@@ -166,7 +167,7 @@ impl<'a> CallsBuilder<'a> {
             for wrapper in wrappers {
                 self.nodes_by_wrapper.entry(wrapper).or_default().push(node);
             }
-            // If a write has more wrappers than were read, the user is warned.
+            // An unread wrapper may hold the key or the arguments that reveal a duplicate, so the user is warned.
             if request.access.may_duplicate() && self.wrappers(index).nth(SPAN_DEPTH_MAX).is_some() {
                 self.calls.limit_hits.push(span.limit_hit_here(Limit::SpanDepth));
             }
@@ -196,6 +197,7 @@ impl<'a> CallsBuilder<'a> {
                 && call.succeeded()
             {
                 call.end = Some(TimedOutcome { at: step.end_or_start(), outcome });
+                // The stored response would still describe a success.
                 call.response = None;
             }
         }

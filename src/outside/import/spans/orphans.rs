@@ -67,6 +67,7 @@ fn orphaned_write<'a>(tree: &'a SpanTree, node: &CallNode) -> Option<(&'a Span, 
         return None;
     }
 
+    // A rejected request had no effect, so its retry cannot be a duplicate.
     let was_rejected = request.outcome.and_then(CallOutcome::status).is_some_and(failure::is_rejection);
     // Consuming a message from a queue is not assumed to be a write.
     let may_write = node.access.may_duplicate() && request.protocol != Protocol::Message && !was_rejected;
@@ -131,8 +132,8 @@ impl<'a> Traffic<'a> {
             return true;
         }
 
-        // The orphan may itself be a retry. That takes an earlier failed write in its trace, and another arrival on
-        // its route.
+        // The orphan may itself be a retry. That takes an earlier write with an unknown outcome in its trace, and
+        // another arrival on its route.
         let follows_failure = self.first_ambiguous_write_at.get(&*orphan.trace_id).is_some_and(|at| *at < orphan.start);
         follows_failure && arrivals.len() > 1
     }

@@ -165,6 +165,7 @@ impl SpanRecord {
         }
     }
 
+    /// A logged 0 means that no response arrived, and gives `None`.
     pub(super) fn http_status(&self) -> Option<u16> {
         self.attribute_as_text(&["http.response.status_code", "http.status_code"])?
             .parse()
@@ -245,6 +246,7 @@ impl SpanRecord {
             // nginx logs 499 if the client left before the response, so no status was sent.
             Some(499) => None,
             Some(status) => Some(status),
+            // The handler failed, perhaps after an effect, which is what a 500 means.
             None if self.has_failed => Some(500),
             // Outside HTTP, as for a message, ending without an error is a success. An HTTP span must state its status.
             None => (self.end.is_some() && self.method().is_none()).then_some(200),

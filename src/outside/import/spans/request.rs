@@ -177,6 +177,8 @@ pub(super) fn is_logged_payload(arguments: Option<&Arguments>) -> bool {
     arguments.is_some_and(|arguments| arguments.fingerprints.is_some())
 }
 
+/// RPC is tested first, because it may travel over HTTP. But a tool that is called through RPC, as in MCP, is not
+/// `Rpc`, so that its arguments can be read.
 fn protocol(record: &SpanRecord) -> Protocol {
     if record.attribute(&["rpc.system", "rpc.system.name"]).is_some() && !record.runs_tool() {
         Protocol::Rpc
@@ -277,7 +279,8 @@ impl Ending {
         let result = record.tool_result();
 
         let response = match &result {
-            // A tool's result is kept only if it names an object, as `{"id": "ch_1"}` does.
+            // Only ids, as in `{"id": "ch_1"}`, can show that two successes made two objects. A result without an id is
+            // not kept.
             Some(result) if has_succeeded => response_with_object_id(&result.text),
             // Otherwise use the HTTP response, if the log recorded one.
             _ => record.response.map(Box::new),

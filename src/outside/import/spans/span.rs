@@ -257,8 +257,12 @@ fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interne
     if record.calls_model() {
         return Activity::ModelRequest;
     }
+    // An internal span is work inside one process, and sends nothing itself.
+    if record.kind == SpanKind::Internal {
+        return Activity::Other;
+    }
     // An MCP request that runs no tool, such as `tools/list`, cannot make a duplicate.
-    if record.kind == SpanKind::Internal || record.attribute(&["mcp.method.name"]).is_some() {
+    if record.attribute(&["mcp.method.name"]).is_some() {
         return Activity::Other;
     }
     as_request(record, inclusion, options, strings)

@@ -1,6 +1,14 @@
 //! One call of a task: how it ended for the client, and each of its deliveries at the service.
 //!
 //! A log may show the client's side, the service's side or both. Times are nanoseconds.
+//!
+//! Three methods say how a call ended. If no response body was logged, they give:
+//!
+//! | The log shows | `succeeded` | `is_ambiguous` | `client_view` |
+//! |---|---|---|---|
+//! | The client receiving 201 | True | False | `Success` |
+//! | The client timing out, or sending without a result | False | True | `Ambiguous` |
+//! | Only the service's side, even with 201 | False | False | `Ambiguous` |
 
 use std::sync::Arc;
 

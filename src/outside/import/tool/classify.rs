@@ -109,6 +109,8 @@ fn classify_query(tool: &str, name_words: &[String], input: &Map<String, Value>)
         return Some((Access::of_graphql_or_json_rpc(&Value::Object(input.clone()))?, ToolKind::Other));
     }
 
+    // A search for "delete my account" looks like SQL too, so the name of the tool or its argument must suggest a
+    // database.
     if !input.contains_key("sql")
         && !words::list_contains_any("sql query db database postgres mysql sqlite", name_words)
     {

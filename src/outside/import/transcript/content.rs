@@ -34,7 +34,7 @@ pub(super) fn message_text(content: &Value) -> String {
 
 /// A tool's result without its envelope.
 pub(in crate::import) struct UnwrappedResult {
-    /// If the envelope flags an error, the text starts with `Error: `.
+    /// If a wrapper flags an error, or the exit code is not zero, the text starts with `Error: `.
     pub text: String,
     /// Whether `text` still has wrappers, because there were more than `RESULT_DEPTH_MAX`.
     pub is_too_deep: bool,

@@ -66,7 +66,8 @@ pub(super) fn parse(record: &Value) -> Option<ParsedRecord> {
     // Claude Code wraps each message in a line with its own metadata.
     if record["message"]["role"].is_string() {
         let mut parsed = parse_message(&record["message"])?;
-        // Reminders and command output are sent in the user's name.
+        // Reminders and command output are sent in the user's name. They must not start a new turn, in which a repeat
+        // could pass for something that the user asked for.
         if record["isMeta"] == true {
             parsed.entries.retain(|entry| !matches!(entry, Entry::UserMessage));
         }
@@ -78,6 +79,7 @@ pub(super) fn parse(record: &Value) -> Option<ParsedRecord> {
     if is_bookkeeping {
         return Some(ParsedRecord { format: Some(LogFormat::ClaudeCode), entries: Vec::new() });
     }
+    // Any log may have the type `error`, so the other fields of Gemini CLI's messages are required too.
     if GEMINI_NOTICES.contains(&kind) && ["id", "timestamp", "content"].iter().all(|name| record[name].is_string()) {
         return Some(ParsedRecord { format: Some(LogFormat::Gemini), entries: Vec::new() });
     }
@@ -127,6 +129,7 @@ fn parse_message(message: &Value) -> Option<ParsedRecord> {
         }
         Speaker::Assistant => {
             if !text.is_empty() {
+                // The text goes before the calls from the message's blocks, because the model wrote it before they ran.
                 parsed.entries.insert(0, Entry::AssistantMessage(text));
             }
             add_openai_calls(message, &mut parsed);
@@ -179,6 +182,7 @@ fn add_gemini_cli_calls(message: &Value, parsed: &mut ParsedRecord) {
             Some(output) => output,
             // A call that failed without any output has only its status as a result.
             None if has_failed => &call["status"],
+            // The call has no result yet. A later copy of the message may have one.
             None => continue,
         };
         parsed.entries.push(gemini_result(&id, output, has_failed));

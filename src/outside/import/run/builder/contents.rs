@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use retryscope_core::model::key::canonical as canonical_json;
+use retryscope_core::model::key::canonical;
 use retryscope_core::model::{ArgsId, Text};
 use retryscope_core::trace::{Key, Trace};
 
@@ -47,7 +47,7 @@ pub(super) fn assign_ids(calls: &[Call], task_args_json: String, trace: &mut Tra
         let args = if args.map().is_empty() {
             ArgsId::default()
         } else {
-            *known_args.entry(canonical_json(&args.to_value())).or_insert_with(|| trace.learn_args(args))
+            *known_args.entry(canonical(&args.to_value())).or_insert_with(|| trace.learn_args(args))
         };
         call_contents.push(CallContent { attempt, key, args });
     }

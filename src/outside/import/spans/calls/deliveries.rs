@@ -38,6 +38,7 @@ impl CallsBuilder<'_> {
                 None => unmatched.push((index, span, request)),
             }
         }
+        // In the ordinary case, this saves indexing every call by its content.
         if unmatched.is_empty() {
             return;
         }
@@ -77,7 +78,8 @@ impl CallsBuilder<'_> {
         }
 
         // The enclosing span is not a call, but it may be a wrapper.
-        // Take the last call that the wrapper sent before the request arrived, or else its first call.
+        // Take the last call that the wrapper sent before the request arrived. If the server's clock is behind, there
+        // may seem to be none, so the first call is taken.
         let nodes = self.nodes_by_wrapper.get(&enclosing)?;
         let arrived_at = self.tree.spans[server].start;
         let sent_before_arrival = nodes.partition_point(|node| self.calls.nodes[*node].call.sent_at <= arrived_at);

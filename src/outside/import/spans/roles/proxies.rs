@@ -34,6 +34,7 @@ pub(super) fn find_proxies(
         let Activity::Handler(backend) = &backend_span.activity else { continue };
         let Some(proxy) = handlers.above(backend_index) else { continue };
         let Some(incoming) = tree.spans[proxy].request() else { continue };
+        // A proxy may read from another service, for example to check a token, and still only forward the write.
         if backend.has_read_only_method() {
             continue;
         }

@@ -64,6 +64,8 @@ impl TaskBuilder<'_> {
     fn set_endpoints(&self, facts: &mut LoggedCall<'_>, node: &CallNode) {
         let span = &self.tree.spans[node.span];
         let request = span.request();
+        // If only the server logged the call, `span` is the server's, and its service name does not identify the
+        // client.
         if node.call.is_logged_by_client {
             facts.client = Some(Fingerprint::of(&span.service_name));
             facts.host = request.and_then(|request| request.host);

@@ -86,7 +86,8 @@ impl Conversation {
         // With `--match PATTERN`, the user chooses which calls are checked for duplicates.
         let match_result = MatchResult::of(name, &input, options);
         let ToolUses { uses, limits_reached } = ToolUses::of_call(name, input, options);
-        // A command that is too large to parse in full may hide a write, so the user is warned.
+        // A command that is too large to parse in full may hide a write, so the user is warned, unless `--match` has
+        // excluded the command from the check anyway.
         if match_result != MatchResult::Excluded {
             self.limits_reached.extend(limits_reached.into_iter().map(|limit| (limit, origin.line)));
         }
@@ -97,7 +98,7 @@ impl Conversation {
         self.remember_if_unrecognised_command(first_use);
 
         let is_checked_for_duplicates = match match_result {
-            MatchResult::NoMatchOption => matches!(first_use.access, Access::MayWrite | Access::Create),
+            MatchResult::NoMatchOption => first_use.access.may_duplicate(),
             MatchResult::Matched => true,
             MatchResult::Excluded => false,
         };

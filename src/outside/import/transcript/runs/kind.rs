@@ -1,7 +1,13 @@
 //! Classifies one step of an agent, as traced by Langfuse or `LangSmith`.
 //!
 //! Most exports *mark* a tool's step with the type `tool`. Others log it as a general `SPAN`, like the framework's own
-//! steps. Only a span's name and input then suggest whether it could be a tool.
+//! steps. Only a span's name and input then suggest whether it could be a tool:
+//!
+//! | General span | Kind | Later counts as a tool call |
+//! |---|---|---|
+//! | `create_order` | `WriteSpan` | By its name alone, if the export marks no tools |
+//! | `sync_ledger`, `ChannelWrite<...>` | `FunctionSpan` | Only with more evidence, such as a model that asked for it |
+//! | Any span with the argument `messages` | `Other` | Never |
 
 use serde_json::Value;
 
@@ -54,7 +60,8 @@ impl StepKind {
             "llm" | "GENERATION" => return Self::Model,
             _ => {}
         }
-        // `--match` makes any other step a tool.
+        // With `--match NAME`, the user says that a step is a tool. No arguments are passed, so only names match.
+        // The match is recorded, because the import warns about a pattern that never matched.
         if let Some(name) = record["name"].as_str()
             && options.try_match_patterns_and_record(|pattern| pattern.matches_tool(name, &Value::Null))
         {
@@ -71,9 +78,13 @@ impl StepKind {
         }
 
         let full_name = span["name"].as_str().unwrap_or_default();
+        // The framework generates names such as `ChannelWrite<...>`, so their words are no evidence of a write.
+        if full_name.contains(['<', '>']) {
+            return Self::FunctionSpan;
+        }
+        // In `email.render`, only `render` says what the function does.
         let name = full_name.rsplit(['.', ':']).next().unwrap_or_default();
-        // A name such as `ChannelWrite<...>` comes from the framework, and says nothing about a write.
-        if full_name.contains(['<', '>']) || !Access::name_suggests_write(name) {
+        if !Access::name_suggests_write(name) {
             return Self::FunctionSpan;
         }
         // Without arguments, the name is the only evidence, so it must pass a stricter test.
