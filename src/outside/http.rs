@@ -23,7 +23,7 @@ pub use self::body::{
     BODY_BYTES_MAX, BODY_TIMEOUT, BoxError, BufferedRequest, BufferedResponse, Reply, closing, into_reply, json,
     read_body, reset, set_header,
 };
-pub(crate) use self::body::{ReplyBody, empty, remove_body_headers, utf8};
+pub(crate) use self::body::{ReplyBody, body_as_text, empty_response, remove_body_headers};
 pub use self::error::ApiError;
 pub(crate) use self::syntax::split_request;
 pub use self::syntax::{Header, header};

@@ -1,4 +1,13 @@
 //! Helpers for reading HTTP bodies and building responses.
+//!
+//! A handler usually builds a `BufferedResponse`, with `json` or `empty_response`. The server sends only the type
+//! `Reply`, which can also hold a stream. So a handler ends in one of these ways:
+//!
+//! | The handler returns | The client gets |
+//! |---|---|
+//! | `Ok(into_reply(response))` | The response |
+//! | `Ok(into_reply(closing(response)))` | The response, and then the connection closes |
+//! | `Err(reset())` | A connection reset, without a response |
 
 use std::io;
 use std::time::Duration;
@@ -48,6 +57,7 @@ pub fn reset() -> io::Error {
 }
 
 pub fn into_reply(response: BufferedResponse) -> Reply {
+    // Reading a body from memory cannot fail, so this only converts the error's type.
     response.map(|body| body.map_err(|never| match never {}).boxed_unsync())
 }
 
@@ -71,11 +81,11 @@ pub fn set_header(response: &mut BufferedResponse, name: &'static str, value: &s
     }
 }
 
-pub(crate) fn utf8(body: &[u8]) -> Result<&str, ApiError> {
+pub(crate) fn body_as_text(body: &[u8]) -> Result<&str, ApiError> {
     std::str::from_utf8(body).map_err(|_| ApiError::bad("the request body is not valid UTF-8"))
 }
 
-pub(crate) fn empty(status: StatusCode) -> BufferedResponse {
+pub(crate) fn empty_response(status: StatusCode) -> BufferedResponse {
     let mut response = BufferedResponse::default();
     *response.status_mut() = status;
     response

@@ -163,6 +163,7 @@ impl Session {
         let is_ready_to_end = match &self.phase {
             Phase::Running | Phase::Ended(_) => false,
             Phase::Closing(Ok(thread)) => thread.is_finished(),
+            // There is no thread to wait for, so `end` finishes the run on this one. Only this case blocks.
             Phase::Closing(Err(_)) => true,
         };
         if is_ready_to_end {
@@ -213,6 +214,7 @@ impl Session {
 
     /// Stops the client, finishes the run and waits for the result.
     pub fn end(&mut self) -> LabResult {
+        // Joining the thread needs ownership of the phase. `Running` is only a placeholder until `Ended` is set.
         let result = match mem::replace(&mut self.phase, Phase::Running) {
             Phase::Running => {
                 let closing = self.start_closing();

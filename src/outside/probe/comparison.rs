@@ -110,6 +110,8 @@ impl ResponseComparison {
         }
     }
 
+    /// An equal id proves nothing if all orders share it, as with `shop_id`. A different id proves nothing if even a
+    /// replay gets a new one.
     fn compare_object_ids(&self, one: &Reply, other: &Reply) -> ResultRelation {
         if one.has_same_object_id(other) && self.has_unique_object_ids {
             ResultRelation::ProbablySame

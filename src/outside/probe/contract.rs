@@ -65,6 +65,7 @@ impl Report {
             contract.mismatch = Mismatch::Answer;
         }
         if self.found_defect(Check::Retention, Defect::Duplicate) {
+            // The key expired at some time during the wait, so this is only an upper bound.
             let tested_wait = self.retention.unwrap_or_default();
             contract.retention = Retention::For(tested_wait);
         }

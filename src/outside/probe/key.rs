@@ -91,6 +91,7 @@ impl KeyLocation {
         Self {
             header: headers.keys().find(|header| is_key(header.as_str())).cloned(),
             json: find_path(body, &is_key, DEPTH_MAX),
+            // A JSON string can contain `&idempotency_key=`, as in a URL, without being a form.
             form: if is_json_object(body) { None } else { in_form(body) },
             query: in_form(query),
             ..Self::default()
@@ -119,6 +120,7 @@ impl KeyLocation {
             && let Some(header) = headers.get(name)
             && let Ok(text) = header.to_str()
         {
+            // A header may quote its key, as in `Idempotency-Key: "k1"`.
             values.push(text.trim_matches('"').to_owned());
         }
         if let Some(path) = &self.json

@@ -76,6 +76,7 @@ impl CheckResult {
         {
             why.extend(observed.notes.iter().map(|note| note.trim_end_matches('.').to_owned()));
         }
+        // A false failure has one effect, so it passes the default check. With `expect`, the outcome was checked above.
         if run.scenario().expect.is_none() && run.worst() == OutcomeKind::FalseFailure {
             warnings.push("The client reported failure, but its task took effect.".to_owned());
         }

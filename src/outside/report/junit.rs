@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use retryscope_core::model::text::escape_markup as escape;
+use retryscope_core::model::text::escape_markup;
 
 use super::build_string;
 
@@ -42,7 +42,7 @@ pub(crate) fn suite_with_skipped(name: &str, cases: &[Case], skipped: &[Skipped]
     let failures = cases.iter().filter(|case| matches!(case.found, Found::Failure(_))).count();
     let errors = cases.iter().filter(|case| matches!(case.found, Found::Error(_))).count();
     build_string(|out| {
-        let name = escape(name);
+        let name = escape_markup(name);
         let tests = cases.len() + skipped.len();
         let mut counts = format!("tests=\"{tests}\" failures=\"{failures}\" errors=\"{errors}\"");
         if !skipped.is_empty() {
@@ -53,21 +53,21 @@ pub(crate) fn suite_with_skipped(name: &str, cases: &[Case], skipped: &[Skipped]
         writeln!(out, "<testsuites name=\"{name}\" {counts}>")?;
         writeln!(out, "  <testsuite name=\"{name}\" {counts}>")?;
         for case in cases {
-            writeln!(out, "    <testcase classname=\"{name}\" name=\"{}\">", escape(&case.name))?;
+            writeln!(out, "    <testcase classname=\"{name}\" name=\"{}\">", escape_markup(&case.name))?;
             match &case.found {
                 Found::Passed => {}
-                Found::Failure(why) => writeln!(out, "      <failure message=\"{}\"/>", escape(why))?,
-                Found::Error(why) => writeln!(out, "      <error message=\"{}\"/>", escape(why))?,
+                Found::Failure(why) => writeln!(out, "      <failure message=\"{}\"/>", escape_markup(why))?,
+                Found::Error(why) => writeln!(out, "      <error message=\"{}\"/>", escape_markup(why))?,
             }
-            writeln!(out, "      <system-out>{}</system-out>", escape(&case.out))?;
+            writeln!(out, "      <system-out>{}</system-out>", escape_markup(&case.out))?;
             if !case.err.is_empty() {
-                writeln!(out, "      <system-err>{}</system-err>", escape(&case.err))?;
+                writeln!(out, "      <system-err>{}</system-err>", escape_markup(&case.err))?;
             }
             writeln!(out, "    </testcase>")?;
         }
         for case in skipped {
-            writeln!(out, "    <testcase classname=\"{name}\" name=\"{}\">", escape(&case.name))?;
-            writeln!(out, "      <skipped message=\"{}\"/>", escape(&case.reason))?;
+            writeln!(out, "    <testcase classname=\"{name}\" name=\"{}\">", escape_markup(&case.name))?;
+            writeln!(out, "      <skipped message=\"{}\"/>", escape_markup(&case.reason))?;
             writeln!(out, "    </testcase>")?;
         }
         writeln!(out, "  </testsuite>")?;

@@ -86,6 +86,7 @@ impl Engine {
 
         loop {
             self.deliver_delayed_requests(run_number, deadline, delay_handling).ok()?;
+            // If the wait times out, it records an error that makes the verdict unknown, so the lab stops waiting.
             let has_responded = self.await_responses(run_number);
             if !has_responded {
                 break;

@@ -123,6 +123,7 @@ impl KeyRule {
 
     /// Looks for a key that has the right name at the wrong depth, or that is in a usual place which the rule excludes.
     fn find_misplaced(&self, request: KeySources<'_>) -> Option<FoundKey> {
+        // The other rules accept every usual place, so they have no single place in which the key belongs.
         let Self::Only(NamedPlaces { places, .. }) = self else { return None };
         let at_wrong_depth = places.iter().find_map(|place| request.read(place, NameMatching::AnyDepth));
         let (place, value) = at_wrong_depth.or_else(|| request.read_usual_places())?;

@@ -144,7 +144,8 @@ impl SentRequest {
         self.method() == later.method() && self.path() == later.path() && !self.is_resumed_by_range_header(later)
     }
 
-    /// The defect if a retry announced a body, and stopped after this many bytes.
+    /// The defect if a retry announced a body, and stopped after this many bytes. `None` if it sent at least as
+    /// much as this request did, because its size then shows no loss.
     pub(super) fn unfinished_body_defect(&self, bytes: usize) -> Option<RetryDefect> {
         if bytes >= self.body.len() {
             return None;

@@ -147,7 +147,8 @@ impl EngineState {
         self.longest_outlasted_delay(ledger).map(TestShortfall::ClientOutlastedDelay)
     }
 
-    /// No call got a fault. That is a shortfall if a fault was planned, and no lookup got it either.
+    /// No call got a fault. That is a shortfall if a fault was planned, no lookup got it either, and the client made
+    /// a call.
     fn shortfall_without_faulted_call(&self) -> Option<TestShortfall> {
         let plan = &self.setup.scenario.fault.plan;
         // The fault may be meant for a lookup. A fault for lookup 2 has hit if the client sent two or more.

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::api::{self, ApiRequest, ApiResponse, RequestPurpose};
 use super::key::take_key;
-use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form, utf8};
+use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, body_as_text, form};
 use crate::lab::engine::key::FoundKey;
 use crate::lab::engine::{CallHooks, Engine};
 use crate::lab::error_format::{ErrorFormat, mark_replayed};
@@ -85,7 +85,7 @@ fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest
 /// Reads JSON, or a form such as `customer=acme&amountCents=4900`. It ignores `Content-Type`, because `curl -d` labels
 /// JSON as a form too.
 fn parse_arguments(request: &BufferedRequest) -> Result<Args, ApiError> {
-    let body = utf8(request.body())?;
+    let body = body_as_text(request.body())?;
     if !FORM_FIELDS.iter().any(|field| body.starts_with(field)) {
         return from_str(body).map_err(|error| ApiError::bad(error.to_string()));
     }
@@ -117,7 +117,7 @@ fn parse_list(request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
 
 /// Accepts `{"report": "completed"}`, `"completed"` and the bare word `completed`.
 fn parse_report(body: &[u8]) -> Result<ApiRequest, ApiError> {
-    let text = utf8(body)?.trim();
+    let text = body_as_text(body)?.trim();
     let json = serde_json::from_str::<Value>(text).unwrap_or_default();
     let status = json.get("report").unwrap_or(&json).as_str().unwrap_or(text);
     let invalid = || ApiError::bad("the report must be completed, failed or unknown, as text or as {\"report\": …}");

@@ -70,7 +70,12 @@ impl StripeMock {
             Ok(response) => response,
             Err(failure) => {
                 if let StripeError::Rejected { error, .. } = &failure {
-                    api::record_rejected_post(&self.engine, request.method(), error, purpose(request, &failure));
+                    api::record_rejected_post(
+                        &self.engine,
+                        request.method(),
+                        error,
+                        purpose_of_rejected_request(request, &failure),
+                    );
                 }
                 // A failure without a response resets the connection.
                 failure.response()?
@@ -87,7 +92,7 @@ impl StripeMock {
     async fn route(&self, request: &BufferedRequest) -> Result<BufferedResponse, StripeError> {
         // Without the leading `/v1/`.
         let path: Vec<&str> = request.uri().path().split('/').skip(2).collect();
-        let form = format!("{}&{}", request.uri().query().unwrap_or_default(), http::utf8(request.body())?);
+        let form = format!("{}&{}", request.uri().query().unwrap_or_default(), http::body_as_text(request.body())?);
         let params = Params { fields: form::read(&form).map_err(ApiError::from)? };
         match *request.method() {
             Method::POST => self.post(&path, request, params).await,
@@ -184,8 +189,10 @@ fn take_key_and_place(
 /// The result is `Charge` if the rejection may have prevented a charge that the client intended. A declined card does
 /// not count, because that is a proper outcome of a payment. Nor does a request about a payment intent that is already
 /// paid.
-fn purpose(request: &BufferedRequest, failure: &StripeError) -> RequestPurpose {
+fn purpose_of_rejected_request(request: &BufferedRequest, failure: &StripeError) -> RequestPurpose {
     let path = request.uri().path();
+    // Unlike `is_payment`, this includes an intent without `confirm=true`. If that is rejected, the client has nothing
+    // to confirm later.
     let is_payment_path = matches!(path, "/v1/charges" | "/v1/payment_intents") || path.ends_with("/confirm");
     if is_payment_path && !failure.is_decline() && !failure.is_about_paid_intent() {
         RequestPurpose::Charge
@@ -194,6 +201,8 @@ fn purpose(request: &BufferedRequest, failure: &StripeError) -> RequestPurpose {
     }
 }
 
+/// Whether this request itself charges a card or reserves an amount. A payment intent does so only when it is
+/// confirmed.
 fn is_payment(path: &[&str], params: &Params) -> bool {
     match path {
         ["charges"] | ["payment_intents", _, "confirm"] => true,

@@ -170,6 +170,7 @@ fn lab_cookie(cookie: &str, upstream: &Uri) -> String {
     let drops_secure = upstream.scheme_str() == Some("https") && !cookie.starts_with("__");
     let mut parts = cookie.split(';');
     let name_and_value = parts.next().map(str::to_owned);
+    // A client rejects a cookie whose `Domain` does not cover the lab's host.
     let attributes = parts.filter(|attribute| {
         let attribute = attribute.trim().to_ascii_lowercase();
         !(attribute.starts_with("domain=") || (drops_secure && attribute == "secure"))
@@ -220,6 +221,8 @@ fn rewrite(headers: &mut HeaderMap, name: &str, change: impl Fn(&str) -> Option<
     }
 }
 
+/// Removes the headers that apply to only one connection, because the lab has separate ones to the client and the
+/// service. A WebSocket handshake needs `keep_upgrade`, because both connections must switch protocols.
 fn remove_hop_by_hop(headers: &mut HeaderMap, keep_upgrade: bool) {
     let protocol = headers.remove(UPGRADE);
     // Every header that `Connection` lists is hop-by-hop too.

@@ -162,6 +162,7 @@ impl EffectMeter {
                 // unknown even if the ledger is settled.
                 break;
             }
+            // The count keeps changing, as when something else writes to the service. Do not wait for ever.
             if started.elapsed() > settle_limit(quiet_period) {
                 return self.engine.record_fatal_error(CountError::Unsettled.to_string());
             }

@@ -74,7 +74,8 @@ pub enum KeyUse {
 }
 
 impl KeyUse {
-    /// The use is `Same` if there is at most one key per task, as with 2 keys in 4 calls for 2 tasks.
+    /// The use is `Same` if every call has a key, and there are no more keys than tasks, as with 2 keys in 4 calls for
+    /// 2 tasks.
     fn of(simulator: &Live, tasks: usize) -> Self {
         let calls_with_key = simulator.calls_keyed();
         let distinct_keys = simulator.keys();
@@ -148,7 +149,8 @@ impl LabResult {
         })
     }
 
-    /// Why the run fails, if it does. It must match `expected`, or by default be exactly-once.
+    /// Why the run fails, if it does. It must match `expected`, or by default be exactly-once. A run whose client was
+    /// cut off always fails, because that client might have sent more.
     pub fn failure(&self, expected: Option<&Expect>) -> Option<String> {
         if self.cut_off {
             return Some(format!("the client did not finish within {}", seconds(self.wall_ms)));

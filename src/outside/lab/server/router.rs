@@ -10,7 +10,7 @@ use std::net::{IpAddr, TcpListener as StdListener};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use hyper::body::{Body as _, Incoming as Body};
+use hyper::body::{Body as _, Incoming};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, StatusCode, Version};
@@ -54,7 +54,7 @@ impl Router {
         let socket = Connection::new(stream);
         // If the real service accepts a WebSocket upgrade, this tunnel relays the rest of the connection.
         let tunnel = Tunnel::default();
-        let service = service_fn(|mut request: Request<Body>| {
+        let service = service_fn(|mut request: Request<Incoming>| {
             has_request.store(true, Ordering::Relaxed);
             // The request now counts as pending, until `respond` calls `end_request`. During that time, the proxy can
             // pass on interim (1xx) responses through this sender. HTTP/1.0 does not have them.
@@ -89,7 +89,7 @@ impl Router {
     /// Routes one request, and prepares its reply for sending. An error resets the connection.
     async fn respond(
         &self,
-        request: Request<Body>,
+        request: Request<Incoming>,
         peer: IpAddr,
         socket: &Connection,
         tunnel: &Tunnel,
@@ -111,7 +111,7 @@ impl Router {
         Ok(breaker.wrap_reply(reply, socket.clone()))
     }
 
-    async fn route(&self, request: Request<Body>, peer: IpAddr) -> io::Result<Reply> {
+    async fn route(&self, request: Request<Incoming>, peer: IpAddr) -> io::Result<Reply> {
         let path = request.uri().path();
         if head_bytes(&request) > HEAD_BYTES_MAX {
             let too_long = self.refuse_long_head();
@@ -151,7 +151,7 @@ impl Router {
 }
 
 /// The size of a request head. hyper's own limit is approximate, because its buffer grows in steps.
-fn head_bytes(request: &Request<Body>) -> usize {
+fn head_bytes(request: &Request<Incoming>) -> usize {
     let target_bytes = request.uri().path_and_query().map_or(0, |target| target.as_str().len());
     let header_bytes: usize = request
         .headers()

@@ -35,6 +35,7 @@ impl Runner<'_> {
         let request = self.target.template.new_request();
         self.send(Role::First, &request).await;
         let first = self.current_trial.first().clone();
+        // The other checks compare their responses with this success, so the whole probe ends without it.
         let Some(original) = first.success() else {
             return Err(Error::FirstRequest { response: first.result.to_string() });
         };
@@ -55,6 +56,7 @@ impl Runner<'_> {
         // A service may recognise one retry and then forget the key, so retry a few more times. The lock has had time
         // to end by now, so a refusal such as "409, already done" also counts as an answer.
         for _ in 1..REPLAY_RETRIES {
+            // A duplicate already decides the check. So does a key that has stayed locked for the whole wait.
             let has_duplicate = self.current_trial_effects().is_some_and(|effects| effects > 1);
             if has_duplicate || !got_result_or_lasting_refusal(self.current_trial.last(), original) {
                 break;

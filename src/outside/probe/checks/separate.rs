@@ -42,6 +42,7 @@ impl Runner<'_> {
             return self.finish_trial_awaiting_each_success(Check::MissingKey).await;
         };
 
+        // Let the first order finish, so that a faulty service has a stored response to replay for the second.
         self.count_until_effects_reach(1).await;
         sleep(TIME_TO_STORE_RESPONSE).await;
         self.send(Role::OtherBody, &other_body.request(&other_body.new_operation().without_key())).await;
@@ -61,6 +62,7 @@ impl Runner<'_> {
         if !self.current_trial.first_request_succeeded() {
             return self.finish_trial_awaiting_each_success(check).await;
         }
+        // Let the service unlock the key. A refusal by the lock would not show how it treats the variant.
         sleep(TIME_TO_STORE_RESPONSE).await;
 
         // A service may show each user only their own orders. So count Bob's orders with his credentials now, as the

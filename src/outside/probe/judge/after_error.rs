@@ -4,9 +4,13 @@
 //! | After a 500, the retry gets | Effects | Finding |
 //! |---|---|---|
 //! | 201 | 1 | Pass |
+//! | 201 | 0 | Fail: the write was lost. |
+//! | Anything | 2 | Fail: a duplicate |
 //! | The same 500, from a new run of the handler | 0 | Pass |
 //! | "409, in progress" | 0 or 1 | Fail: the key is *stuck*, because the service did not unlock it after the error. |
 //! | "409, already done" | 0 | Fail: the key is stuck, because it counts as used although nothing was written. |
+//! | The same 500, as a replay | 0 | Warning: no retry can ever succeed. |
+//! | A 500 with another message | 0 | Warning: that message could report a lock. |
 //!
 //! `self.trial` holds the request and its retries. `self.counted_effects` is the number of their effects, or `None`
 //! without a reliable `--count`.
@@ -33,6 +37,7 @@ impl Judge<'_> {
     pub(super) fn judge_after_error(&self) -> RuleResult<Finding> {
         let first = self.trial.first();
         let retry = self.trial.last();
+        // There is no error to retry. After a timeout, the handler may still succeed.
         if first.success().is_some() || matches!(first.result, ExchangeResult::TimedOut) {
             return Ok(unknown(format!(
                 "--failing-data must make the handler fail, but it got {}",

@@ -39,6 +39,7 @@ impl Judge<'_> {
     /// Applies the rules in the order of the harm that they find.
     fn audit(&self, operations: &[Trial]) -> RuleResult<Finding> {
         self.ensure_no_operation_ran_twice(operations)?;
+        // A service that refuses this payload under every new key would seem to have stuck keys or lost writes.
         self.ensure_new_keys_are_accepted()?;
         self.ensure_no_key_is_stuck(operations)?;
         self.ensure_no_operation_was_lost(operations)?;
@@ -120,6 +121,7 @@ impl Judge<'_> {
 
     /// Whether two operations got the same result.
     fn shares_a_result(&self, operations: &[Trial]) -> bool {
+        // If every order gets `{"ok": true}`, equal responses do not show a wrong replay.
         if !self.comparison.can_tell_results_apart() {
             return false;
         }
@@ -145,7 +147,8 @@ impl Judge<'_> {
         let has_hang_up = self.trial.has_role(Role::Abandoned);
         let has_copies = self.trial.has_role(Role::Copy);
 
-        // If two possible causes are left, blame neither.
+        // If two possible causes are left, blame neither. Copies under a single key are the exception: the match below
+        // blames a changed body or a hang-up before them.
         let has_disturbance = has_changed_body || has_hang_up || has_copies;
         if (has_several_keys && has_disturbance) || (has_changed_body && has_hang_up) {
             return Cause::Unidentified;

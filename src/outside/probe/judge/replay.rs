@@ -7,7 +7,7 @@
 //! | "201, order 8" | Fail: a duplicate |
 //! | "409, already done" | Warning: the retry is safe, but is refused instead of replayed. |
 //! | "409, in progress" | Fail: the service locked the key for the first request, and never released it. |
-//! | A bare 409 | It could mean either of the last two. Unknown, unless another check settles that. |
+//! | A bare 409 | It could mean either of the last two. Unknown, unless `lock_suspicion` reduces that to a warning. |
 //!
 //! `self.trial` has these requests with their responses, and `self.observations` has the trials of all checks.
 //! `self.counted_effects` is this trial's number of effects, or `None` without a reliable `--count`. A rule such as

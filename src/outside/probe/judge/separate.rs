@@ -27,6 +27,7 @@ impl Judge<'_> {
     /// The check sends one payload under two keys, and expects both requests to be carried out.
     pub(super) fn judge_new_key(&self) -> RuleResult<Finding> {
         let second = self.trial.last();
+        // A service may rightly refuse a payload that it has seen, such as a taken user name. So this only warns.
         if second.is_refused() {
             return Ok(warn(format!("the same payload under a new key was refused with {}", second.describe_status())));
         }
@@ -66,7 +67,8 @@ impl Judge<'_> {
         self.observations.count_reliability == CountReliability::StoppedRising && reply.agrees_on_all_ids(original)
     }
 
-    /// The check sends two payloads under one key, and expects the second to be refused with 422.
+    /// The check sends two payloads under one key, and expects the second to be refused with 422. Another error
+    /// only warns, because the client still learns that its second payload was not carried out.
     pub(super) fn judge_changed_body(&self, control: Option<&Trial>) -> RuleResult<Finding> {
         let second = self.trial.last();
         let original = self.ensure_first_succeeded_with_effect()?;

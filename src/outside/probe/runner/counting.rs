@@ -179,7 +179,7 @@ impl Runner<'_> {
     }
 
     /// Reads the count, attributes its increase to the trial's latest request, and returns the increase.
-    /// `None` if this count or the one before it failed, or if the count fell.
+    /// `None` if this count or the one before it failed, if the count fell, or if the trial has no request yet.
     async fn attribute_increase(&mut self) -> Option<u64> {
         let before = self.meter.last_count;
         if let Err(error) = self.refresh_last_count().await {
@@ -191,6 +191,7 @@ impl Runner<'_> {
             self.current_trial.problem.get_or_insert("the count before this check failed; check --count".to_owned());
             return None;
         };
+        // The probe expects its writes only to add. If something removes rows, that could hide a duplicate.
         let Some(increase) = self.meter.last_count?.checked_sub(before) else {
             self.observations.count_reliability = CountReliability::Noisy;
             return None;
@@ -218,6 +219,8 @@ impl Runner<'_> {
         let Some(CountSource::HttpOrCommand(counter)) = &self.target.count_source else { return None };
         let is_http_request = self.target.options.count.is_some();
         let has_separate_headers = !self.target.options.count_headers.is_empty();
+        // Only credentials from `--header` can be swapped. A command, or a count with headers of its own, has none of
+        // those.
         if !is_http_request || has_separate_headers {
             return None;
         }

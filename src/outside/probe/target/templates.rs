@@ -151,6 +151,7 @@ pub(super) fn variants(base: &Template, options: &Options) -> Result<BTreeMap<Ch
         variants.insert(Check::AfterError, Template { body: body.clone(), ..base.clone() });
     }
 
+    // A server on standard input has no URL to vary, and `endpoint` has already refused the two options below.
     let Some(base_url) = base.endpoint.url() else { return Ok(variants) };
     if let Some(url) = &options.other_url {
         let url = if url.starts_with('/') { origin(base_url) + url } else { url.clone() };

@@ -145,6 +145,7 @@ fn verdict_in_title(advice: &SpecAdvice) -> &'static str {
         return "safe";
     }
     let current_policy = &advice.results().now;
+    // The policy fails either without a fault, or under some plan. If neither is so, it was only not proved safe.
     let has_failed_run = current_policy.baseline_problem().is_some() || current_policy.wrong.is_some();
     if has_failed_run { "not safe" } else { "unknown" }
 }

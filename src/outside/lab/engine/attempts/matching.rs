@@ -92,6 +92,7 @@ impl RecentAttempts {
         // which `RecentAttempts::end` can resolve the write later.
         let AttemptEntry { id: retry_id, ending: retry_ending, .. } = self.entries[later];
         let first = &mut self.entries[first];
+        // Bound the memory for a client that retries for ever. The oldest retry is the least likely to be in flight.
         if first.complete_retry_ids.len() == KEPT_REQUESTS_MAX {
             first.complete_retry_ids.remove(0);
         }
@@ -123,6 +124,8 @@ impl RecentAttempts {
             has_blank_body: retry.request.has_blank_body(),
             lacks_credentials: first.has_credentials() && !retry.has_credentials(),
         });
+        // If `first` failed late, the suspect already has its response, and no later event would apply that to this new
+        // suspicion.
         if let Some(ending) = retry.ending {
             self.suspicions.revise_after_response(retry.id, ending);
         }

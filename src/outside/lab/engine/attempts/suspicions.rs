@@ -56,6 +56,8 @@ impl DefectSuspicions {
     /// | Any | A challenge | Perhaps not the real retry | Falls from `Certain` to `AlmostCertain` |
     /// | Lacks credentials | No success | Perhaps not the real retry | Falls from `Certain` to `AlmostCertain` |
     /// | Any | A refusal | Hardly a correct request for another task | Rises from `Likely` to `AlmostCertain` |
+    ///
+    /// `AlmostCertain` still fails the run. The fall matters because it lets the real retry clear the suspicion.
     pub(super) fn revise_after_response(&mut self, request_id: u64, ending: AttemptEnding) {
         let got_challenge = ending == AttemptEnding::NeedsCredentials;
         self.0.retain(|suspicion| {

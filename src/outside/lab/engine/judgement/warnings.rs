@@ -99,6 +99,7 @@ impl EngineState {
         // `key_places` lists the headers and fields in which the client sent idempotency keys.
         warnings.extend(judgement.key_places.misplacement_warning(judgement.protocol));
         warnings.extend(self.unused_key_option_warning(options));
+        // This mock only guesses where the real API reads keys, so a pass that relies on a replay may not carry over.
         let mock_accepts_any_path = options.any_path.is_some();
         if mock_accepts_any_path && self.simulator.replays() > 0 {
             let places = judgement.key_places.describe(Protocol::Http).join(" and ");
@@ -112,6 +113,7 @@ impl EngineState {
     /// A client that does not resend after a timeout may still resend after a connection reset.
     fn should_suggest_reset(&self, judgement: &Judgement) -> bool {
         let has_retried = judgement.has_resent_task || judgement.has_unrecognised_retry;
+        // A run with a shortfall has its own warning, and may never have given the client a reason to resend its write.
         self.ended_in_timeout() && !has_retried && judgement.shortfall.is_none()
     }
 
@@ -128,7 +130,8 @@ impl EngineState {
         judgement.protocol == Protocol::Http && self.gave_up_without_retry()
     }
 
-    /// Warns if no request had the header or field that `--key NAME` names.
+    /// Warns if no request had the header or field that `--key NAME` names. A run without calls gets no warning,
+    /// because it does not show that the name is wrong.
     fn unused_key_option_warning(&self, options: &Options) -> Option<String> {
         let name = options.key.as_ref()?;
         // The option has two uses, as in `--key order_id` and `--key X-Dedupe-Key`.
@@ -192,6 +195,7 @@ fn untested_warning(untested_tasks: &[String], setup: &Setup, options: &Options)
 /// 90 s.
 fn time_scale_warning(simulator: &Live, setup: &Setup) -> Option<String> {
     let delay = simulator.longest_request_delay();
+    // The lab does not know how long a real service keeps its keys, so it assumes that they can expire.
     let can_keys_expire = !is_mock(simulator) || matches!(setup.scenario.contract.retention, Retention::For(_));
     let was_request_delayed = delay > setup.scenario.network.latency;
     let has_shortened_delay = setup.time_scale < 1.0 && was_request_delayed;

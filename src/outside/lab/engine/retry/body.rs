@@ -33,6 +33,7 @@ impl From<DefectDetail> for BodyComparison {
 
 pub(super) fn compare_bodies(first: &SentRequest, retry: &SentRequest) -> BodyComparison {
     let decode = |request: &SentRequest| encoding::try_decode(request.headers(), &request.body);
+    // Only the retry is judged. If the first body cannot be decoded, its raw bytes serve for the comparison.
     let first_decoded = decode(first).unwrap_or_else(|_| first.body.clone());
     let retry_decoded = match decode(retry) {
         Ok(body) => body,

@@ -187,6 +187,7 @@ impl FieldDifferences {
         if repeats_content(first, retry) || repeats_delimited_values(first, retry) {
             return self.add_repetition(field);
         }
+        // JSON inside a string can lose a field too, which would look like a mere change if it were compared as text.
         if !field.is_in_json_string
             && let (Some(first), Some(retry)) = (ContentNode::of_json(first), ContentNode::of_json(retry))
         {

@@ -18,7 +18,7 @@ use self::tool_call::{ResponseFormat, choose_format, respond_with_json, respond_
 use super::server::{HANDSHAKE_VERSIONS, McpServer, NextStep};
 use super::sessions::Session;
 use super::stateless;
-use crate::http::{self, BufferedRequest, BufferedResponse, Reply, empty, into_reply, sse};
+use crate::http::{self, BufferedRequest, BufferedResponse, Reply, empty_response, into_reply, sse};
 use crate::mcp::http::{SESSION_HEADER, VERSION_HEADER};
 use crate::mcp::rpc::{self, ErrorCode, ValidatedMessage};
 
@@ -160,7 +160,7 @@ async fn respond(
             http::json(stateless::http_status(&body), &body)
         }
         NextStep::Respond(body) => http::json(StatusCode::OK, &body),
-        NextStep::Ignore => empty(StatusCode::ACCEPTED),
+        NextStep::Ignore => empty_response(StatusCode::ACCEPTED),
     };
 
     let completes_handshake = !was_initialized && session.is_initialized();
@@ -184,7 +184,7 @@ fn find_session(server: &McpServer, headers: &HeaderMap) -> Result<Arc<Session>,
 fn end_session(server: &McpServer, headers: &HeaderMap) -> Result<Reply, Rejection> {
     let session = find_session(server, headers)?;
     server.sessions.lock().end(&session);
-    Ok(into_reply(empty(StatusCode::NO_CONTENT)))
+    Ok(into_reply(empty_response(StatusCode::NO_CONTENT)))
 }
 
 fn resume(server: &McpServer, headers: &HeaderMap) -> Result<Reply, Rejection> {

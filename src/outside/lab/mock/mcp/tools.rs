@@ -63,7 +63,7 @@ fn is_idempotent(contract: &Contract) -> bool {
 /// Parses a call of a known tool. A missing key is left to the service, so that its refusal appears in the trace.
 pub(super) fn parse(tool: &str, mut arguments: Map<String, Value>) -> Result<ApiRequest, ApiError> {
     let schema = TOOLS.iter().find(|known| known["name"] == tool).map_or(&Value::Null, |tool| &tool["inputSchema"]);
-    // Models often pass null for an optional argument.
+    // Models often pass null for an optional argument. An undeclared one is kept, for `validate` to judge.
     arguments.retain(|name, value| {
         let is_declared = schema["properties"].get(name).is_some();
         !(is_declared && value.is_null())
@@ -74,6 +74,8 @@ pub(super) fn parse(tool: &str, mut arguments: Map<String, Value>) -> Result<Api
     match tool {
         "create_charge" => {
             let key = text(KEY);
+            // The key is not a part of the payload. Otherwise a retry under a new key would seem to have other
+            // arguments.
             arguments.remove(KEY);
             Ok(ApiRequest::Charge { key, args: Args::new(arguments).map_err(ApiError::bad)? })
         }

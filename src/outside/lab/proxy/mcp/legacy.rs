@@ -17,7 +17,7 @@ use super::http::{HeldCall, McpProxy, request_id_scope};
 use super::{DeliveryResult, Interception};
 use crate::http::reference;
 use crate::http::sse::{self, Event, EventReader, EventSender};
-use crate::http::{Reply, ReplyBody, empty, into_reply, remove_body_headers, reset as connection_reset_error};
+use crate::http::{Reply, ReplyBody, empty_response, into_reply, remove_body_headers, reset};
 use crate::lab::proxy::disconnect::DisconnectSignal;
 use crate::lab::proxy::forward::failure_evidence;
 use crate::mcp::MESSAGE_BYTES_MAX;
@@ -129,7 +129,7 @@ impl LegacyStream {
 
     async fn route_events(&self, proxy: &McpProxy, reader: &mut EventReader<ReplyBody>) {
         while let Some(event) = reader.next().await.transpose() {
-            let Ok(event) = event else { return self.send_to_client(Err(connection_reset_error())).await };
+            let Ok(event) = event else { return self.send_to_client(Err(reset())).await };
             if event.is_message() {
                 // A response that `deliver_once` waits for is taken here. Any other message goes on to the client.
                 let Some(message) = self.pending.deliver_or_return(Message::parse(event.data)) else { continue };
@@ -143,7 +143,7 @@ impl LegacyStream {
     /// send nothing else until it returns.
     pub(super) fn intercept(self: Arc<Self>, call: Arc<HeldCall>) -> Reply {
         tokio::spawn(self.run(call));
-        into_reply(empty(StatusCode::ACCEPTED))
+        into_reply(empty_response(StatusCode::ACCEPTED))
     }
 
     async fn run(self: Arc<Self>, call: Arc<HeldCall>) {
@@ -164,7 +164,7 @@ impl LegacyStream {
             Interception::Response(response) => Ok(response),
             Interception::Error(error) => Ok(call.error_response(&error).to_string()),
             // All responses share one stream, so a loss resets that whole stream.
-            Interception::Lost => Err(connection_reset_error()),
+            Interception::Lost => Err(reset()),
             Interception::Abandoned => return,
         };
         self.send_to_client(response.map(|response| sse::encode("message", &response))).await;

@@ -244,6 +244,7 @@ impl StdioProxy {
         if id.is_null() {
             return;
         }
+        // If the lab merely relayed the request, it is the client that waits, and would otherwise never get a response.
         let was_awaited_by_lab = self.pending.fail(id);
         if !was_awaited_by_lab {
             self.send_to_client(error_response.to_string()).await;

@@ -4,8 +4,9 @@
 //! example, the keys `a` and `b` give `NewKey`, and the key `a` both times gives `KeyIgnored`. If the lab knows only
 //! the total, such as 3 effects instead of 2, it looks for a cause that fits the whole run.
 //!
-//! Two findings take precedence over the keys: the lab may have counted something that is not an effect, or the client
-//! may have put its key in the wrong place.
+//! Three findings take precedence over the keys: the lab may have counted something that is not an effect, the client
+//! may have put its key in the wrong place, or its retry may have had other credentials. Requests without keys are
+//! compared by their operation IDs, if they have any.
 
 use std::collections::BTreeMap;
 

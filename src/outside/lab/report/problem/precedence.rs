@@ -54,6 +54,7 @@ impl Problem {
         simulator: &Live,
         options: &Options,
     ) -> Option<Self> {
+        // A defective retry or a changed path can cause a duplicate, as when the key is lost. So the causes come first.
         if let Some(defect) = summary.request_facts.retry_defect() {
             return Some(Self::DefectiveRetry(defect.kind()));
         }
@@ -66,6 +67,7 @@ impl Problem {
         None
     }
 
+    /// Two limits can cut a run short: the lab's limit for the client (`--for`), and the client's own timeout.
     fn of_time_limit(result: &LabResult, judgement: &Judgement) -> Option<Self> {
         let was_client_stopped = result.cut_off;
         if was_client_stopped {
@@ -99,7 +101,7 @@ impl Problem {
             return None;
         }
 
-        let uses_generic_mock = options.any_path.is_some();
+        let is_any_path_mock = options.any_path.is_some();
         if has_lab_refused_a_request(&summary.result) {
             Some(Self::RefusedByLab)
         } else if let Some(refusal) = judgement.key_refusal {
@@ -109,7 +111,7 @@ impl Problem {
         } else if judgement.has_skipped_write {
             // The client sent a write in an earlier run, and left it out in this one.
             Some(Self::WriteSkipped)
-        } else if uses_generic_mock {
+        } else if is_any_path_mock {
             // The mock of `--any-path` makes up its responses, so they may lack a field that the client needs.
             Some(Self::UnusableMockResponse)
         } else if summary.result.attempts == 0 {
@@ -137,8 +139,8 @@ impl Problem {
             return Some(Self::WriteSkipped);
         }
         if summary.result.attempts == 0 {
-            let uses_generic_mock = options.any_path.is_some();
-            if !uses_generic_mock {
+            let is_any_path_mock = options.any_path.is_some();
+            if !is_any_path_mock {
                 return Some(Self::NoWrite);
             }
             return Some(if judgement.has_unmatched_request { Self::NoMatchingRequest } else { Self::NoRequest });

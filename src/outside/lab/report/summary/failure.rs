@@ -66,6 +66,7 @@ impl RunSummary {
     fn retry_failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
         let defect = self.request_facts.retry_defect()?;
         // If the run also has an unexpected duplicate, let `outcome_failure` report that, because it is worse.
+        // With `scenario_expect`, the duplicate might pass there, so the defect must fail the run here.
         let is_unexpected_duplicate = self.is_duplicate() && scenario_expect.is_none();
         if is_unexpected_duplicate { None } else { Some(defect.reason()) }
     }

@@ -28,7 +28,8 @@ impl Engine {
     /// Prepares the current run from a fault-free run. Call this before the first request.
     ///
     /// The fault is aimed at the first request that had an effect in `fault_free`. The current run must also have as
-    /// many effects as `fault_free`, unless the user has stated a number with `--expect`.
+    /// many effects as `fault_free`, unless the user has stated a number with `--expect`. The exceptions are a
+    /// test suite, for which this does nothing, and a `fault_free` that failed, whose count is only a cross-check.
     pub fn compare_with(&self, fault_free: &RunSummary) {
         // If the client is a test suite, it resets the lab between tests. `fault_free` then covers only the last test,
         // and says nothing about the next test.
@@ -84,6 +85,8 @@ impl RunSummary {
         let Some(ProvisionalPass { fallback_advice }) = self.provisional_pass.take() else { return };
         self.result.notes.retain(|note| note.as_str() != PROVISIONAL_PASS_NOTE);
         let LabResult { charges: effects, verdict, cut_off: was_stopped_by_lab, .. } = &fault_free.result;
+        // This asks less than `has_passed` in `compare_with`. Even a duplicate or an unknown verdict can show that the
+        // client works, although neither shows how many effects it intends.
         let has_done_its_tasks = *effects > 0 && *verdict != Some(Verdict::Missing);
         if has_done_its_tasks && !was_stopped_by_lab && fault_free.report == Some(Report::Completed) {
             return;

@@ -42,6 +42,8 @@ pub(super) enum RepeatPattern {
 pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPattern> {
     let trial = observations.diagnosis_trial.as_ref()?;
     let retries_sent = trial.with_role(Role::Retry).count() as u64;
+    // A problem, such as a failed count, leaves the evidence incomplete. Copies alone cannot show a pattern, because
+    // they have no known sequence.
     if trial.problem.is_some() || retries_sent == 0 {
         return None;
     }

@@ -109,6 +109,9 @@ impl Judge<'_> {
     }
 
     /// What became of a second request that got an error or no response.
+    ///
+    /// A refusal is believed unless a count contradicts it. A server error can follow a write, so `Failed` needs a
+    /// count. Without a response, even a count proves nothing, because the request may still be running.
     fn handling_of_unsuccessful_second(&self, option: &str) -> RuleResult<Handling> {
         let second = self.trial.last();
         if self.count_shows_second_effect() {

@@ -3,9 +3,12 @@
 //! The probe orders a book without a key. If that succeeds and the user has passed `--other-data`, say an order for a
 //! lamp, it sends that without a key too. A faulty service stores both under the key "", and so loses the lamp.
 //!
+//! These are the typical results. If the count contradicts the responses, the finding is usually unknown.
+//!
 //! | The book gets | The lamp gets | Effects | Finding |
 //! |---|---|---|---|
 //! | 400 | (not sent) | 0 | Pass: a key is required. |
+//! | 400 | (not sent) | 1 | Fail: a refused request took effect. |
 //! | Order 7 | Order 8 | 2 | Pass: a key is optional. |
 //! | Order 7 | Order 7 | 1 | Fail: the lamp was lost. |
 //! | Order 7 | 409 | 1 | Warning: the client knows of the refusal. |
@@ -23,6 +26,17 @@ use crate::probe::trial::Trial;
 const BOTH_KEYLESS_RAN: &str = "a key is optional: two different requests without one were both carried out";
 const SECOND_WAS_LOST: &str =
     "a second, different request without a key got a success response, but was not carried out";
+
+/// What became of the lamp, after the book got order 7.
+enum LampOutcome {
+    Executed,
+    /// A header, the body or a low count suggests a replay. Yet the lamp got order 8, or its request raised the count.
+    SeemsReplayedButNotLost,
+    /// The lamp got a success that seems to be a replay, and nothing shows that it was carried out.
+    Lost,
+    /// The lamp got an error, so the client is not misled. That includes a 409 that quotes order 7.
+    GotError,
+}
 
 impl Judge<'_> {
     /// Only the book was sent. It should get a success, or a 400 without an effect.
@@ -55,10 +69,13 @@ impl Judge<'_> {
     ///
     /// `control` is a further trial that sends the lamp under a new key. It shows whether the lamp is a valid order,
     /// and whether the user's `--count` includes lamps.
+    ///
+    /// `Ok` and `Err` are reported alike. `Err` only lets a step end the check early with `?`.
     pub(in crate::probe::judge) fn judge_two_keyless_requests(&self, control: Option<&Trial>) -> RuleResult<Finding> {
-        // The book must get a success. A missing effect is judged below.
+        // Only a successful book leaves an order that the service could replay for the lamp.
         let book_reply = self.trial.first().success().ok_or_else(|| self.first_request_failed_finding())?;
         let lamp = self.trial.last();
+        // Two requests cannot explain three effects, so the count includes other writes, and proves nothing.
         if self.counted_more_than(2) {
             return Ok(unknown(TOO_MANY_EFFECTS));
         }
@@ -67,6 +84,8 @@ impl Judge<'_> {
         }
 
         let status = lamp.describe_status();
+        // A lamp that is refused even with a key says nothing about missing keys, so the book alone decides. A count of
+        // 0 or 2 must not pass here: either the book's effect is missing, or the refused lamp took effect.
         let is_other_data_invalid = lamp.is_refused() && control.is_some_and(|control| control.first().is_refused());
         let count_fits_book_alone = matches!(self.counted_effects, None | Some(1));
         if is_other_data_invalid && count_fits_book_alone {
@@ -76,53 +95,46 @@ impl Judge<'_> {
             )));
         }
 
-        // `?` ends the check with a finding if the evidence is unclear, or if the lamp got an error and still took
-        // effect.
-        let lamp_handling = self.handling_of_second(book_reply, "--other-data", control)?;
-        Ok(match lamp_handling {
-            // Even a count that omits lamps should have shown the book.
-            Handling::Executed if self.counted_effects == Some(0) => unknown(SUCCESS_NOT_COUNTED),
-            Handling::Executed => pass(BOTH_KEYLESS_RAN),
-            Handling::SeemsReplayed => self.judge_possibly_lost_lamp(book_reply),
-            Handling::Refused | Handling::Failed => self.judge_unsuccessful_lamp(),
+        Ok(match (self.lamp_outcome(book_reply, control)?, self.counted_effects) {
+            (LampOutcome::Lost, _) => fail(Defect::WrongReplay, SECOND_WAS_LOST),
+            // The count contradicts the other evidence. It misses even the book, or it shows one effect although the
+            // responses name orders 7 and 8.
+            (LampOutcome::Executed | LampOutcome::GotError, Some(0))
+            | (LampOutcome::SeemsReplayedButNotLost, Some(_)) => unknown(SUCCESS_NOT_COUNTED),
+            // A count of 1 is no contradiction here. It goes with `Executed` only if the control's lamp was not counted
+            // either.
+            (LampOutcome::Executed, _) => pass(BOTH_KEYLESS_RAN),
+            (LampOutcome::SeemsReplayedButNotLost, None) => {
+                pass("a key is optional: two requests without one got their own results")
+            }
+            (LampOutcome::GotError, _) => {
+                warn(format!("one request without a key was accepted, but a different one then got {status}"))
+            }
         })
     }
 
-    /// A header, the response or a count that is too low suggests that the lamp got a replay. That fails the check,
-    /// unless one of two signs shows that the lamp was not lost.
-    fn judge_possibly_lost_lamp(&self, book_reply: &Reply) -> Finding {
-        let lamp = self.trial.last();
+    /// `Err` is the check's finding if the evidence is unclear (unknown), or if `handling_of_second` sees that the lamp
+    /// took effect despite an error (fail).
+    fn lamp_outcome(&self, book_reply: &Reply, control: Option<&Trial>) -> RuleResult<LampOutcome> {
+        match self.handling_of_second(book_reply, "--other-data", control)? {
+            Handling::Executed => return Ok(LampOutcome::Executed),
+            Handling::Refused | Handling::Failed => return Ok(LampOutcome::GotError),
+            Handling::SeemsReplayed => {}
+        }
 
-        // The first sign is that the lamp's response names another order than the book's. Even if that is a replay, it
-        // is not a replay of the book.
-        let lamp_has_own_order = lamp
+        let lamp = self.trial.last();
+        // Even if a response with another order is a replay, it is not a replay of the book.
+        let has_own_order = lamp
             .success()
             .is_some_and(|reply| self.comparison.compare_results(reply, book_reply) == ResultRelation::Different);
-        // The second sign is that the count rose after the lamp's request.
-        let lamp_had_effect = lamp.has_raised_count();
-        if lamp_has_own_order || lamp_had_effect {
-            return match self.counted_effects {
-                None => pass("a key is optional: two requests without one got their own results"),
-                // The evidence conflicts. For example, the responses name orders 7 and 8, but only one effect was
-                // counted.
-                Some(_) => unknown(SUCCESS_NOT_COUNTED),
-            };
-        }
-
-        if lamp.success().is_some() {
-            fail(Defect::WrongReplay, SECOND_WAS_LOST)
+        // `counted_effects` is the total for both requests, so a 1 does not say which took effect. `has_raised_count`
+        // compares the readings around the lamp alone, even if the count has since proved unreliable.
+        Ok(if has_own_order || lamp.has_raised_count() {
+            LampOutcome::SeemsReplayedButNotLost
+        } else if lamp.success().is_some() {
+            LampOutcome::Lost
         } else {
-            // For example, the lamp got a 409 that quotes the book's order.
-            self.judge_unsuccessful_lamp()
-        }
-    }
-
-    /// The book got a success, and the lamp an error.
-    fn judge_unsuccessful_lamp(&self) -> Finding {
-        if self.counted_effects == Some(0) {
-            return unknown(SUCCESS_NOT_COUNTED);
-        }
-        let status = self.trial.last().describe_status();
-        warn(format!("one request without a key was accepted, but a different one then got {status}"))
+            LampOutcome::GotError
+        })
     }
 }

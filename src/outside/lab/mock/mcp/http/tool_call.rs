@@ -11,7 +11,7 @@ use hyper::header::HeaderMap;
 use serde_json::Value;
 
 use super::accepts;
-use crate::http::{self, BufferedResponse, Reply, empty, reset, sse};
+use crate::http::{self, BufferedResponse, Reply, empty_response, reset, sse};
 use crate::lab::engine::{Engine, LossMode};
 use crate::lab::error_format::mcp::as_http_error;
 use crate::lab::mock::mcp::server::{CallOutcome, McpServer, ToolCall};
@@ -78,7 +78,7 @@ fn cancelled_response(id: &Value, headers: &HeaderMap) -> BufferedResponse {
     if !accepts(headers, sse::MEDIA_TYPE) {
         return http::json(StatusCode::OK, &rpc::error(ErrorCode::Internal, id, "the call was cancelled"));
     }
-    let mut response = empty(StatusCode::OK);
+    let mut response = empty_response(StatusCode::OK);
     http::set_header(&mut response, "content-type", sse::MEDIA_TYPE);
     response
 }
