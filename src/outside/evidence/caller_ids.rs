@@ -11,6 +11,7 @@
 //! | May name an existing object | `client_order_id` in `cancel_order` | No |
 //! | Is named as the caller's own | `newClientOrderId` | Yes |
 //! | Names the new object | `order_id` in `place_order` | If its value looks random |
+//! | Is anything else | `order_id` in `send_receipt` | No |
 //!
 //! The name of an ID has a *subject* and an *ending*. In `clientOrderId`, they are `client order` and `id`.
 //!
@@ -99,6 +100,7 @@ fn is_named_as_callers_own(subject: &[String], ending: &str) -> bool {
         [] => ending == "reference",
         // `external_id` is made up, but `client_id` names the caller itself.
         [word] if ending == "id" || ending == "uuid" => words::list_contains(CALLER_ASSIGNED, word),
+        // In `client_order_id` and `merchant_ref`, the first word says who assigned the ID.
         _ => words::list_contains_any(CALLERS, subject) || words::list_contains_any(CALLER_ASSIGNED, subject),
     }
 }

@@ -158,6 +158,7 @@ impl LinkReason {
         !matches!(self, Self::NewMadeUpId | Self::Reworded | Self::PossibleRetry)
     }
 
+    /// Stricter than `is_certain`: a link counts as observed only if the client itself marked both calls alike.
     pub(crate) const fn source(self) -> Source {
         if matches!(self, Self::SameOperationId | Self::SameKey) { Source::Observed } else { Source::Inferred }
     }
@@ -221,6 +222,7 @@ impl History<'_> {
             self.parts.join(earlier, later);
         }
         self.has_linked_retry[earlier] = true;
+        // The more reliable passes run first, so a call keeps its first reason.
         self.links[later].get_or_insert(link);
     }
 

@@ -140,6 +140,7 @@ impl Response {
         let classification = reader::classify(RawResponse::Http { status, body: body.as_ref() }, CallInfo::default());
         let claims_key_in_use = classification.reason == Reason::KeyInUse;
         let outcome = match Outcome::from_classification(classification) {
+            // A replayed error stays an error, because `Replay` would claim that the original succeeded.
             Outcome::Success | Outcome::Accepted if is_replay => Outcome::Replay,
             outcome => outcome,
         };

@@ -162,6 +162,7 @@ impl Tasks {
             return None;
         }
         let operation_id = first_identity.explicit_operation_id()?;
+        // This call may have an idempotency key, even though its task's first call had none.
         let is_recognised_by_operation_id = call.key_or_operation_id == Some(operation_id);
         is_recognised_by_operation_id.then_some(operation_id)
     }
@@ -179,6 +180,7 @@ impl Tasks {
     /// Records that the client received a call's success, even if the call has already ended as a failure.
     /// For example, a response stream breaks, and the client reconnects to fetch the result.
     pub(super) fn record_late_success(&mut self, call: usize) {
+        // Fetching one result twice must not count as two successes, which would suggest two orders.
         if !self.all[self.calls[call].task].client_saw_success() {
             // Reopen the call, because `end` ignores a second ending.
             self.calls[call].has_ended = false;

@@ -78,6 +78,7 @@ impl RewordingComparison {
         } else if let (Value::Array(first), Value::Array(second)) = (first, second)
             && first.len() == second.len()
         {
+            // Only lists of equal length can be paired item by item. Other lists are compared as text below.
             for (first_item, second_item) in first.iter().zip(second) {
                 self.compare_values(first_item, second_item);
             }

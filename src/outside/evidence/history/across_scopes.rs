@@ -1,5 +1,6 @@
 //! `retryscope import` has found no retry of a call in the same *scope*: its conversation or its OpenTelemetry trace.
-//! This file is the last resort, and guesses among the next calls on that route in any trace.
+//! This file is the last resort, and guesses among the next calls on that route in any scope. Agents retry within
+//! their conversation and are left out, so "scope" and "trace" mean the same below.
 //!
 //! To *link* two calls is to mark the later one as a retry of the earlier. This file makes links of two strengths. With
 //! `NextCallAfterFailure`, the report treats both calls as one operation. `PossibleRetry` is only a suspicion.
@@ -8,11 +9,11 @@
 //! request again. That call gets the strong link. It would get the weak link if the log gave no reason for a new
 //! trace, or if the route were *busy* with other calls that could equally be the retry.
 
-mod outages;
+mod concurrent_failures;
 
 use std::collections::HashMap;
 
-use self::outages::Outages;
+use self::concurrent_failures::ConcurrentFailures;
 use super::comparison::may_have_same_client_and_content;
 use super::order::CANDIDATES_MAX;
 use super::{History, LinkReason, LoggedCall, RetryLocation, known_to_differ};
@@ -38,11 +39,11 @@ impl History<'_> {
         }
 
         for calls_on_route in routes.values() {
-            let outages = Outages::find(calls_on_route.iter().map(|index| &self.calls[*index]));
+            let concurrent_failures = ConcurrentFailures::find(calls_on_route.iter().map(|index| &self.calls[*index]));
             for (position, &index) in calls_on_route.iter().enumerate() {
                 // Make no guess if several callers failed together around this time. The next call could be from any of
                 // them.
-                if outages.leave_caller_unclear(&self.calls[index]) {
+                if concurrent_failures.prevent_guessing_retry_of(&self.calls[index]) {
                     continue;
                 }
                 // Only the next `CANDIDATES_MAX` calls are compared. This limit keeps the time linear.
@@ -61,7 +62,11 @@ impl History<'_> {
         // A success rules out a retry only if the client logged it. A success in the server's log may have come after
         // the client timed out.
         let client_saw_success = call.succeeded && is_logged_by_client;
-        if client_saw_success || self.has_linked_retry[index] {
+        if client_saw_success {
+            return;
+        }
+        // A more reliable pass has already found the retry.
+        if self.has_linked_retry[index] {
             return;
         }
 
@@ -88,6 +93,7 @@ impl History<'_> {
     fn reason_to_link_across_scopes(&self, earlier: usize, later: usize) -> Option<LinkReason> {
         let earlier_call = &self.calls[earlier];
         let later_call = &self.calls[later];
+        // Only a success that the server alone logged gets here, because `link_to_following` skips the others.
         if earlier_call.succeeded {
             return may_be_resent_after_timeout(earlier_call, later_call).then_some(LinkReason::PossibleRetry);
         }

@@ -1,9 +1,17 @@
 //! Links the calls of a log that have the same route, client and *content*. The content is the payload without fields
 //! such as `timestamp` and `note`. If the log has no payload, it is attributes such as `order.id=7`.
 //!
-//! For example, an order for a book times out, and the client orders that book again. In the same *scope* (one
-//! conversation, or else one OpenTelemetry trace), that is a retry however late it comes. In another scope, it must
-//! come within an hour.
+//! For example, an order for a book times out. Three passes look for its retry. A *scope* is one conversation, or else
+//! one OpenTelemetry trace.
+//!
+//! | Pass | The later order has | In the same scope | In another scope |
+//! |---|---|---|---|
+//! | `link_by_content_within_scope` | The same content | At any time | Never |
+//! | `link_by_content_across_scopes` | The same content | Never | Within an hour |
+//! | `link_despite_new_ids` | A new `client_order_id` | At any time | Within an hour |
+//!
+//! All three skip a call with an operation ID, because that ID decides its task. A call that already has a link keeps
+//! it, because the more reliable passes run first.
 //!
 //! If the first order succeeded, an identical order in its scope is normally the same task too, even five minutes
 //! later. [`is_repeat_intended`] has the exceptions.
@@ -40,10 +48,12 @@ impl History<'_> {
             let match_hash = Fingerprint::of((call.route, call.client, content));
             if let Some(&earlier) = failed.get(&match_hash)
                 && self.has_neither_link_nor_operation_id(index)
+                // A call that began before the failure cannot be a reaction to it.
                 && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
                 && gap <= PAYLOAD_WINDOW_NS
                 && self.calls[earlier].scope != call.scope
             {
+                // Each failure explains one retry. If that retry fails too, it is inserted below.
                 failed.remove(&match_hash);
                 self.link(earlier, index, LinkReason::SamePayloadAfterFailure);
             }
@@ -92,7 +102,8 @@ fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Op
     let is_other_host = known_to_differ(earlier.host, later.host);
     let was_still_running = later.sent_at < earlier.ended_at;
 
-    // The ordinary retry: the order failed, and the client then sent it again.
+    // The ordinary retry: the order failed, and the client then sent it again. Another host may be a backup or an
+    // unrelated service, so that link is uncertain.
     if !earlier.succeeded && !was_still_running {
         return Some(if is_other_host { LinkReason::PossibleRetry } else { LinkReason::SamePayloadAfterFailure });
     }

@@ -62,6 +62,7 @@ impl History<'_> {
 
             if self.is_failure_without_retry(index) {
                 let failed = failed_by_route_and_scope.entry(route_and_scope).or_default();
+                // A full queue drops its oldest call, whose retry this pass can then no longer find.
                 let dropped = if failed.len() == CANDIDATES_MAX { failed.pop_front() } else { None };
                 if let Some(dropped) = dropped
                     && is_last_pass

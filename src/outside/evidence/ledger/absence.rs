@@ -56,6 +56,7 @@ impl Judge<'_> {
         if let Some(reason) = self.explain_by_shared_key(task, Role::Retry) {
             return reason;
         }
+        // A task whose success was lost on the way back has both `succeeded_at_service` and `failed_for_client`.
         if !ledger.succeeded_at_service(task) {
             return self.explain_task_without_success(task);
         }
@@ -70,6 +71,12 @@ impl Judge<'_> {
     }
 
     /// `None` unless the task has a counterpart that took effect under the same idempotency key.
+    ///
+    /// | The counterpart also has | Reason |
+    /// |---|---|
+    /// | The same route, payload and `order_id` | `SameOperationAsTaskWithEffect` |
+    /// | The same route and payload, without a task field | `Unknown` |
+    /// | The same caller and endpoint, but another payload | `Unknown` |
     fn explain_by_shared_key(&self, task: usize, role: Role) -> Option<AbsenceReason> {
         if let Some(reason) = self.explain_by_similar_request_with_same_key(task, role) {
             return Some(reason);
@@ -88,7 +95,8 @@ impl Judge<'_> {
         if !self.counterpart_took_effect(task, role, LinkRule::SimilarRequestWithSameKey) {
             return None;
         }
-        // An equal value in the task field, such as `order_id=7`, proves that the two tasks are one operation.
+        // That rule also requires equal operation IDs. So if this task has `order_id=7`, its counterpart does too,
+        // which proves that they are one operation.
         if self.ledger.task_identity(task).has_explicit_operation_id() {
             return Some(AbsenceReason::SameOperationAsTaskWithEffect);
         }

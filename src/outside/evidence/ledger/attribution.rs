@@ -72,6 +72,7 @@ impl Ledger {
 
     fn update_count(&mut self, count: u64) {
         let before = self.attribution.latest_count.replace(count).unwrap_or(count);
+        // Something was deleted, and a deletion can cancel out a duplicate in the count.
         if count < before {
             self.doubts.insert(Doubt::CountFell);
         }
@@ -100,6 +101,7 @@ impl Ledger {
             self.add_candidate(id);
         }
 
+        // Without a fresh count, this delivery's effects are still unknown, so its batch stays open.
         if self.is_idle() && count.is_some() {
             self.close_batch();
         }
@@ -107,6 +109,7 @@ impl Ledger {
 
     fn is_likely_cause(&self, id: DeliveryId) -> bool {
         let Delivery { task, response, .. } = self.deliveries[id];
+        // Any other response, such as a 500 or a 202, does not show a write. It must compete with the other candidates.
         if response.outcome != Outcome::Success {
             return false;
         }
@@ -143,6 +146,7 @@ impl Ledger {
         match returned_object {
             // The first attempt got order 1, and the retry got order 2.
             ReturnedObject::DiffersFromEarlier => true,
+            // An object that was returned before suggests a replay.
             ReturnedObject::SameAsEarlier | ReturnedObject::OfOtherTask => false,
             // The response shows nothing, but a retry without its original key probably wrote again.
             ReturnedObject::Inconclusive => !self.tasks.calls[call].reuses_first_calls_key,
@@ -177,6 +181,7 @@ impl Ledger {
 
         let id = self.attribution.batch_start;
         let [lone_delivery] = &self.deliveries[id..] else { return None };
+        // Further items need a first one. Until the delivery has an effect, it is an ordinary candidate.
         (lone_delivery.effects > 0 && self.any_request_had_several_effects()).then_some(id)
     }
 

@@ -24,7 +24,12 @@ impl Judge<'_> {
     /// Step 1: whether the count leaves out the endpoint of a task, as it does for all three requests in the table.
     pub(super) fn has_uncounted_endpoint(&self, task: usize) -> bool {
         let ledger = self.ledger;
-        if !ledger.has_count() || ledger.endpoint_has_credited_effect(task) {
+        // Only a count can leave out an endpoint.
+        if !ledger.has_count() {
+            return false;
+        }
+        // One effect on this endpoint, even of another task, shows that the count covers it.
+        if ledger.endpoint_has_credited_effect(task) {
             return false;
         }
         // If the endpoint never succeeded, its failures already explain why the count did not change.

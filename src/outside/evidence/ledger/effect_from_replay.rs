@@ -22,7 +22,11 @@ impl Ledger {
         // A replay of another task's response says nothing about this task.
         let may_replay_other_task =
             returned_object == ReturnedObject::OfOtherTask || self.tasks.any_other_task_has_same_key(task);
-        if may_replay_other_task || !self.replay_reveals_unknown_effect(delivery) {
+        if may_replay_other_task {
+            return;
+        }
+        // Most replays repeat an effect that is already credited. Crediting it again would invent a duplicate.
+        if !self.replay_reveals_unknown_effect(delivery) {
             return;
         }
 

@@ -5,7 +5,8 @@
 //! | The retry has | It gets | A second effect? |
 //! |---|---|---|
 //! | The same key | Anything | No |
-//! | A new key, or none | Order 1, or only `{"ok": true}` | No |
+//! | A new key, or none | Any result of an MCP tool that is assumed to execute every call | Yes |
+//! | A new key, or none | Order 1, or only `{"ok": true}`, from any other service | No |
 //! | A new key, or none | Order 2 | Yes |
 //!
 //! "No" only means that nothing is credited. Whether the retry may still have written is asked at the end of the run.
@@ -48,13 +49,14 @@ impl Ledger {
         let shares_key = self.tasks.any_other_task_has_same_key(task);
         let got_response_of_other_task = returned_object == ReturnedObject::OfOtherTask;
 
-        // Under a shared key, a response without an id, such as `{"ok": true}`, may be meant for either task. The
-        // doubt asks the user for a count.
-        if shares_key && response.id_and_body().is_none() {
+        // Under a shared key, a response without an id, such as `{"ok": true}`, cannot show whether the service wrote
+        // or replayed the other task's response. `Doubt::Uncounted` asks the user for a count.
+        let names_object = response.id_and_body().is_some();
+        if shares_key && !names_object {
             self.doubts.insert(Doubt::Uncounted);
         }
-        // If both tasks got order 1, the service may have created only one order. But equal responses are normal for an
-        // MCP tool that only answers "sent".
+        // If both tasks got order 1, the service may have created only one order. That doubt does not arise for an MCP
+        // tool that is assumed to execute every call.
         if got_response_of_other_task && !response.each_success_is_effect {
             self.doubts.insert(Doubt::Uncounted);
         }

@@ -4,6 +4,9 @@
 //! number comes from `--expect`, or from a run without a fault. With `--expect 2`, a count of 3 shows a duplicate, and
 //! a count of 1 shows a missing task. A count of 2 passes, unless a duplicate has made up for a lost task.
 //!
+//! In two cases, the comparison is too weak to give a verdict, and can only withdraw one: if the fault-free run did not
+//! pass itself, or if the total may include reads.
+//!
 //! The [`Assessment`] arrives with a verdict that was reached without that number. A verdict of `None` is unknown, and
 //! each [`Doubt`] gives a reason.
 
@@ -74,6 +77,7 @@ impl Judge<'_> {
         if total == intended && self.ledger.has_duplicated_task() && self.ledger.has_client_failed {
             return TotalVerdict::NewDoubt(Doubt::IdenticalTasks);
         }
+        // A proven duplicate holds despite any doubt, but a pass or a loss does not.
         if !doubts.is_empty() {
             return TotalVerdict::AlreadyInDoubt;
         }
@@ -81,6 +85,7 @@ impl Judge<'_> {
         if total < intended {
             return TotalVerdict::TooFewEffects { missing: intended - total };
         }
+        // The total is as intended.
         match self.check_total_for_lost_task() {
             TotalCheck::Trusted => TotalVerdict::ExactlyOnce,
             TotalCheck::HidesLostTask => TotalVerdict::DuplicateHidesLoss,

@@ -85,6 +85,7 @@ impl Judge<'_> {
         } else if !assessment.doubts.is_empty() {
             None
         } else if assessment.missing > 0 || nothing_took_effect {
+            // A run without any write, or with only a login, has no missing task. It still must not pass.
             Some(Verdict::Missing)
         } else {
             Some(Verdict::ExactlyOnce)
@@ -137,7 +138,8 @@ impl Judge<'_> {
         }
 
         // Prevent a pass if the lab blocked a malformed or oversized write. That write never became a task, so the
-        // tasks alone would look fine.
+        // tasks alone would look fine. A run without other writes has no effect, and needs no doubt to keep it from
+        // passing.
         let has_other_writes = !self.ledger.tasks.all.is_empty();
         if self.ledger.lab_blocked_write() && has_other_writes {
             assessment.doubts.insert(Doubt::Refused);

@@ -17,7 +17,8 @@ use crate::evidence::{Fingerprint, Identity};
 pub(super) enum LinkRule {
     /// The retry has changed beyond recognition.
     AnyTask,
-    /// Like `AnyTask`, but the retry must have no operation ID. The code that uses this rule checks that condition.
+    /// Like `AnyTask`, but the retry must have no operation ID. The original may have one, so a shared fingerprint
+    /// cannot express that condition. `RetryLinks` checks it instead.
     AnyTaskWithoutOperationId,
     /// The retry keeps only its `order_id`.
     SameOperationId,

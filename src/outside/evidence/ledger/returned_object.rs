@@ -8,7 +8,10 @@
 //! | Task A | `{"id": 1}` | `SameAsEarlier` |
 //! | Task A | `{"id": 2}` | `DiffersFromEarlier` |
 //! | Task A | `{"ok": true}` | `Inconclusive` |
-//! | Task B | `{"id": 1}` | `OfOtherTask` |
+//! | Task A | A response that is marked as a replay | `SameAsEarlier` |
+//! | Task B, on the same endpoint or with a shared key | `{"id": 1}` | `OfOtherTask` |
+//! | Any other task B | `{"id": 1}` | `Inconclusive` |
+//! | Any task | An error, whose id need not name a created object | `Inconclusive` |
 //!
 //! That first delivery of task A is itself `Inconclusive`, because there was no earlier response to compare with.
 

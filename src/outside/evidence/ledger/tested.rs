@@ -71,8 +71,13 @@ impl Judge<'_> {
     fn rewords_faulted_request(&self, task: usize) -> bool {
         let ledger = self.ledger;
         let Some(previous) = task.checked_sub(1) else { return false };
+        // This task has an effect. If the previous task had one too, the total would count them as two operations.
         let failed_without_effect = ledger.failed_for_client(previous) && !ledger.has_effect(previous);
-        if !failed_without_effect || !ledger.tasks.all[previous].was_faulted {
+        if !failed_without_effect {
+            return false;
+        }
+        // A retry after some other failure does not test the injected fault.
+        if !ledger.tasks.all[previous].was_faulted {
             return false;
         }
         // A request that got a 401, say, never reached the code that writes, so its fault tested nothing.

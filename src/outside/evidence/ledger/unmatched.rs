@@ -22,6 +22,7 @@ impl Ledger {
 
     /// Forgets a retry that has turned out to have no effect.
     pub(crate) fn dismiss_unmatched_retry(&mut self, retry: &UnmatchedRetry) {
+        // Equal entries are interchangeable. Remove only one, because the other requests may have had an effect.
         if let Some(index) = self.unmatched_retries.iter().rposition(|other| other == retry) {
             self.unmatched_retries.remove(index);
         }

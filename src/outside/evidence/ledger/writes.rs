@@ -62,6 +62,7 @@ impl Ledger {
         };
         let is_unconfirmed_guess =
             self.task_results[first_write.task].was_credited_by_guess && !announces_write(first_write);
+        // If the guess were wrong, later runs could aim their fault past the real write.
         if is_unconfirmed_guess {
             return KnownNonWrites::default();
         }
@@ -90,6 +91,7 @@ impl Ledger {
     /// For example, one request starts a job, and the next waits for it. The count rises during the second request, so
     /// the first looks like a read. The signs are that only the first got a 201, or that both name the same object.
     fn may_have_started_job(&self, task: usize, write: &Delivery) -> bool {
+        // An earlier attempt at the write, like the 401 above, shares its task's deliveries and would match itself.
         if task == write.task {
             return false;
         }

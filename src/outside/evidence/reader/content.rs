@@ -19,9 +19,11 @@ use crate::evidence::payload;
 pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
     match value {
         Value::String(text) => classify_text(text, context),
+        // `[{"type": "text", "text": …}]`.
         Value::Array(blocks) if !blocks.is_empty() && blocks.iter().all(is_content_block) => {
             classify_blocks(blocks, context)
         }
+        // One such block without its list.
         Value::Object(_) if value["type"] == "text" && is_content_block(value) => {
             context.descend(|inner| classify(&value["text"], inner))
         }
@@ -92,7 +94,7 @@ fn classify_blocks(blocks: &[Value], context: Context<'_>) -> Classification {
     })
 }
 
-/// The worse classification of the two blocks.
+/// The worse classification of the two blocks. An ambiguous error becomes a guess if it may be returned data.
 fn classify_two_blocks(first: &str, last: &str, context: Context<'_>) -> Classification {
     let by_first = classify_text(first, context);
     let worst = by_first.max(classify_text(last, context));

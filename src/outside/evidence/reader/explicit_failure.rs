@@ -8,15 +8,16 @@
 use super::phrases::{self, PhraseList, PhraseMatches};
 use super::{Reason, http};
 
-/// A client that retried may list several failures, so they are tried in this order:
+/// A client that retried may list several failures. The first row that fits decides:
 ///
-/// 1. an ambiguous status, such as 503 or 408;
-/// 2. an ambiguous phrase, such as "timed out";
-/// 3. a status that refuses the request, such as 404;
-/// 4. a phrase for a connection that was never made;
-/// 5. any other error status, such as 424.
+/// | Failure | Example | Why it has this rank |
+/// |---|---|---|
+/// | An ambiguous status, or else phrase | 503, "timed out" | One attempt may have succeeded, whatever the others got. |
+/// | A status that refuses the request | 404 | One attempt reached the service, so "not sent" would be wrong. |
+/// | A connection that was never made | "connection refused" | It names a cause, unlike the last row. |
+/// | Any other error status | 424 Failed Dependency | It is not a known refusal, and only gives `OtherError`. |
 ///
-/// Among the statuses of one step, the highest wins.
+/// If several statuses fit one row, the highest breaks the tie.
 pub(super) fn find(matches: &PhraseMatches) -> Option<Reason> {
     if let Some(ambiguous) = highest_status(matches, Reason::is_ambiguous).or_else(|| ambiguous_phrase(matches)) {
         return Some(ambiguous);
@@ -36,7 +37,8 @@ fn highest_status(matches: &PhraseMatches, is_wanted: fn(Reason) -> bool) -> Opt
     statuses.max().map(http::classify_relayed_status)
 }
 
-/// The first list with a match decides.
+/// All these reasons are ambiguous, so the order only picks the cause to report. For example, "gateway timeout" comes
+/// before the less specific "timeout".
 fn ambiguous_phrase(matches: &PhraseMatches) -> Option<Reason> {
     let reasons = [
         (PhraseList::GatewayTimeout, Reason::ServerError(504)),

@@ -75,6 +75,7 @@ fn classify_items(items: &[Value], object_depth: usize, context: Context<'_>) ->
             continue;
         }
         let classification = classify_at_depth(item, object_depth, context);
+        // Only failures count. One "queued" item, for example, does not show that this call is still running.
         if classification.kind.is_error() {
             worst = worst.max(classification);
         }
@@ -125,7 +126,7 @@ fn guess_if_possibly_stored(
 
 /// The call is known to have failed. Other members may say why, as in `{"ok": false, "description": "timed out"}`.
 fn find_cause_of_failure(stated: &StatedOutcome<'_>, object_depth: usize, context: Context<'_>) -> Classification {
-    let causes = stated.other_members.iter().map(|member| {
+    let causes = stated.members_without_failure.iter().map(|member| {
         if member.is_numeric_code() {
             http::classify_status_in_json(member.value).unwrap_or(Reason::NoSignOfError).into()
         } else if member.has_name_in(PhraseList::ErrorDetail) {

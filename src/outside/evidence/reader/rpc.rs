@@ -35,6 +35,7 @@ pub(super) fn classify(response: &Value, context: Context<'_>) -> Classification
     if background_task_id(result).is_some() {
         return Reason::TaskHandle.into();
     }
+    // Earlier versions of MCP have no `resultType`.
     match result["resultType"].as_str().unwrap_or("complete") {
         "input_required" => Reason::InputRequired.into(),
         "complete" if result.is_object() => classify_result(result, context),
@@ -87,6 +88,7 @@ fn classify_result(result: &Value, context: Context<'_>) -> Classification {
     if is_error && result["content"][0]["text"].as_str().is_some_and(|text| is_input_error(text, context.tool)) {
         return Reason::InvalidRequest.into();
     }
+    // The exception may have been a timeout, because Python's `TimeoutError` has no text.
     if is_error && is_blank(result) {
         return Reason::ErrorWithoutCause.into();
     }
@@ -112,6 +114,7 @@ fn is_blank(result: &Value) -> bool {
 /// | `Invalid params` | Not proven, so no |
 pub(super) fn is_input_error(message: &str, tool: Option<&str>) -> bool {
     let mut message = message.trim_start();
+    // The prefix can repeat if the error was wrapped more than once.
     while let Some(rest) = message.strip_prefix("MCP error -32602: ") {
         message = rest;
     }
@@ -133,6 +136,7 @@ pub(super) fn is_input_error(message: &str, tool: Option<&str>) -> bool {
     }
 
     line.strip_prefix("Unknown tool: ").is_some_and(|name| is_called_tool(name, tool))
+        // These two messages name no tool, so they are taken to be about this call.
         || line.starts_with("Input validation error: ")
         || line.starts_with("Invalid tools/call request")
         // Pydantic names a check of a function's arguments `call[NAME]`.

@@ -5,10 +5,12 @@
 //!
 //! | The text | For example | Result |
 //! |---|---|---|
+//! | Is flagged, as by `"isError": true` | Any text | An error |
 //! | Opens with a word such as "error", "failed" or "declined" | "Card declined" | That error |
 //! | Mentions an error status, a timeout, a failed connection or the like | "Payment API timed out" | That error |
 //! | Says that the work goes on | "Still processing" | `StillRunning` |
 //! | Opens with a word such as "created", "sent" or "placed" | "Order placed" | `Confirmed` |
+//! | Is anything else | "3 rows" | `NoSignOfError` |
 //!
 //! After an ambiguous error, the guard blocks a retry. But if a text only mentions such an error, the words may be mere
 //! data. The result is then marked as a *guess*, and the guard normally just warns.
@@ -68,6 +70,7 @@ fn classify_html(text: &str, context: Context<'_>) -> Classification {
     // A page with the title "Error" may give its status separately, in the heading "502 Bad Gateway".
     // `max` picks the worse of the two results.
     let Some(server_error) = page::server_error(text, context.arguments) else { return by_headline };
+    // Under any other headline, the page may merely be about that status.
     let is_error_page = reports_error(&headline, context);
     if is_error_page { by_headline.max(server_error.into()) } else { by_headline }
 }

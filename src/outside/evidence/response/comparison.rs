@@ -10,6 +10,17 @@
 //! | `reqId` | A further id for *tracing* | It probably identifies only the request. |
 //!
 //! An id that clearly belongs to something else, such as `customerId`, is ignored.
+//!
+//! Callers need different degrees of certainty, so there are several tests:
+//!
+//! | Test | True for these values of `IdChange` |
+//! |---|---|
+//! | `is_surely_same_object` | `Unchanged` |
+//! | `has_same_primary_id_or_location` | `Unchanged`, `Tracing`, `Secondary` |
+//! | `differs_only_in_further_id` | `Tracing`, `Secondary` |
+//! | `suggests_second_object` | `Secondary` |
+//! | `has_other_primary_id_or_location` | `Primary` |
+//! | `is_distinct_from` | `Primary`, and `NotComparable` if the bodies differ only in their numbers |
 
 use super::Response;
 
@@ -45,6 +56,7 @@ impl Response {
     }
 
     fn change_beside_primary_id(&self, other: &Self) -> IdChange {
+        // An equal `Location` names the object outright, so no further id can be its real id.
         let matched_by_location = self.primary_id.is_none() || other.primary_id.is_none();
         if matched_by_location {
             return IdChange::Unchanged;

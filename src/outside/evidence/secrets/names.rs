@@ -4,8 +4,7 @@
 //! secret, `sort_key` never does, and `stripe_key` does if its value looks generated.
 
 use super::shapes;
-use crate::evidence::fields::is_key as is_idempotency_key;
-use crate::evidence::words;
+use crate::evidence::{fields, words};
 
 /// These may end a longer word, as in `PGPASSWORD`.
 const SECRET_WORD_ENDINGS: [&str; 13] = [
@@ -97,7 +96,8 @@ pub(super) fn secrecy(name: &str) -> Secrecy {
         return Secrecy::None;
     };
     // `clientToken` sounds like a credential, but is an idempotency key.
-    if is_idempotency_key(singular(name)) { Secrecy::None } else { by_words }
+    let is_idempotency_key = fields::is_key(singular(name));
+    if is_idempotency_key { Secrecy::None } else { by_words }
 }
 
 /// True for `SORT_KEY`, "Please enter your password" and `token_type`, although each has a suspicious word.

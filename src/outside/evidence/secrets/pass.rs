@@ -75,6 +75,7 @@ impl<'a> MaskingPass<'a> {
     pub(crate) fn mask_idempotency_key(&mut self, key: &mut String) {
         let tokens = scan::well_known_tokens(key);
         let is_within_limits = self.idempotency_keys.len() < KEYS_MAX && key.len() <= KEY_BYTES_MAX;
+        // Remembering a key that contains a token would exempt that token from the scan of later texts.
         if tokens.is_empty() && is_within_limits && !self.idempotency_keys.contains(key) {
             self.idempotency_keys.push(key.clone());
         }

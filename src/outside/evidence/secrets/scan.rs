@@ -32,7 +32,8 @@ const TOKEN_BYTES_MIN: usize = 16;
 
 /// The secrets, as slices of `text` in order.
 pub(super) fn find_secrets(text: &str) -> Vec<&str> {
-    // Most names and values are one short word, which neither is a token nor introduces one.
+    // Most names and values are one short word, which neither is a token nor introduces one. An option may
+    // have its value attached, so it is always scanned.
     if text.len() < TOKEN_BYTES_MIN && !text.starts_with('-') && text.chars().all(is_word_char) {
         return Vec::new();
     }
@@ -164,7 +165,7 @@ impl<'a> Scanner<'a> {
             // `-pVALUE`. The password may go on beyond the word, as in `-pab!c`, so it is taken from the text.
             leading_value(&from_option["-p".len()..])
         } else if takes_login(option) {
-            // `--user NAME:VALUE`.
+            // `--user NAME:VALUE`. Without a colon, there is only a name.
             next_argument(after).filter(|login| login.contains(':'))
         } else {
             // `-uNAME:VALUE`.
@@ -182,7 +183,7 @@ fn is_well_known_token(word: &str) -> bool {
         && TOKEN_PREFIXES.split(' ').any(|prefix| word.strip_prefix(prefix).is_some_and(is_random))
 }
 
-/// The body of a PEM block, given the text after `-----BEGIN`.
+/// The body of a PEM block, given the text after `-----BEGIN`. `None` for a certificate or a public key.
 fn private_key(text: &str) -> Option<&str> {
     let body = text.trim_start_matches(|letter: char| letter == ' ' || letter.is_ascii_uppercase());
     let is_private = text[..text.len() - body.len()].contains("PRIVATE");
@@ -196,9 +197,12 @@ fn next_argument(after_option: &str) -> Option<&str> {
 
 /// The secret after a word, if that word is its name.
 fn named_secret<'a>(before: &str, word: &str, after: &'a str) -> Option<&'a str> {
-    // A route or a file, as in `/v1/token:refresh` and `src/auth.rs:12`.
+    if after.is_empty() {
+        return None;
+    }
+    // In a route or a file, as in `/v1/token:refresh` and `src/auth.rs:12`, the colon introduces no value.
     let is_in_path = before.ends_with('/') && after.starts_with(':') && !after.starts_with(": ");
-    if after.is_empty() || is_in_path {
+    if is_in_path {
         return None;
     }
     let secrecy = if is_secret_in_context(before, word) { Secrecy::Always } else { names::secrecy(word) };

@@ -27,10 +27,10 @@ impl Judge<'_> {
             return AbsenceReason::UncountedEndpoint;
         }
 
-        // 2. The service took it for another task. Skip this step if the count has never risen, because such a count
-        //    may be broken, and cannot show that a task was lost.
-        let count_has_risen = !self.ledger.endpoints_with_credited_effect.is_empty();
-        if count_has_risen && (shares_key || self.got_response_of_other_task(task)) {
+        // 2. The service took it for another task. Skip this step if no task has an effect. The count may then be
+        //    broken, and cannot show that a task was lost.
+        let any_task_has_effect = !self.ledger.endpoints_with_credited_effect.is_empty();
+        if any_task_has_effect && (shares_key || self.got_response_of_other_task(task)) {
             return self.explain_confusion_with_other_task(task);
         }
 

@@ -7,6 +7,7 @@
 //! | The same, but the service has made *late writes* | A guess | Relies on it, unless the run has a sign against it |
 //! | An order that succeeded beside another order | A guess | Relies on it, unless the run has a sign against it |
 //! | An order that got a 400 beside another order | An implausible guess | Gets `Doubt::Attribution` |
+//! | An earlier login, although only orders have raised the count | An implausible guess | Gets `Doubt::Attribution` |
 //!
 //! Deliveries that overlap in time form a *batch*, whose effects the lab can only count together. A late write
 //! comes after its response, as with "202 Accepted". If a service makes those, a new effect may be an older request's.
@@ -26,6 +27,7 @@ impl Ledger {
         }
 
         let Delivery { task, response, .. } = self.deliveries[id];
+        // A delivery of an earlier batch can only have written late, which is always a guess.
         let is_in_current_batch = id >= self.attribution.batch_start;
         let is_certain = is_in_current_batch && self.attribution.batch_has_one_task_and_no_late_writes();
         if is_certain {
@@ -53,6 +55,7 @@ impl Ledger {
     /// Whether a task's first effect is about to go to a delivery that seems to have written nothing. The effect may
     /// then really be another task's duplicate.
     fn is_implausible_first_effect(&self, id: DeliveryId) -> bool {
+        // Only a first effect can make a lost task look complete.
         if self.has_effect(self.deliveries[id].task) {
             return false;
         }

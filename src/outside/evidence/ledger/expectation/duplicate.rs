@@ -36,6 +36,7 @@ impl Judge<'_> {
             Ordering::Greater => has_duplicated_task || self.is_excess_proven(intended),
             // The total is right, so the evidence must be an operation without an effect, like the lamp.
             Ordering::Equal => self.duplicate_replaced_other_operation(),
+            // The equal orders may all be intended, as in the last row of the table.
             Ordering::Less => false,
         }
     }

@@ -71,6 +71,7 @@ impl Judge<'_> {
         // "a lamp" is rejected and "one book" then takes effect, the lab takes the book for the lamp's retry.
         let task = &self.ledger.tasks.all[task];
         let retry_may_have_taken_effect = task.latest_failure_precedes(last_call_with_effect);
+        // A task that awaits no retry has not ended, or its client got a success such as a 202 or a replay.
         task.awaits_retry() && !retry_may_have_taken_effect
     }
 }

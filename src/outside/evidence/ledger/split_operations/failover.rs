@@ -10,6 +10,12 @@
 //! Each of the three rules here looks for such a pair: A and a later B both took effect, with the same payload apart
 //! from fields such as `timestamp`. B must also have begun while a task awaited a retry. The lab does not record which
 //! task that was, so the rules assume that it was A.
+//!
+//! | Rule | What else ties B to A | Must B have A's caller, and begin before A's last call? |
+//! |---|---|---|
+//! | Operation ID | The same `order_id` | No, because the ID is evidence enough |
+//! | Key or route prefix | The same key, an A that kept no key, or `/eu/orders` beside `/orders` | Yes |
+//! | Route variant | `/v2/orders` beside `/v1/orders` | Yes |
 
 use std::collections::{HashMap, HashSet};
 
@@ -116,6 +122,7 @@ impl Judge<'_> {
             };
 
             let is_between_attempts = task.began_while_other_task_awaited_retry && task.first_call < earlier.last_call;
+            // An equal route has the same hash as its variants, but is no backup route.
             if is_between_attempts && request.route != earlier.identity.route {
                 return true;
             }

@@ -47,7 +47,8 @@ pub(super) struct StatedOutcome<'a> {
     pub(super) worst: Classification,
     /// Whether there is a member such as `"ok": true` or `"status": "queued"`.
     pub(super) has_success_or_progress: bool,
-    pub(super) other_members: Vec<&'a Member<'a>>,
+    /// The members that state no failure. They may still explain one, as `description` does beside `"ok": false`.
+    pub(super) members_without_failure: Vec<&'a Member<'a>>,
 }
 
 impl<'a> StatedOutcome<'a> {
@@ -55,19 +56,19 @@ impl<'a> StatedOutcome<'a> {
         let mut worst = Classification::from(Reason::NoSignOfError);
         // `"ok": true` gives no classification in the loop below, but it does state a success.
         let mut has_success_or_progress = members.iter().any(Member::is_true_success_flag);
-        let mut other_members = Vec::new();
+        let mut members_without_failure = Vec::new();
         for member in members {
             match classify_stated_outcome(member, context) {
                 Some(failure) if failure.kind.is_error() => worst = worst.max(failure),
                 Some(success_or_progress) => {
                     worst = worst.max(success_or_progress);
                     has_success_or_progress = true;
-                    other_members.push(member);
+                    members_without_failure.push(member);
                 }
-                None => other_members.push(member),
+                None => members_without_failure.push(member),
             }
         }
-        Self { worst, has_success_or_progress, other_members }
+        Self { worst, has_success_or_progress, members_without_failure }
     }
 }
 

@@ -94,6 +94,7 @@ impl MaskingPass<'_> {
             self.mask_nested_value(number, Secrecy::Always);
         }
         match member {
+            // People need an idempotency key to find a request, so it stays readable outside a secret.
             Value::String(key) if secrecy == Secrecy::None && fields::is_key(name) => self.mask_idempotency_key(key),
             _ => self.mask_nested_value(member, secrecy),
         }
