@@ -14,12 +14,6 @@ pub(crate) mod advice {
     pub(crate) mod view;
 }
 
-/// The list of the lesson's extra chapters, each of which answers a question from the audience.
-pub(crate) mod audience_questions {
-    pub(crate) mod actions;
-    pub(crate) mod view;
-}
-
 /// The list of challenges, and an open one.
 pub(crate) mod challenges {
     pub(crate) mod actions;
@@ -87,6 +81,12 @@ pub(crate) mod join {
 pub(crate) mod menu {
     pub(crate) mod actions;
     pub(crate) mod contents;
+    pub(crate) mod view;
+}
+
+/// The list of the lesson's extra chapters, each of which answers a question from the audience.
+pub(crate) mod prepared_answers {
+    pub(crate) mod actions;
     pub(crate) mod view;
 }
 

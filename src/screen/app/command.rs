@@ -19,7 +19,7 @@ use crate::keys::{Action, ControlFlow};
 use crate::lesson::state::PageKind;
 use crate::runs::grid::Cell;
 use crate::screens::reply::{NavigationTarget, ScreenReply};
-use crate::screens::{audience_questions as prepared_answers, details, menu};
+use crate::screens::{details, menu, prepared_answers};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Command {
@@ -104,7 +104,8 @@ impl App {
         }
     }
 
-    /// The first press of Home normally goes to the first page, and a second press restarts the lesson.
+    /// The first press of Home goes to the first page, and a second press restarts the lesson. If the jump would close
+    /// or reopen a vote, the first press stays on the page.
     fn resolve_home_key(&self) -> Command {
         let is_first_press = !self.is_awaiting_confirmation_of(Command::RestartLesson);
         if is_first_press && !self.jump_to_first_page_disturbs_vote() {

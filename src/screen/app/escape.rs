@@ -35,6 +35,8 @@ pub(super) enum EscapeEffect {
 }
 
 impl App {
+    /// Whether Esc dismisses a notice, instead of following the numbered rules.
+    ///
     /// A *popup* is anything that covers the screen, such as the help or the menu. Prompts are checked before popups,
     /// because a prompt can appear while the menu is open.
     pub(super) fn escape_only_dismisses_notice(&self) -> bool {
@@ -137,6 +139,7 @@ impl App {
                 "take the question back"
             }
             EscapeEffect::Back(_) if self.place.origin.is_quiz() => "leave the quiz",
+            // A lesson page can itself show the summary. The help then calls it the summary, in the next arm.
             EscapeEffect::Back(PlaceView::LessonPage) if !self.was_opened_from_summary() => "go back to the lesson",
             EscapeEffect::Back(PlaceView::LessonPage | PlaceView::Summary) => "go back to the summary",
             EscapeEffect::Back(PlaceView::Run) => "go back to the run",

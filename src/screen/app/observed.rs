@@ -70,8 +70,8 @@ impl App {
         self.trace().end().max(self.live.as_ref().map_or(Time::ZERO, |live| live.now))
     }
 
-    /// Copies the lab's new events into the observed run. The clock moves to the present, unless the user
-    /// has paused this run.
+    /// Copies the lab's new events into the observed run. The clock moves to the present, unless the user has paused.
+    /// If the lab has started another run, it moves even then, because the paused time belongs to the old run.
     pub(super) fn catch_up_with_lab(&mut self) {
         let (Some(live), Some(observed)) = (&mut self.live, &mut self.place.grid.seen) else { return };
 
@@ -142,7 +142,8 @@ impl App {
                 live.follows_traffic = true;
                 self.catch_up_with_lab();
             }
-            // Moving the clock, or pressing Enter, stops following the run. The usual handler then gets the action.
+            // The user wants to look at one moment, so stop following, or the next update would move the clock to the
+            // present again. The usual handler then gets the action.
             Action::StepClock(_) | Action::JumpToEvent(_) | Action::Start | Action::Open => {
                 live.follows_traffic = false;
                 return false;

@@ -201,7 +201,9 @@ impl App {
         self.on_top_place_changed();
     }
 
-    /// Drops the oldest place that is not the root, a page, the list of challenges or a challenge.
+    /// Drops the oldest place that is not the root, a page, the list of challenges or a challenge. Those are the user's
+    /// way back to the talk or the game. Dropping also skips the cleanup in [`Self::replace_top`], which restores a
+    /// suspended lesson and keeps a challenge's draft.
     fn drop_oldest_expendable_place(&mut self) {
         let is_kept = |depth| {
             matches!(

@@ -144,6 +144,7 @@ impl Seat {
         self.limit_history();
     }
 
+    /// Caps the undo histories, with which a player could otherwise fill the host's memory.
     fn limit_history(&mut self) {
         if let Some(edit) = &mut self.app.analysis.edit {
             edit.limit_undo(UNDO_STEPS_MAX);

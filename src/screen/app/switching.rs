@@ -46,13 +46,14 @@ impl App {
         self.show_problem(run_not_shown_message(TooManyEvents));
     }
 
-    /// Replaces the grid, and resets the clock and the state of the run screen.
+    /// Like [`Self::try_replace_grid_and_rewind`], but shows any error to the user.
     pub(super) fn replace_grid_and_rewind(&mut self, grid: Grid) {
         if self.try_replace_grid_and_rewind(grid).is_err() {
             self.report_too_many_events();
         }
     }
 
+    /// Like [`Self::replace_grid`], but also resets the clock and the state of the run screen.
     pub(super) fn try_replace_grid_and_rewind(&mut self, grid: Grid) -> Result<(), TooManyEvents> {
         self.place.run = RunState::default();
         self.replace_grid(grid)?;

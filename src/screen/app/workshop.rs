@@ -168,7 +168,7 @@ impl App {
     }
 
     /// The still picture of a lesson page that the phones show. They get none during a quiz, and keep the `previous`
-    /// picture while the host is on another screen.
+    /// picture while another screen or a popup covers the page.
     fn picture_for_phones(&self, previous: Option<StillId>) -> Option<StillId> {
         if self.lesson_or_quiz.workshop_quiz.is_some() {
             return None;
@@ -215,7 +215,8 @@ impl App {
         Some(WorkshopQuiz::BOTH.map(|which| self.workshop_quiz(which).map(voting::correct_answers).unwrap_or_default()))
     }
 
-    /// The row that is selected when the menu opens. In a workshop, it is the part that the host is in.
+    /// The row that is selected when the menu opens. In a workshop, it is the part that the host is in, or the first
+    /// quiz if nothing has begun.
     pub(super) fn initial_menu_row(&self) -> usize {
         if self.workshop.is_none() {
             return 0;

@@ -101,7 +101,8 @@ fn add_stepped_caption(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scen
     }
 }
 
-/// Adds the page's headline, and returns whether it has one. A first page without one gets the lesson's title.
+/// Adds the page's headline, and returns whether it has one. A title page without one gets the lesson's title, unless
+/// it is a slide or the lesson's only page.
 pub(crate) fn add_headline(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) -> bool {
     let lesson = input.lesson;
     let has_more_pages = !lesson.is_at_end();
@@ -176,7 +177,7 @@ pub(crate) fn handout_notice(input: &PageInput<'_>, columns: usize) -> Vec<Line<
     lines::wrap_styled(input.view.appearance, role, notice, columns)
 }
 
-/// Draws the narration at the top of an area and returns the rest.
+/// Draws the narration, and a last page's score and links, at the top of an area. Returns the rest.
 pub(crate) fn draw_narration_above(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>) -> Rect {
     // An exported page has its text in HTML, outside the picture.
     if input.view.medium.is_export() {

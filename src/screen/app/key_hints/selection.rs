@@ -44,7 +44,8 @@ fn is_worth_showing(app: &App, context: Context, action: Action) -> bool {
     let is_choosing_destination = matches!(context, Context::Menu | Context::PreparedAnswers);
 
     match action {
-        // These three actions open the screen of the same name.
+        // These three actions open the screen of the same name. That needs no hint if the screen is already open, or if
+        // the user is picking a destination from a list.
         Action::Lesson | Action::Summary => !is_choosing_destination && !app.is_on_screen_of(action),
         Action::Menu => !is_choosing_destination,
         // The Why screen would give away the answer to a question.

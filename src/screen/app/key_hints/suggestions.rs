@@ -11,7 +11,8 @@ use crate::keys::{self, Action, Context};
 use crate::lesson::state::LessonState;
 use crate::screens::run::fix;
 
-/// Whether the key is highlighted, because nothing is happening on screen and this key moves the run or page on.
+/// Whether the key is highlighted, because the screen is waiting for it: in a long wait, at the start of a paused run,
+/// at a planned stop, or on the title page.
 pub(super) fn is_suggested(app: &App, input: &ViewInput<'_>, action: Action) -> bool {
     match action {
         Action::JumpToEvent(Forward) => {

@@ -19,7 +19,7 @@ use crate::keys::Action;
 use crate::screens::join::view::JoinInput;
 use crate::screens::menu::view::MenuInput;
 use crate::screens::reply::ScreenReply;
-use crate::screens::{audience_questions, details, help, join, menu};
+use crate::screens::{details, help, join, menu, prepared_answers};
 
 impl App {
     /// Gives an action to a layer. The reply says what else the app should do, such as closing that layer.
@@ -42,7 +42,7 @@ impl App {
                     Modal::Menu { selected } => menu::actions::act(selected, action, &self.menu_contents()),
                     // This lists the audience's likely questions, each of which opens a prepared answer.
                     Modal::PreparedAnswers { selected } => {
-                        audience_questions::actions::act(selected, action, &self.lesson_or_quiz)
+                        prepared_answers::actions::act(selected, action, &self.lesson_or_quiz)
                     }
                 };
                 self.modal = Some(modal);
@@ -84,7 +84,7 @@ impl App {
                 );
             }
             Layer::Modal(Modal::PreparedAnswers { selected }) => {
-                audience_questions::view::draw(frame, area, &self.lesson_or_quiz, selected, input);
+                prepared_answers::view::draw(frame, area, &self.lesson_or_quiz, selected, input);
             }
             Layer::Screen(view) => self.draw_view(frame, area, view, input),
         }

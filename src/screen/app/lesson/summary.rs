@@ -17,7 +17,7 @@
 //! | `↑` | back | in a top corner |
 //!
 //! So a speaker who only presses `→` or `←` passes this page like any other. Once another key, such as a digit, has
-//! moved the cursor, `→` and `←` move it too.
+//! moved the cursor, `→` and `←` move it too. If there is no next page, `→` and `↓` only ever move the cursor.
 
 use super::Progress;
 use crate::app::{App, Layer, Place, PlaceOrigin, PlaceView};

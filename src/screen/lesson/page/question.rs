@@ -63,6 +63,7 @@ pub(super) fn add_without_picture(
     columns: usize,
 ) {
     add_question_and_options(text, input, question, columns);
+    // An audience must be told how to vote. A single user can also find the keys in the key bar.
     let priority = if input.lesson.has_voting_audience() { SectionPriority::Required } else { SectionPriority::Low };
     text.add(priority, [instructions_line(input, question, columns)]);
 }
@@ -178,7 +179,13 @@ fn answer_label(input: &PageInput<'_>, index: usize, option: &Choice, columns: u
     fitting.unwrap_or_else(|| option_label(input.view.appearance, Glyph::Chosen, index, option))
 }
 
-/// Raised hands are shown from the start. Votes by phone are secret until the answer, unless the speaker reveals them.
+/// Whether the options have bars.
+///
+/// | The audience votes | The bars appear |
+/// |---|---|
+/// | By raising hands | From the start, because the speaker enters the counts there |
+/// | By phone | With the answer, so that they bias nobody, or earlier if the speaker reveals them. They need at least one vote. |
+/// | No longer, because the speaker has switched to a single user | If hands were counted before the switch |
 fn shows_votes(lesson: &LessonState) -> bool {
     let poll = lesson.poll();
     let counts_hands = lesson.has_voting_audience() && !lesson.votes_by_phone();

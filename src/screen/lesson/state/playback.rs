@@ -64,6 +64,7 @@ impl LessonState {
 
         let Some((previous_run, previous_end)) = self.previous_run_and_end_time() else { return Time::ZERO };
         let (run, end) = self.run_and_end_time_of(self.page());
+        // There is nothing to continue if this is another run, or if this page ends before the previous page did.
         if run != previous_run || end < previous_end {
             return Time::ZERO;
         }
@@ -114,7 +115,7 @@ impl LessonState {
         let schedule = PlaybackSchedule::new(runs, pace, range);
 
         // The setup sentence stays until the stop, or until the end if there is no stop. If that leaves too little time
-        // to read the sentence, delay the start of the run.
+        // to read the sentence, delay the start of the run. A summary and a chat keep the timing of their own `Pace`.
         let setup_time = schedule.stop_time().unwrap_or(schedule.duration());
         let is_summary_or_chat = screen == View::Summary || is_chat;
         let needs_reading_time = self.setup_sentence().is_some() && !is_summary_or_chat;

@@ -89,7 +89,7 @@ impl LessonState {
         self.room = !self.room;
     }
 
-    /// The number of participants: 1, or in a room the highest turnout of any question.
+    /// The number of participants: 1, or in a room the highest first-round turnout of any question.
     pub fn participants(&self) -> u32 {
         if self.has_voting_audience() {
             self.polls.iter().map(|poll| poll.turnout(FIRST_ROUND)).max().unwrap_or(0)
@@ -103,7 +103,8 @@ impl LessonState {
         self.polls.iter().any(|poll| !poll.is_unanswered())
     }
 
-    /// The answers to each question that a quiz counts. In a room, those are the votes of the first round.
+    /// The answers to each question that a quiz counts. In a room, those are the votes of the first round. Unlike
+    /// [`Self::score`], this includes questions whose answer is still hidden.
     pub(crate) fn answer_counts(&self) -> Vec<QuestionScore> {
         let scores = self.questions_with_polls().map(|(_, question, poll)| {
             let right_option = question.right;
@@ -244,6 +245,7 @@ impl LessonState {
             score.skipped += usize::from(poll.is_unanswered());
             score.right += usize::from(poll.picked == Some(question.right));
 
+            // "Before" and "after" can be compared only if they cover the same questions, so both rounds need votes.
             let was_discussed = poll.turnout(FIRST_ROUND) > 0 && poll.turnout(SECOND_ROUND) > 0;
             for (option, [first_round, second_round]) in question.options.iter().zip(poll.totals_by_option()) {
                 score.add_votes(Score::ALL_FIRST_ROUNDS, option, first_round);

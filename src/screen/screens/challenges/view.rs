@@ -145,6 +145,7 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, challenge
     }
     for (row_area, row_index) in drawn {
         if let Row::Challenge { index, .. } = rows[row_index] {
+            // The first click selects a challenge and shows its description. A second click opens it.
             input.add_click_target(row_area, if row_index == selected { Action::Open } else { Action::Nth(index) });
         }
     }
@@ -214,9 +215,11 @@ fn rules_of_game(level: &ChallengeSpec) -> String {
     format!("You have {tricks}, with {}.", allowed_faults(level))
 }
 
-/// A phrase such as "up to 2 faults", with the kinds of fault that the challenge excludes.
+/// A phrase such as "up to 2 faults", with the kinds of fault that the challenge excludes. If it excludes them all, the
+/// phrase is "a perfect network".
 fn allowed_faults(level: &ChallengeSpec) -> String {
     let rules = level.rules();
+    // Each fault takes a move, so the lower of the two limits applies.
     let limit = match level.challenge().faults.get().min(rules.move_limit) {
         1 => "one fault".to_owned(),
         most => format!("up to {most} faults"),

@@ -125,7 +125,8 @@ impl Edit {
         self.move_to(section.unwrap_or(0));
     }
 
-    /// Changes the field to its next or previous valid value.
+    /// Changes the field to its next or previous valid value. On an "add" button, a step forward adds an item. On a
+    /// `Member`, either direction switches between yes and no.
     pub(crate) fn step_value(&mut self, way: StepDirection) {
         let row = self.selected_row().clone();
         match &row.kind {
@@ -288,6 +289,8 @@ impl Edit {
         }
     }
 
+    /// Makes `spec` current, and discards the redo history. An unchanged run adds no step, because undoing that step
+    /// would seem to do nothing.
     fn push_undo_step(&mut self, spec: RunSpec) {
         if spec != *self.spec() {
             self.current += 1;
@@ -311,6 +314,7 @@ fn editable_rows(document: &Value, part: &str) -> Vec<Row> {
         return rows;
     }
     rows.retain(|row| row.pointer.strip_prefix(part).is_some_and(|field| field.starts_with('/') && field != "/name"));
+    // The row of `part` itself is gone, so its fields become the top level.
     for row in &mut rows {
         row.depth -= 1;
     }

@@ -105,6 +105,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
         return;
     }
 
+    // As in `prompt`, a notice replaces the feedback or the defeat.
     let is_result = input.notice.is_none() && (input.grade.is_some() || state.phase() == GamePhase::Lost);
     let topic = if is_result { AnnouncementTopic::Result } else { AnnouncementTopic::Prompt };
     view.announce_lines_to_screen_reader(topic, &prompt);
@@ -128,6 +129,8 @@ fn score(input: &GameInput<'_>, area: Rect) -> String {
     format!("tricks {tricks}{gap}par {par}{gap}{}", input.time_on_screen())
 }
 
+/// The run to draw: a frame of the animation, the result of a finished game, or else the current stop, with any message
+/// that awaits a move selected.
 fn scene<'a>(input: &GameInput<'a>, held_messages: &'a [MessageId]) -> Scene<'a> {
     let appearance = input.view.appearance;
     let game = input.state.game();
@@ -174,6 +177,7 @@ fn defeat_message(game: &Game) -> String {
     let trace = game.trace();
     let level = game.level();
     let must_reproduce_result = level.challenge().kind == Kind::Read;
+    // A player who must reproduce a result can miss it with the right count, so list all facts of the run.
     let result = if must_reproduce_result {
         facts(trace).iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     } else {

@@ -34,8 +34,8 @@ const NAME_COLUMN: usize = 5;
 const SCREEN_LIST_COLUMNS: u16 = 66;
 const CHAPTER_LIST_COLUMNS: u16 = 54;
 /// The rows below the chapters that describe the selected one.
-const SUMMARY_ROWS: u16 = 3;
-const SUMMARY_COLUMNS_MAX: u16 = 66;
+const PREVIEW_ROWS: u16 = 3;
+const PREVIEW_COLUMNS_MAX: u16 = 66;
 
 pub(crate) struct MenuInput<'a> {
     pub(crate) view: &'a ViewInput<'a>,
@@ -62,6 +62,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cursor: usize, input: &Men
     let selected_screen = (cursor < screen_count).then_some(cursor);
     let selected_chapter = cursor.checked_sub(screen_count);
 
+    // A menu without a lesson has no chapters to list.
     let Some(lesson) = input.contents.lesson else {
         let rows_needed_below = screen_count;
         let body = chrome::draw_headline(frame, body, appearance, input.contents.headline, rows_needed_below);
@@ -77,7 +78,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cursor: usize, input: &Men
     let both_lists_fit = body.width >= SCREEN_LIST_COLUMNS + CHAPTER_LIST_COLUMNS;
     if both_lists_fit {
         let [screens_area, right] = split_at_column(body, SCREEN_LIST_COLUMNS);
-        let chapters_area = Rect { width: right.width.min(SUMMARY_COLUMNS_MAX), ..right };
+        let chapters_area = Rect { width: right.width.min(PREVIEW_COLUMNS_MAX), ..right };
         draw_screens(frame, screens_area, input, selected_screen, &[]);
         draw_chapters(frame, chapters_area, appearance, lesson, selected_chapter);
     } else if selected_chapter.is_some() {
@@ -161,7 +162,7 @@ fn draw_chapters(
     selected: Option<usize>,
 ) {
     let chapters = &lesson.lesson.chapters;
-    let height = capped_u16(chapters.len()).min(area.height.saturating_sub(SUMMARY_ROWS));
+    let height = capped_u16(chapters.len()).min(area.height.saturating_sub(PREVIEW_ROWS));
     let list_area = Rect { height, width: area.width.min(CHAPTER_LIST_COLUMNS), ..area };
     list::draw_with_optional_selection(frame, list_area, appearance, (selected, chapters.len()), |index, columns| {
         // For example, `page 7` or `advanced`, aligned to the right.
@@ -171,7 +172,7 @@ fn draw_chapters(
     });
     if let Some(chapter) = selected {
         let first_words = lesson.first_words_of_chapter(chapter);
-        let summary = wrap_styled(appearance, StyleRole::Title, &first_words, width_inside_margins(area));
-        write_paragraph(frame, skip_rows(area, usize::from(height) + 1), &summary);
+        let preview = wrap_styled(appearance, StyleRole::Title, &first_words, width_inside_margins(area));
+        write_paragraph(frame, skip_rows(area, usize::from(height) + 1), &preview);
     }
 }

@@ -80,7 +80,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     }
 }
 
-/// The list of answers gets the rows that the verdict does not need, up to one for each question.
+/// The list of answers gets the rows that the verdict does not need: at least [`LIST_ROWS_MIN`], and at most one for
+/// each question. The gap between the two is dropped if it would cut the verdict.
 fn list_and_verdict_areas(area: Rect, question_count: usize, verdict_rows: usize) -> [Rect; 2] {
     let free_rows = usize::from(area.height).saturating_sub(GAP_ROWS + verdict_rows);
     let list_rows = free_rows.clamp(LIST_ROWS_MIN, question_count);
@@ -159,8 +160,8 @@ fn choices(input: &ViewInput<'_>, question: &Question, state: &AdviceState, colu
     choices
 }
 
-/// The text below the list of answers. It is normally the verdict, but an error or a request for a missing answer takes
-/// its place.
+/// The text below the list of answers. It is the first of these that applies: an error, a request for the key
+/// retention, a request to describe the client, the status of a search that has no result yet, or the verdict.
 fn verdict_or_notice(input: &ViewInput<'_>, state: &AdviceState, columns: usize) -> Vec<Line<'static>> {
     let appearance = input.appearance;
     let wrapped = |role, text: &str| lines::wrap_styled(appearance, role, text, columns);

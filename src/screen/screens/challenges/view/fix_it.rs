@@ -148,6 +148,7 @@ fn draw_heading(frame: &mut Frame<'_>, row: Rect, input: &ChallengeInput<'_>, op
     let title = format!("This run: {}", describe_run(input));
     let submit = format!("{} tests your fix", input.view.control_name("Enter", "submit"));
     let has_room = width(&title) + submit.len() + RULE_COLUMNS <= row.width.into();
+    // After a rejection, the fix has been tested already.
     let prompt = if has_room && open.failing_grade().is_none() { &submit } else { "" };
     chrome::draw_rule_with_titles(frame, row, input.view.appearance, &title, prompt);
 }
@@ -165,6 +166,7 @@ fn describe_run(input: &ChallengeInput<'_>) -> String {
     let added_by_grader = level_rules.chosen_circumstances_in(input.view.spec());
     let mut clauses: Vec<String> = added_by_grader.map(|circumstance| circumstance.describe(&scenario.task)).collect();
     let has_faults = !scenario.fault.plan.is_empty();
+    // An empty plan is described only if the heading would otherwise be blank.
     if has_faults || clauses.is_empty() {
         clauses.push(wording::faults_clause(&scenario.fault.plan));
     }

@@ -104,6 +104,7 @@ impl<'a> Outcomes<'a> {
         Self { runs, run_count_phrase, one_effect }
     }
 
+    /// Names the faults under which the strategy goes wrong. If there are none, or too many to name, it counts runs.
     fn headline_about_faults(&self) -> String {
         let wrong = self.with_judgement(Judgement::Wrong);
         if wrong.is_empty() || wrong.len() > NAMED_MAX {
@@ -113,6 +114,7 @@ impl<'a> Outcomes<'a> {
         format!("This strategy goes wrong under {}.", join_with_and(&faults))
     }
 
+    /// For example, "only runs 3 and 4 end with exactly one charge". This implies that no other run does.
     fn which_are_right(&self) -> String {
         let Self { runs, run_count_phrase, one_effect } = self;
         let right = self.with_judgement(Judgement::Right);
@@ -125,6 +127,7 @@ impl<'a> Outcomes<'a> {
         }
     }
 
+    /// For example, "runs 1 and 2 go wrong". Unlike [`Self::which_are_right`], this implies no count for the others.
     fn which_go_wrong(&self) -> String {
         let Self { runs, run_count_phrase, .. } = self;
         let wrong = self.with_judgement(Judgement::Wrong);

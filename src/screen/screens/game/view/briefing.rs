@@ -40,7 +40,7 @@ struct Briefing<'a> {
     code: CodeView,
 }
 
-/// Returns the remaining area. A blank row follows each part, unless the screen `is_short`.
+/// Returns the remaining area. Unless the screen `is_short`, a blank row follows the goal and the side-by-side panel.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, is_short: bool) -> Rect {
     /// The *panel* has the code on the left. Its right side needs room for two notes and three deadlines.
     const PANEL_ROWS_MIN: usize = 5;
@@ -76,7 +76,8 @@ fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     write_paragraph(frame, below_goal, &wrap_styled(appearance, StyleRole::Title, target, width_inside_margins(area)))
 }
 
-/// Shortens long code for a small screen, by dropping the lines that are marked `is_hidden_first`, topmost first.
+/// Shortens long code for a small screen, by dropping the lines that are marked `is_hidden_first`, topmost first. The
+/// current line always stays, because it shows what the agent is doing.
 fn without_details(mut code: CodeView) -> CodeView {
     const LINES_MAX: usize = 7;
     while code.lines.len() > LINES_MAX

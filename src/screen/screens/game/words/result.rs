@@ -104,6 +104,8 @@ fn closing_remark(run: &RunSpec, fix: &RunFix) -> String {
 ///
 /// A harness resends a pinned key only during the `key_lifetime`. If that lifetime is 45 s, and the service keeps keys
 /// for 60 s, the last resend has 15 s to arrive.
+///
+/// `None` if there is no such margin: the key is not pinned, is never resent, never expires, or expires too early.
 fn resend_margin(fixed: &RunSpec) -> Option<SimDuration> {
     let pin = fixed.key_source().pin_options()?;
     if pin.sends_once() {

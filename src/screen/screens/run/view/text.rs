@@ -52,8 +52,7 @@ impl TextBand {
 
         let voting_line =
             if input.page.lesson_on_screen().is_some() { page::voting_line(input.page, columns) } else { None };
-        let has_audience = input.page.lesson.room;
-        let is_voting_line_required = voting_line.is_some() && has_audience;
+        let is_voting_line_required = voting_line.is_some() && input.page.lesson.has_voting_audience();
         Self { block, text_columns: columns, listing, voting_line, is_voting_line_required }
     }
 
@@ -80,6 +79,7 @@ impl TextBand {
 
         let band = bands.area(Band::Text);
         let code_rows_below = self.listing.as_ref().map_or(0, Listing::rows_below_text);
+        // If nothing separates the text from the stage, drop optional lines to keep the band's last row blank.
         let would_touch_stage = bands.area(Band::GapBelowText).is_empty() && code_rows_below == 0;
         let blank_rows = u16::from(would_touch_stage);
         self.block.fit_to_height(band.height.saturating_sub(code_rows_below + blank_rows));

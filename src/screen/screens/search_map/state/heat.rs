@@ -62,7 +62,7 @@ impl HeatMap {
         if self.fine && !appearance.lacks_colours_or_unicode() { 2 } else { 1 }
     }
 
-    /// Computes a map that fills the screen.
+    /// Starts to compute a map that fills the screen, unless the same map is finished or in progress.
     pub(crate) fn start_unless_cached(
         &mut self,
         spec: &RunSpec,
@@ -89,7 +89,7 @@ impl HeatMap {
             return;
         }
 
-        // After a resize, keep the cursor at the same values.
+        // After a resize, keep the cursor at the same values. Otherwise start on the current run, if the map has it.
         let (column, row) = self.cursor;
         let selected_values = previous.map(|map| (map.x.values[column], map.y.values[row]));
         let mut map = Map::new(scenario.clone(), x, y);
@@ -129,6 +129,7 @@ impl HeatMap {
         let cells_with_outcome = map.counts.all();
         // `map.cells` holds the cells that have been computed so far, and `map.counts` leaves out the blank ones.
         let has_blank_cell = cells_with_outcome != map.cells.len() as u64;
+        // A sentence about all runs would not be true of a blank cell.
         if has_blank_cell {
             return None;
         }
@@ -162,6 +163,7 @@ impl HeatMap {
     pub(crate) fn spec_at_cursor(&self, current: &RunSpec) -> Option<RunSpec> {
         let inlined = current.with_circumstances_inlined();
         let chosen = self.scenario_at_cursor()?;
+        // On the current run's own cell, return that run with its circumstances still listed, and not inlined.
         Some(if chosen == *inlined.base_scenario() {
             current.clone()
         } else {

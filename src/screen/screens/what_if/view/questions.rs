@@ -107,7 +107,7 @@ fn draw_answer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, questio
     write_paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }
 
-/// The longest form of the selected question's answer that fits in `rows`.
+/// The longest form of the selected question's answer that fits in `rows`. If none does, the answer is cut to one row.
 fn fitting_headline(input: &ViewInput<'_>, questions: &QuestionList, columns: usize, rows: usize) -> String {
     let forms = answer::headlines(questions.question(), input.trace(), questions.ending(questions.selected));
     // A headline has a space on each side.

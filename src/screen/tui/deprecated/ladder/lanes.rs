@@ -119,6 +119,7 @@ impl Lane {
     }
 
     fn add_attempt(&mut self, attempt: &Attempt, role: StyleRole) {
+        // An unfinished attempt extends to its timeout, if it has one. `add_stretch` cuts off the future part.
         let end = attempt.ended.map(|(at, _)| at).or(attempt.times_out_at).unwrap_or(self.until);
         self.add_stretch(attempt.started_at, end, HEAVY_LINE, role);
         self.marks.push(Mark::word(attempt.started_at, attempt.number.to_string(), StyleRole::Title));
@@ -149,6 +150,7 @@ impl Lane {
 pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, visible_until: Time) -> Lane {
     let snapshot = Snapshot::at(trace, visible_until);
     let mut lane = Lane { until: visible_until, ..Lane::default() };
+    // Any further agent, such as a second worker, gets another colour than the first.
     let role = if agent.index() == 0 { StyleRole::Request } else { StyleRole::Other };
     let actions = trace.agent_actions(agent, visible_until);
     let shown: Vec<Action> = indices_to_draw(axis, actions.len(), |at| trace.agent_actions(agent, at).len())
@@ -240,6 +242,7 @@ pub fn ledger(trace: &Trace, axis: &Axis, visible_until: Time) -> Lane {
 /// A thin line for the whole run, and on top of it a heavy line for each period in which the ledger has an effect.
 fn ledger_stretches(trace: &Trace, axis: &Axis, visible_until: Time) -> Vec<Stretch> {
     let lane_end = last_stretch_end(trace, visible_until);
+    // An observed run may not show the ledger. A plain line would claim that the ledger is empty.
     let baseline = if trace.knows_ledger() { Glyph::Horizontal } else { Glyph::Unsure };
     let mut stretches = vec![Stretch { from: Time::ZERO, until: lane_end, glyph: baseline, role: StyleRole::Dim }];
 

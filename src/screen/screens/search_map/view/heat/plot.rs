@@ -128,6 +128,7 @@ fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appeara
                     (Some(_), _) => (Glyph::UpperHalf, Style { fg: fill_above, bg: fill_below, ..Style::new() }),
                 }
             };
+            // `HeatMap::per_row` chooses half-height cells only if the terminal has Unicode.
             let is_ascii = false;
             cell.set_symbol(appearance.glyph(symbol)).set_style(style).set_diff_option(diff_option(is_ascii));
         }
@@ -190,7 +191,8 @@ fn label_spacing(values: &[u64], steps_per_label: usize) -> u64 {
     steps.get(steps.len() / 2).copied().unwrap_or(1).max(1) * steps_per_label as u64
 }
 
-/// An axis label, in seconds if the whole axis is under ten minutes.
+/// An axis label. If the whole axis is under ten minutes, whole seconds stay in seconds, such as `150 s`, so that the
+/// labels share a unit.
 fn axis_label(axis: &map::Axis, index: usize) -> String {
     let value = axis.values[index];
     let is_duration = axis.parameter.is_span;

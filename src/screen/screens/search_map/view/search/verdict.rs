@@ -70,12 +70,14 @@ fn result_sentence(forbidden_label: &str, findings: &Findings, conclusion: &Sear
     }
 }
 
-/// The reasons not to rely on the headline alone: other harm, and runs that were not simulated.
+/// The reasons not to rely on the headline alone: other harm, runs that were not simulated, and a client that passes
+/// only because it never takes effect.
 fn warnings(findings: &Findings, conclusion: &SearchConclusion) -> Vec<String> {
     let has_passed = conclusion.failure.is_none();
     let mut warnings = if has_passed { other_harm(findings, conclusion) } else { Vec::new() };
 
     warnings.extend(conclusion.unsimulated_circumstances.iter().map(|clause| capital(clause) + "."));
+    // `too_long` counts skipped fault combinations. Extra runs can be skipped too, but one warning is enough.
     if findings.too_long > 0 {
         warnings.push(format!("{} skipped: too many events.", counted(findings.too_long, "run")));
     } else if conclusion.extra_runs.is_partial() {

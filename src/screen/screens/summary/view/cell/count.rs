@@ -148,7 +148,7 @@ impl Count {
     }
 }
 
-/// The report or, until there is one, what the agent is doing. Longest first.
+/// The reports, once every agent has made one. Until then, the activity of the first agent without one. Longest first.
 fn agent_status_labels(run: &Trace, snapshot: &Snapshot<'_>) -> [String; 2] {
     if let Some(agent) = run.agents().find(|agent| snapshot.report_of(*agent).is_none()) {
         let verb = match snapshot.doing_of(agent) {

@@ -74,6 +74,7 @@ pub(super) fn draw(
 }
 
 impl Outcome {
+    /// Whether `✓ 1 charge` or `2 CHARGES` says it all: the agent reported "completed", and there is no caveat.
     pub(super) fn is_clear_from_count(self) -> bool {
         matches!(self.kind, OutcomeKind::Right | OutcomeKind::QuietDuplicate) && self.caveat.is_none()
     }
@@ -82,7 +83,8 @@ impl Outcome {
         if self.caveat.is_some() { WITH_CAVEAT } else { outcome_style(self.kind) }
     }
 
-    /// An alarm fills the whole cell. Without colours, that fill is all that sets a wrong outcome apart.
+    /// An alarm fills the whole cell. With colours, only an outcome in the `Bad` style gets one. Without colours, every
+    /// wrong outcome does, because nothing else would set it apart.
     fn is_alarm(self, theme: Theme) -> bool {
         self.style().role == StyleRole::Bad || (theme == Theme::Mono && is_wrong(self.kind))
     }
