@@ -192,6 +192,7 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
         && let (Some(out), Some(file)) = (out, &args.out)
     {
         out.write(&report::json::pretty(counterexample.spec()))?;
+        // This line would make JSON or XML invalid.
         if args.format == CiFormat::Text {
             let shown = input::shown(file);
             text = format!("{text}Written to {shown}. Open it with: retryscope {shown}\n");
@@ -264,8 +265,6 @@ fn report_length(search: &Exploration<'_>, args: &ExploreArgs) -> ReportLength {
     ReportLength::from_details_flag(args.details, other_lines)
 }
 
-/// A search that had to skip runs must not pass in CI. It gets `EXIT_BAD_INPUT`, because the input is too large for a
-/// verdict.
 fn exit_status(searches: &[(Option<Text>, Exploration<'_>)]) -> u8 {
     if searches.iter().any(|(_, search)| !search.is_done()) {
         return INTERRUPTED;
@@ -273,6 +272,7 @@ fn exit_status(searches: &[(Option<Text>, Exploration<'_>)]) -> u8 {
     if searches.iter().any(|(_, search)| search.failure().is_some()) {
         return EXIT_FAILED;
     }
+    // A search that had to skip runs must not pass in CI. Its input is too large for a verdict.
     let is_incomplete = searches.iter().any(|(_, search)| search.has_skipped_runs());
     if is_incomplete { EXIT_BAD_INPUT } else { EXIT_OK }
 }

@@ -208,7 +208,8 @@ fn read_within_limit(file: &Path, reader: impl Read) -> Result<Vec<u8>, String> 
     Ok(bytes)
 }
 
-/// Replaces a leading `~` by the home directory, because Windows shells leave that to the program.
+/// Replaces a leading `~` by the home directory, because Windows shells leave that to the program. A path that
+/// exists as written is kept, because a directory can really be called `~`.
 pub(super) fn expand_home(path: &Path) -> PathBuf {
     match (path.strip_prefix("~"), std::env::home_dir()) {
         (Ok(rest), Some(home)) if !path.exists() => home.join(rest),

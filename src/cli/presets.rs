@@ -14,17 +14,22 @@ pub(super) fn preset_parser<T: Preset + Clone + Send + Sync>() -> impl TypedValu
 /// Accepts every strategy, including `pinned-key` and `hashed-key`.
 ///
 /// Those two names are presets of `Policy`, which is a `Strategy` plus its kind of key. The public option structs must
-/// keep holding a `Strategy`, so the kind of key is dropped here. `RunSpec::from_command_line` later recognises the
-/// preset, and restores its kind of key.
+/// keep holding a `Strategy`, so the kind of key is dropped here. The strategy keeps its unique name, such as
+/// "hashed-key", so `RunSpec::from_command_line` can find the preset again, and restore its kind of key.
 pub(super) fn strategy_parser() -> impl TypedValueParser<Value = Strategy> {
     preset_parser::<Policy>().map(|policy| policy.strategy)
 }
 
+/// Unlike [`preset_parser`], this only checks the name, because `all` is not one preset. [`distinct_presets`] resolves
+/// it.
 pub(super) fn preset_or_all_parser<T: Preset>() -> PossibleValuesParser {
     PossibleValuesParser::new(T::names().into_iter().chain([ALL]))
 }
 
-/// Resolves preset names in order, without duplicates. The name `all` stands for `all_names`.
+/// Resolves preset names in order, without duplicates. Clap has already refused any unknown name.
+///
+/// The name `all` stands for `all_names`, which need not be every preset. For compatibility, `--strategies all` leaves
+/// out the newer `pinned-key` and `hashed-key`.
 pub(super) fn distinct_presets<T: Preset>(names: &[String], all_names: &[&str]) -> Vec<T> {
     let mut presets = Vec::new();
     for name in names {

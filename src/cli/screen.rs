@@ -7,7 +7,8 @@
 //! | `retryscope --matrix` | The summary of every strategy under every fault |
 //! | `retryscope FILE` | The scenario, recorded run, lesson, challenge or log in that file |
 //!
-//! All input is validated before the terminal is set up. Without a terminal, the summary is printed instead.
+//! All input is validated before the terminal is set up. Without a terminal, a recorded run is printed event by event,
+//! and the summary is printed in place of a lesson or a simulated run.
 
 use std::path::{Path, PathBuf};
 

@@ -108,7 +108,8 @@ impl Which {
         }
     }
 
-    /// Like `run`, but treats `--strategy pinned-intent-key` as `pinned-key`, because the screens do so too.
+    /// Like `run`, but treats `--strategy pinned-intent-key` as `pinned-key`, because the screens do so too. A file
+    /// runs as it is written.
     pub(super) fn run_for_screen(&self) -> Result<Trace, String> {
         if self.file().is_some() {
             return self.run();

@@ -75,7 +75,7 @@ pub fn spans(trace: &Trace) -> Vec<Span> {
     builder.spans
 }
 
-/// One span for each agent, from its first event to its report.
+/// One span for each agent, from its first event to its report, or else to the end of the run.
 fn task_spans(trace: &Trace) -> Vec<Span> {
     let mut spans = Vec::new();
     for (id, agent) in trace.agents().zip(trace.agent_results()) {
@@ -271,6 +271,7 @@ impl SpanBuilder<'_> {
     fn add_transport_span(&mut self, message: &Message, name: String, parent: Option<usize>) {
         let Message { id, sent_at, .. } = *message;
         let run_end = self.trace.end();
+        // A lost message has no duration. One that is due after the horizon is cut off at the end of the run.
         let to = message.arrives_at().unwrap_or(sent_at).min(run_end);
         let span = self.add(Actor::Transport, name, (sent_at, to), parent);
         if let Payload::Request { copy_of: Some(original), .. } = message.payload {

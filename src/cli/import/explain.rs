@@ -99,7 +99,8 @@ impl Explanation {
         // the simulation. So it is enough if either count agrees.
         let has_same_calls =
             attempt_count(logged) == attempt_count(simulated) || request_count(logged) == request_count(simulated);
-        // Each agent has an outcome, and the worst one stands for the run.
+        // An outcome depends on the agent's report, so a log without reports has none to compare. Each agent has an
+        // outcome, and the worst one stands for the run.
         let has_same_outcome = !has_report || logged.worst() == simulated.worst();
         let is_reproduced = effect_count(logged) == effect_count(simulated) && has_same_calls && has_same_outcome;
 
@@ -148,7 +149,7 @@ fn effect_count(trace: &Trace) -> usize {
 fn expectation(effects: usize, logged: &Trace, simulated: &Trace) -> Expect {
     // This clamps the count to the range that a scenario allows.
     let charges = Charges::nearest(effects);
-    // There is one report per agent. Take the first agent's.
+    // There is one report per agent. Take the first agent's, from the simulation if the log does not show it.
     let report = logged.tally().reports[0].or(simulated.tally().reports[0]);
     let outcome = OutcomeKind::of(Verdict::of(charges.get()), report);
     Expect { outcome, charges: Some(charges), agents: Vec::new(), tasks: BTreeMap::new() }

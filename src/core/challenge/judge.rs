@@ -48,7 +48,14 @@ impl ChallengeSpec {
     }
 
     /// Grades the current run of a `break` or `read` challenge. `None` if there is no feedback yet, because the run
-    /// does no harm (`break`) or differs from the target (`read`).
+    /// does no harm (`break`) or differs from the target (`read`). A `read` run also needs at least one move.
+    ///
+    /// | First case that applies | Grade |
+    /// |---|---|
+    /// | The run does harm, but not the kind that the goal names | Unsolved |
+    /// | It exceeds a limit, or uses a forbidden fault | Unsolved |
+    /// | It uses a discouraged fault, or more moves than the par | Solved |
+    /// | Anything else | Solved, with the best mark |
     ///
     /// If the run wins, this may have to search for the par, which can be slow.
     pub fn judge_run(&self, trace: &Trace) -> Option<Grade> {
@@ -85,6 +92,7 @@ impl ChallengeSpec {
                 let caused = worst_matching_outcome(trace, self.rules.goal_predicate())?;
                 Some(format!("You caused {}.", harm(caused)))
             }
+            // A player who has made no move must not win, even if the run already looks like the target.
             Kind::Read if moves > 0 && facts(trace) == facts(&self.target_run()?) => {
                 Some("You reproduced the incident.".to_owned())
             }

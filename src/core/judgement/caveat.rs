@@ -44,6 +44,7 @@ pub fn of_run(trace: &Trace) -> Option<Caveat> {
     if let Some(late) = late_request(trace) {
         return Some(Caveat::LateRequest(late));
     }
+    // This caveat says "There is one charge, but…", so it qualifies only an outcome that is otherwise right.
     if let Some(charge) = charge_with_unintended_arguments(trace)
         && trace.worst() == OutcomeKind::Right
     {
@@ -100,7 +101,8 @@ fn horizon_needed(trace: &Trace) -> SimDuration {
     SimDuration::hours(lateness.as_ms().div_ceil(SimDuration::hours(1).as_ms()))
 }
 
-/// The first effect that differs from its task in more than wording.
+/// The first effect that differs from its task in more than wording. Always `None` for an observed run, which shows
+/// what was sent, but not what was intended.
 pub fn charge_with_unintended_arguments(trace: &Trace) -> Option<ChargeId> {
     if trace.observed().is_some() {
         return None;

@@ -2,6 +2,18 @@
 //!
 //! An [`Effect`] also says which arguments identify it, such as customer and amount. A *look-alike lookup* searches the
 //! ledger for an effect with the same values in those arguments.
+//!
+//! | Field or method | For a charge | For an e-mail |
+//! |---|---|---|
+//! | `done` | (the customer is) `charged` | `sent` |
+//! | `made` | (the charge is) `made` | `sent` |
+//! | `action_phrase` | `charges acme $49.00` | `sends an e-mail (Invoice 7)` |
+//! | `asked` | `charge acme $49.00` | `an e-mail (Invoice 7)` |
+//! | `args_suffix` | `: acme, $49.00` | `: Invoice 7` |
+//! | `whole`, of one argument | `$49.00` | `Invoice 7` |
+//!
+//! A *payment* is a call with the argument `amountCents`, which selects the defaults. A *charge* is an effect whose
+//! noun is "charge", which selects the grammar. A task with the noun "refund" can be a payment, but is not a charge.
 
 mod excerpt;
 mod grammar;
@@ -74,7 +86,7 @@ impl Effect {
 
     /// The default vocabulary: "charge" if the arguments have an amount, otherwise "effect".
     pub fn default_for(args: &Args) -> &'static Self {
-        if args.amount_cents().is_some() { &CHARGE } else { &EFFECT }
+        if is_payment(args) { &CHARGE } else { &EFFECT }
     }
 
     /// A count with its noun: `no charge`, `1 charge`, `2 charges`.
@@ -113,7 +125,7 @@ impl Effect {
         id
     }
 
-    /// The first two letters of the noun's last word, or `id` if they are not ASCII.
+    /// The start of the noun's last word: `em` for an e-mail, `cha` for a chat. `id` unless it is all ASCII letters.
     fn id_prefix(&self) -> String {
         let word = self.noun.split_whitespace().next_back().unwrap_or_default();
         let letters = word.chars().filter(|c| c.is_alphanumeric()).map(|c| c.to_ascii_lowercase());
@@ -165,7 +177,7 @@ impl Effect {
         if !self.shows.is_empty() {
             return self.shows.iter().map(Text::as_str).filter(|name| map.contains_key(*name)).collect();
         }
-        if map.contains_key("amountCents") {
+        if is_payment(args) {
             return PAYMENT_ARGUMENTS.into_iter().filter(|name| map.contains_key(*name)).collect();
         }
         // A run that was recorded from real calls stores the tool's name among the arguments.
@@ -188,8 +200,8 @@ impl Effect {
         }
     }
 
-    /// The value of one argument, sanitised and cut to `columns`. This runs on every frame, so it does not read a long
-    /// value to its end.
+    /// The value of one argument, sanitised and cut to `columns`. Unlike [`Effect::whole`], this shows an amount in the
+    /// call's currency. It runs on every frame, so it does not read a long value to its end.
     fn truncated_value(name: &str, args: &Args, columns: usize) -> String {
         let value = &args.map()[name];
         let text = if name == "amountCents"
@@ -197,19 +209,21 @@ impl Effect {
         {
             Currency::of_call(args).format(amount)
         } else if value.is_number() {
-            Self::whole(name, value)
+            value.to_string()
         } else {
             excerpt::leading_text(value, columns)
         };
         fit(&text, columns, "...")
     }
 
-    /// The arguments that a look-alike lookup compares.
+    /// The arguments that a look-alike lookup compares, with their values. The field `alike` only lists names. If that
+    /// list is empty, a payment with a customer compares customer and amount, and any other call compares everything.
     pub fn alike<'a>(&self, args: &'a Args) -> Vec<(&'a String, &'a Value)> {
         let map = args.map();
         if !self.alike.is_empty() {
             return map.iter().filter(|(name, _)| self.alike.iter().any(|listed| listed.as_str() == *name)).collect();
         }
+        // The amount alone is not enough, because it would match a payment of the same amount to someone else.
         if PAYMENT_ARGUMENTS.iter().all(|name| map.contains_key(*name)) {
             return map.iter().filter(|(name, _)| PAYMENT_ARGUMENTS.contains(&name.as_str())).collect();
         }
@@ -220,6 +234,7 @@ impl Effect {
     ///
     /// For an e-mail, "finds a charge" becomes "finds an e-mail". "charge" and "charges" are always taken as nouns.
     pub fn substitute_nouns(&self, sentence: &str) -> String {
+        // Even for a charge, "customer and amount" must be replaced if the task lists its own arguments to compare.
         if self.is_charge() && self.alike.is_empty() {
             return sentence.to_owned();
         }
@@ -244,7 +259,8 @@ impl Effect {
         replace_phrases(sentence, &replacements)
     }
 
-    /// Whether a phrase must omit the noun: `charges acme $49.00`, not `charges a charge (acme, $49.00)`.
+    /// Whether a phrase must omit the noun: `charges acme $49.00`, not `charges a charge (acme, $49.00)`. With another
+    /// verb, the noun is needed: `creates a charge (acme, $49.00)`.
     fn has_charge_as_noun_and_verb(&self) -> bool {
         self.is_charge() && &*self.verb == "charges"
     }
@@ -252,6 +268,10 @@ impl Effect {
     pub(crate) fn is_charge(&self) -> bool {
         &*self.noun == "charge"
     }
+}
+
+fn is_payment(args: &Args) -> bool {
+    args.amount_cents().is_some()
 }
 
 /// Reads a word of the vocabulary: 1 to [`Effect::WORD_MAX`] characters.

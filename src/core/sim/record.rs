@@ -1,6 +1,7 @@
 //! The record that a pinning harness keeps of one operation.
 //!
-//! An *invocation* is one execution of the tool. It spans an agent's retries, until the agent reports or restarts.
+//! An *invocation* is all the attempts of one agent, until it reports or restarts. A retry belongs to the same
+//! invocation. A restarted agent or a second worker begins another invocation, which finds the same record.
 //!
 //! For example, a first invocation saves a key (the state is `Ready`), sends it (`Sending`) and times out (`Unknown`).
 //! A second invocation sends the same key again or, if the service may have forgotten it, is blocked. A person can then
@@ -116,8 +117,8 @@ impl OperationRecord {
     /// Whether an invocation must pin a new key (S2).
     pub(super) fn needs_new_key(&self, invocation: Invocation, has_same_material_args: bool) -> bool {
         match self.state {
-            // Under the old key, the service may replay its rejection, so a new invocation needs a new key. An
-            // invocation that has sent or waited for the old key is not new, and gets the failure as its answer.
+            // An invocation that has sent or waited for this key must report the failure, so it keeps the record. Any
+            // other invocation runs the operation anew, and under this key the service might only replay its rejection.
             RecordState::Failed => invocation.known_key != Some(self.key),
             // Nothing has taken effect, so an invocation may correct the amount. But the service may refuse new
             // arguments under the old key.
@@ -135,6 +136,7 @@ impl OperationRecord {
     /// | `Sending`, `Unknown` | has expired | yes | `WaitUntil` the last such attempt times out |
     /// | `Sending`, `Unknown` | has expired | no | `KeyExpired` |
     /// | `Sending`, `Unknown` | is valid | yes | Wait for at most `wait_before_resend`, and then `Send` |
+    /// | `Sending`, `Unknown` | expires too soon for that wait | yes | `Send` |
     /// | `Sending`, `Unknown` | is valid | no | `Send` |
     pub(super) fn decide(
         &self,
@@ -192,7 +194,7 @@ impl OperationRecord {
         self.revision += 1;
         self.has_possible_effect |= matches!(result, AttemptResult::Success | AttemptResult::Unclear);
         if self.state == RecordState::Completed {
-            return; // F1
+            return; // F1: no later result undoes a success.
         }
 
         // If attempt 1 timed out and attempt 2 is rejected, the outcome stays open: attempt 1 may have charged.
@@ -212,7 +214,8 @@ impl OperationRecord {
 
     /// Applies a person's decision about the version that they saw. Returns whether it is accepted.
     ///
-    /// "Failed" is never accepted while an attempt is in flight, because that attempt may still succeed.
+    /// Either decision must be about the current key. "Failed" also needs a record that is unchanged, is not completed,
+    /// and awaits no result.
     pub(super) fn resolve(&mut self, resolution: Resolution, version_seen: RecordVersion, now: Time) -> bool {
         if version_seen.key != self.key {
             return false; // R1: the decision is about a key that has been replaced.
@@ -222,12 +225,20 @@ impl OperationRecord {
             return true;
         }
 
-        // Unlike `in_flight`, this includes an attempt that times out at this very instant.
-        let expects_result = self.pending.iter().any(|attempt| now <= attempt.in_flight_until);
-        let has_changed = version_seen != self.version(now);
-        if self.state == RecordState::Completed || expects_result || has_changed {
-            return false; // R3, R4: an attempt has taken effect, or may do so unseen by the person.
+        // R3, R4: "failed" allows a new key, so accepting it wrongly would charge twice.
+        if self.state == RecordState::Completed {
+            return false;
         }
+        // An attempt may still succeed. Unlike `in_flight`, this includes one that times out at this very instant,
+        // because its result has yet to be stored.
+        if self.pending.iter().any(|attempt| now <= attempt.in_flight_until) {
+            return false;
+        }
+        // An attempt has begun or ended since the person saw the record, and may take effect unseen by them.
+        if version_seen != self.version(now) {
+            return false;
+        }
+
         // A ready record already says that nothing has taken effect, so it stays as it is.
         if self.state != RecordState::Ready {
             *self = Self { state: RecordState::Failed, ..Self::new(self.key, self.args) }; // R5

@@ -199,7 +199,8 @@ impl<R: Recorder> Run<'_, R> {
 
     // ── Lookups ──────────────────────────────────────────────────────────────────────────────────
 
-    /// Reads the ledger for a lookup, and responds with the first matching charge.
+    /// Reads the ledger for a lookup, and responds with the first matching charge. The response is an error if a fault
+    /// or the contract prevents the read, and a silent outage gives no response.
     ///
     /// `number` counts the run's lookups from 1.
     pub(super) fn serve_lookup(&mut self, agent: AgentId, lookup: MessageId, number: u32) {
@@ -239,7 +240,8 @@ impl<R: Recorder> Run<'_, R> {
         self.faults.call_at_index(sent.fault_index).map_or(ServiceOutcome::Works, |fault| fault.service)
     }
 
-    /// The `planned` outcome, unless a circumstance makes the service respond to its first commit with an error.
+    /// The `planned` outcome, unless a circumstance makes the service respond to its first commit with an error. A
+    /// planned fault takes priority over that circumstance.
     #[inline]
     fn outcome_at_commit(&self, planned: ServiceOutcome) -> ServiceOutcome {
         let is_error_due = planned == ServiceOutcome::Works
@@ -258,6 +260,7 @@ impl<R: Recorder> Run<'_, R> {
         sent: SentCall,
         planned: ServiceOutcome,
     ) -> bool {
+        // Most plans have no outage. Testing that first only saves time.
         if !self.faults.outages.is_empty()
             && let Some(outage_response) = self.faults.outage(self.now)
         {

@@ -288,7 +288,8 @@ fn narrate_read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimD
     format!("{reads} and finds {nothing}.")
 }
 
-/// When the lock that a request took at `locked_at` expires, if it does.
+/// When the lock that a request took at `locked_at` expires. `None` if it never does, or if there is no lock, because
+/// the request has no key or the service locks none.
 pub(crate) fn lock_expiry(trace: &Trace, request: MessageId, locked_at: Time) -> Option<Time> {
     let contract = &trace.scenario().contract;
     let has_key = matches!(trace.message(request).payload, Payload::Request { key: Some(_), .. });
@@ -299,6 +300,7 @@ pub(crate) fn lock_expiry(trace: &Trace, request: MessageId, locked_at: Time) ->
 }
 
 fn narrate_processing_start(trace: &Trace, at: Time, request: MessageId, until: Time) -> String {
+    // The expiry matters only if it comes during the work, because a retry can then run alongside this request.
     let lock = match lock_expiry(trace, request, at) {
         Some(expires_at) if expires_at < until => format!(" The lock on its key expires at {expires_at}."),
         _ => String::new(),

@@ -104,6 +104,7 @@ impl Timeline {
             });
             self.index_event(log, event, latency);
 
+            // The lists of changes hold one value for each instant, so only the state after its last event counts.
             let is_last_of_instant = log.events.get(self.events_processed + 1).is_none_or(|next| next.at > event.at);
             if is_last_of_instant {
                 self.record_changes(event.at);
@@ -286,7 +287,8 @@ impl Timeline {
     }
 }
 
-/// Appends a value if it changed, replacing an earlier value from the same instant.
+/// Appends a value if it changed, replacing an earlier value from the same instant. That happens in a live run, if
+/// the events of one instant come in separate calls of `catch_up`.
 fn push_if_changed<T: PartialEq>(list: &mut Vec<(Time, T)>, at: Time, value: T) {
     if list.last().is_some_and(|(since, previous)| *since == at && *previous != value) {
         list.pop();

@@ -129,6 +129,8 @@ impl Trace {
         None
     }
 
+    /// Like `unused_call_fault`. But a lookup has no lease, and the service's part counts as injected as soon as the
+    /// lookup reaches a running service, because a lag causes no error.
     fn unused_lookup_fault(&self, fault: &LookupFault) -> Option<String> {
         if *fault == LookupFault::none(fault.lookup) {
             return None;
@@ -261,6 +263,7 @@ impl Trace {
     /// Whether a service fault other than an outage hits the target's request.
     fn has_service_error(&self, target: Target) -> bool {
         self.events().iter().any(|event| match event.what {
+            // A replayed error comes from an earlier request's fault.
             EventKind::Failed { request, replayed: false } | EventKind::ServiceCrashed { request, .. } => {
                 target.has_request(self.message(request))
             }

@@ -210,7 +210,7 @@ pub(super) fn text(app: &App) -> Element {
 }
 
 /// A question page shows its question. Any other page shows its own headline, or else the question that it answers, or
-/// else the lesson's title if it is the first of several pages.
+/// else the lesson's title if it is the first of several pages, and is not a slide.
 fn headline(app: &App) -> Option<&Text> {
     let state = app.lesson_state();
     let question = state.beat().question.as_ref().map(|question| &question.ask);

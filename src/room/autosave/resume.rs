@@ -4,9 +4,9 @@
 //!
 //! | The saved workshop is | Then |
 //! |---|---|
-//! | from this lesson | It resumes |
+//! | from this lesson | It resumes, unless the lesson has a newer one |
 //! | from another lesson | It is kept, and resumes when the host starts that lesson again |
-//! | too old, or damaged | It is *set aside*: renamed, so that later starts ignore it |
+//! | too old, damaged, or at odds with its own lesson | It is *set aside*: renamed, so that later starts ignore it |
 //!
 //! The host may have edited the lesson meanwhile, and moved a question to another beat. Votes are saved by *round* (one
 //! vote of the audience on one question), and a round's number is derived from the question's beat. So the rounds of a
@@ -47,7 +47,7 @@ struct LessonMismatch;
 /// when the workshop ends.
 ///
 /// `bind` is the `--bind` option: the address on which the room listens. If the saved workshop had another address, the
-/// first screen says so.
+/// first screen says so. For a file in the first format, it says only that an earlier version saved it.
 pub(super) fn resume_newest(
     folder: &Folder,
     room: &Room,

@@ -8,7 +8,6 @@
 //! account. The thread that handles the seat's input polls [`Searches::is_overdue`], and stops an overlong search.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use std::{fmt, io};
 
@@ -47,11 +46,16 @@ struct QueuedJob {
 
 #[derive(Default)]
 pub(super) struct Searches {
+    queue: Mutex<Queue>,
+    /// Notified when a job is added, or the queue closes.
+    queue_changed: Condvar,
+}
+
+#[derive(Default)]
+struct Queue {
     /// Oldest first.
-    queue: Mutex<Vec<QueuedJob>>,
-    job_added: Condvar,
-    /// Only used while `queue` is locked, so that no thread starts to wait after the last notification.
-    is_closed: AtomicBool,
+    jobs: Vec<QueuedJob>,
+    is_closed: bool,
 }
 
 /// Owns the threads. Once it is dropped, each thread ends after its current job.
@@ -67,9 +71,9 @@ impl fmt::Debug for SearchThreads {
 
 impl Drop for SearchThreads {
     fn drop(&mut self) {
-        let _queue = self.searches.queue.lock();
-        self.searches.is_closed.store(true, Ordering::Relaxed);
-        self.searches.job_added.notify_all();
+        let mut queue = self.searches.queue.lock();
+        queue.is_closed = true;
+        self.searches.queue_changed.notify_all();
     }
 }
 
@@ -96,16 +100,16 @@ impl Searches {
         Spawner::new(move |job| {
             let mut queue = searches.queue.lock();
             // A seat cancels a search before it starts another of the same kind, so this keeps the queue short.
-            queue.retain(|queued| !queued.job.is_cancelled());
-            queue.push(QueuedJob { job, account: Arc::clone(&account) });
-            searches.job_added.notify_one();
+            queue.jobs.retain(|queued| !queued.job.is_cancelled());
+            queue.jobs.push(QueuedJob { job, account: Arc::clone(&account) });
+            searches.queue_changed.notify_one();
         })
     }
 
     /// Whether a seat's running search has exceeded its time limit. The caller then stops the search.
     pub(super) fn is_overdue(&self, account: &Arc<Mutex<SearchAccount>>, now: Instant) -> bool {
         let Some(running) = account.lock().running else { return false };
-        let is_contested = self.queue.lock().iter().any(|queued| {
+        let is_contested = self.queue.lock().jobs.iter().any(|queued| {
             let is_other_seat = !Arc::ptr_eq(&queued.account, account);
             // A seat that needs the same result gains nothing if this search stops, because it would start it again.
             let needs_same_result =
@@ -132,19 +136,19 @@ impl Searches {
     /// Returns `None` once the threads must end.
     fn take_next(&self) -> Option<QueuedJob> {
         let mut queue = self.queue.lock();
-        while !self.is_closed.load(Ordering::Relaxed) {
-            let ready = queue.iter().enumerate().filter_map(|(index, queued)| {
+        while !queue.is_closed {
+            let ready = queue.jobs.iter().enumerate().filter_map(|(index, queued)| {
                 let account = queued.account.lock();
                 account.running.is_none().then_some((index, account.time_used))
             });
             // In a tie, the oldest job wins.
             if let Some((index, _)) = ready.min_by_key(|(_, time_used)| *time_used) {
-                let next = queue.remove(index);
+                let next = queue.jobs.remove(index);
                 next.account.lock().running =
                     Some(RunningSearch { started_at: Instant::now(), shared_result_id: next.job.result_id });
                 return Some(next);
             }
-            self.job_added.wait(&mut queue);
+            self.queue_changed.wait(&mut queue);
         }
         None
     }
@@ -198,7 +202,7 @@ mod tests {
         let (on_other_level, _) = submitter(&searches, &template, "6", 9);
         let _on_same_level = submitter(&searches, &template, "4", 5);
         let (_seat, least_used) = submitter(&searches, &template, "4", 1);
-        assert_eq!(searches.queue.lock().len(), 3, "a search that was replaced leaves the queue");
+        assert_eq!(searches.queue.lock().jobs.len(), 3, "a search that was replaced leaves the queue");
         assert!(Arc::ptr_eq(&searches.take_next().unwrap().account, &least_used));
 
         let since = least_used.lock().running.unwrap().started_at;

@@ -5,7 +5,8 @@
 //!
 //! Each drawing is a *frame*, which is a list of shapes. Normally, only the shapes that changed are sent.
 //!
-//! Each reply has a `count` of applied turns and a `frame` number, which the next turn repeats. They make a retry safe:
+//! Each reply has a `frame` number, and a `count` of the turns whose inputs were applied. A turn without inputs does
+//! not count. The next turn repeats both numbers, which makes a retry safe:
 //!
 //! | The browser sends | The seat has | Result |
 //! |---|---|---|

@@ -114,7 +114,7 @@ impl RulesFile {
         if lists_tricks_but_no_fault { vec![Exclusion::AllFaults] } else { self.forbidden_faults.clone() }
     }
 
-    /// The most moves in one run: the number that the file asks for, unless the player does not have that many.
+    /// The most moves in one run: the number that the file asks for, limited to the available moves and `MOVES_MAX`.
     fn move_limit(
         &self,
         challenge: &Challenge,

@@ -116,42 +116,55 @@ pub fn deadlines_at(trace: &Trace, now: Time) -> Vec<Deadline> {
 fn agent_timers(trace: &Trace, past: &[Event]) -> BTreeMap<AgentId, Deadline> {
     let mut timers = BTreeMap::new();
     let mut attempt_timeouts = BTreeMap::new();
-    for &Event { at, agent, what } in past {
-        let strategy = trace.strategy_of(agent);
-        let (due_at, kind) = match what {
-            EventKind::AttemptStarted { times_out_at, .. } => {
-                // Remember the timeout. It becomes the agent's timer when a request is sent.
-                if let Some(times_out_at) = times_out_at {
-                    attempt_timeouts.insert(agent, times_out_at);
-                }
-                continue;
-            }
-            EventKind::Sent(message) if matches!(message.payload, Payload::Lookup { .. }) => {
-                (at + strategy.timeout, DeadlineKind::Timeout(agent))
-            }
-            EventKind::Sent(message) if message.is_outbound() => {
-                let Some(&attempt_end) = attempt_timeouts.get(&agent) else { continue };
-                match &strategy.transport {
-                    // An SDK has its own timeout for each request. It counts if it fires before the attempt's.
-                    Some(sdk) if at + sdk.timeout < attempt_end => (at + sdk.timeout, DeadlineKind::SdkTimeout(agent)),
-                    _ => (attempt_end, DeadlineKind::Timeout(agent)),
-                }
-            }
-            EventKind::Paused { until } | EventKind::Resending { until, .. } => {
-                (until, DeadlineKind::BackoffEnds(agent))
-            }
-            EventKind::HarnessCrashed { until } => (until, DeadlineKind::Restart(agent)),
-            // An arrival at the service leaves the agent waiting. Only an arrival at the agent ends its timer.
-            EventKind::Arrived(id) if trace.message(id).is_outbound() => continue,
-            any_event!(Arrived | TimedOut | LookupTimedOut | Reported) => {
-                timers.remove(&agent);
-                continue;
-            }
-            _ => continue,
-        };
-        timers.insert(agent, Deadline { at: due_at, kind });
+    for event in past {
+        // An attempt's timeout becomes the agent's timer only when a request is sent, so remember it until then.
+        if let EventKind::AttemptStarted { times_out_at: Some(times_out_at), .. } = event.what {
+            attempt_timeouts.insert(event.agent, times_out_at);
+        }
+        match timer_change(trace, event, &attempt_timeouts) {
+            TimerChange::Set(at, kind) => _ = timers.insert(event.agent, Deadline { at, kind }),
+            TimerChange::Clear => _ = timers.remove(&event.agent),
+            TimerChange::Keep => {}
+        }
     }
     timers
+}
+
+enum TimerChange {
+    Set(Time, DeadlineKind),
+    Clear,
+    Keep,
+}
+
+/// How an event changes its agent's timer. `attempt_timeouts` says when each agent's latest attempt times out.
+fn timer_change(trace: &Trace, event: &Event, attempt_timeouts: &BTreeMap<AgentId, Time>) -> TimerChange {
+    let &Event { at, agent, what } = event;
+    let strategy = trace.strategy_of(agent);
+    match what {
+        EventKind::Sent(message) if matches!(message.payload, Payload::Lookup { .. }) => {
+            TimerChange::Set(at + strategy.timeout, DeadlineKind::Timeout(agent))
+        }
+        // In a simulated run, any other message to the service is a request.
+        EventKind::Sent(message) if message.is_outbound() => {
+            // An observed run may not say when its client times out.
+            let Some(&attempt_end) = attempt_timeouts.get(&agent) else { return TimerChange::Keep };
+            match &strategy.transport {
+                // An SDK has its own timeout for each request. It counts if it fires before the attempt's.
+                Some(sdk) if at + sdk.timeout < attempt_end => {
+                    TimerChange::Set(at + sdk.timeout, DeadlineKind::SdkTimeout(agent))
+                }
+                _ => TimerChange::Set(attempt_end, DeadlineKind::Timeout(agent)),
+            }
+        }
+        EventKind::Paused { until } | EventKind::Resending { until, .. } => {
+            TimerChange::Set(until, DeadlineKind::BackoffEnds(agent))
+        }
+        EventKind::HarnessCrashed { until } => TimerChange::Set(until, DeadlineKind::Restart(agent)),
+        // An arrival at the service leaves the agent waiting. Only an arrival at the agent ends its timer.
+        EventKind::Arrived(id) if trace.message(id).is_outbound() => TimerChange::Keep,
+        any_event!(Arrived | TimedOut | LookupTimedOut | Reported) => TimerChange::Clear,
+        _ => TimerChange::Keep,
+    }
 }
 
 /// The deadlines that the `past` events have set in the service.

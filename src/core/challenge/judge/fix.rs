@@ -2,7 +2,8 @@
 //!
 //! A challenge's `rules` list the *moves* that can be made against a fix. A move injects a fault, or adds an optional
 //! circumstance, such as a restart. A fix solves the challenge if it is correct under all moves, passes a test with
-//! agent crashes, and asks a person after its last attempt.
+//! agent crashes, and asks a person after its last attempt. It must also keep any crash that the challenge sets, and
+//! work when nothing goes wrong. If a run is too long to simulate, the challenge stays unsolved.
 //!
 //! For example, a naive retry fails under a single move, and the player sees a run in which it charges twice.
 //!

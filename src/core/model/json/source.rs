@@ -144,6 +144,8 @@ fn parse_string(raw: &RawValue) -> Result<String, Error> {
         .map_err(|_| Error::unexpected_value("half of a surrogate pair in a \\u escape", "whole characters"))
 }
 
+/// Reads a number as an integer if it is whole and within `WHOLE_MAX`, and otherwise as a double, unless it overflows.
+///
 /// Rejects integers such as 2^53 + 1. Canonical JSON would round it to 2^53, giving different arguments the same key.
 fn parse_number(written: &str) -> Result<Value, Error> {
     let refused = |allowed: &str| Err(Error::unexpected_value(crate::model::text::fit(written, 60, "…"), allowed));

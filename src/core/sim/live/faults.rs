@@ -87,7 +87,7 @@ impl Live {
         self.faults.armed = None;
     }
 
-    /// Whether an armed fault is still waiting for its call.
+    /// Whether an armed fault is still waiting for its call. An empty fault, such as `none`, does not count.
     pub fn is_armed(&self) -> bool {
         self.faults.armed.as_ref().is_some_and(|fault| !fault.plan.is_empty())
     }

@@ -169,6 +169,7 @@ impl Live {
 
     /// Queues [`Outgoing::Over`] once a call's client has stopped waiting, and none of its messages is in flight.
     pub(super) fn announce_if_call_over(&mut self, call: u32) {
+        // With the mock service, there is no proxy that has to forget the call.
         if self.upstream.is_none() {
             return;
         }
@@ -188,6 +189,7 @@ impl Step<'_> {
             Response::Success { charge, replayed: true } => {
                 self.log_event(agent, EventKind::Replayed { charge, request });
             }
+            // `commit_upstream` logs a new effect, and a broken connection is not an action of the service.
             Response::Success { replayed: false, .. } | Response::Broken { .. } => {}
         }
         self.send_response(agent, request, sent, response);

@@ -75,10 +75,10 @@ fn compare_keys(trace: &Trace, duplicate: &Charge, original: &Charge) -> Duplica
         return DuplicateKey::Same;
     }
 
-    // A log may not show which key a request had. Each such key gets its own id, but all get the same placeholder as
-    // their text. Two different ids with the same text therefore stand for keys that may have been equal.
-    let are_both_placeholders = key_words(trace, duplicate.key) == key_words(trace, original.key);
-    if are_both_placeholders { DuplicateKey::Unknown } else { DuplicateKey::New(key) }
+    // A `Key` is only an id, and `key_words` gives its text. If a log does not show its keys, each gets its own id, but
+    // all get the same placeholder as their text. So different ids with the same text may have been the same key.
+    let has_same_text = key_words(trace, duplicate.key) == key_words(trace, original.key);
+    if has_same_text { DuplicateKey::Unknown } else { DuplicateKey::New(key) }
 }
 
 /// Collects the links for one charge, which `agent` requested.
@@ -186,7 +186,8 @@ impl<'a> Chain<'a> {
 
     /// Adds the arrival of a request, and any retry that the agent started while the request was in flight.
     fn add_arrival(&mut self, request: &Message, label: &str, attempt: Option<Attempt>) {
-        // With processing time, the arrival precedes the commit.
+        // The request made the charge, so it arrived by the commit at the latest, even if the trace gives no time or a
+        // later one. It arrived earlier if the service took time to process it.
         let arrived_at = request.arrives_at().unwrap_or(self.committed_at).min(self.committed_at);
         let took = match arrived_at - request.sent_at {
             SimDuration::ZERO => "immediately".to_owned(),

@@ -4,6 +4,9 @@
 //! - Survive the *ordinary events*: everyday faults such as a reset connection, a 503 or a 429.
 //! - Ask a person as rarely as the *reference fix*, the best policy that the grader can find, and make as few calls.
 //!
+//! The first rule applies only if the challenge offers such a margin, and the second only if the reference fix meets
+//! it.
+//!
 //! A *correct* fix has already survived agent crashes, and all *moves*: the faults and circumstances that the challenge
 //! offers.
 

@@ -105,6 +105,7 @@ impl<'a> Chain<'a> {
                 let sentence = format!("After attempt {attempt} the lookup failed, so the agent learned nothing.");
                 self.add_link(ended_at, LinkKind::Decision, "Lookup failed", sentence);
             }
+            // Neither causes a retry. If one follows, it has another cause, such as a restart.
             LookupEnd::Found(Some(_)) | LookupEnd::Abandoned => {}
         }
     }

@@ -40,7 +40,8 @@ impl<'a> Chain<'a> {
         }
     }
 
-    /// Adds the fault that left a request without a response when it was abandoned.
+    /// Adds the fault that left a request without a response when it was abandoned. Without a fault, this blames the
+    /// timeout, unless a response did arrive in time.
     pub(super) fn add_missing_response_cause(&mut self, request: &Message, abandoned_at: Time) {
         // A response sent after the agent stopped waiting is not a cause.
         let response = self.response_to(request).filter(|response| response.sent_at <= abandoned_at);
