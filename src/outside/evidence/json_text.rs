@@ -55,7 +55,7 @@ pub(crate) fn parse_to_depth(json: &str, depth: usize) -> Value {
 
 /// Serialises a `value` that was parsed from `original`, and may have been edited since.
 ///
-/// Unlike [`set`], this keeps only the spelling of unchanged numbers. It sorts the members and drops the spacing, so
+/// Unlike [`set_or_remove`], this keeps only the spelling of unchanged numbers. It sorts the members and drops the spacing, so
 /// `{"b": 49.50, "a": 1}` becomes `{"a":1,"b":49.50}`. For a member or item that an edit added, `original` is `""`.
 pub(crate) fn write_keeping_number_spelling(value: &Value, original: &str) -> String {
     match value {
@@ -99,7 +99,7 @@ pub(crate) fn get<'a>(json: &'a str, path: &[String]) -> Option<&'a str> {
 /// | `{"k": 1, "a": 2}` | `k` | `{"k": 7, "a": 2}` | `{"a": 2}` |
 /// | `{"a": 2}` | `k` | `{"a": 2,"k":7}` | `{"a": 2}` |
 /// | `{}` | `m`, `k` | `{"m":{"k":7}}` | `{"m":{}}` |
-pub(crate) fn set(json: &str, path: &[String], value: Option<&str>) -> Option<String> {
+pub(crate) fn set_or_remove(json: &str, path: &[String], value: Option<&str>) -> Option<String> {
     let (name, inner_path) = path.split_first()?;
     let members = members(json)?;
     let removes_this_member = inner_path.is_empty() && value.is_none();
@@ -133,7 +133,7 @@ pub(crate) fn set(json: &str, path: &[String], value: Option<&str>) -> Option<St
 
 /// The text that replaces a member's `old` value: `value` if the path ends here, or else `old` with an edit inside.
 fn edited_value(old: &str, inner_path: &[String], value: Option<&str>) -> Option<String> {
-    if inner_path.is_empty() { value.map(str::to_owned) } else { set(old, inner_path, value) }
+    if inner_path.is_empty() { value.map(str::to_owned) } else { set_or_remove(old, inner_path, value) }
 }
 
 /// The object without the members of this name.
@@ -194,8 +194,8 @@ mod tests {
             (" { }", "m.k", r#" {"m":{"k":7} }"#, r#" {"m":{} }"#),
         ] {
             let path: Vec<String> = path.split('.').map(Into::into).collect();
-            assert_eq!(set(json, &path, Some("7")).unwrap(), with_value);
-            assert_eq!(set(json, &path, None).unwrap(), without_value);
+            assert_eq!(set_or_remove(json, &path, Some("7")).unwrap(), with_value);
+            assert_eq!(set_or_remove(json, &path, None).unwrap(), without_value);
             assert_eq!(get(with_value, &path), Some("7"));
         }
     }
@@ -203,7 +203,7 @@ mod tests {
     #[test]
     fn only_an_object_takes_a_member() {
         for json in ["[]", r#"{"m":1}"#, r#"{"m":{},}"#, "{} {}", "m=1"] {
-            assert_eq!(set(json, &["m".into(), "k".into()], Some("7")), None, "{json}");
+            assert_eq!(set_or_remove(json, &["m".into(), "k".into()], Some("7")), None, "{json}");
         }
     }
 }

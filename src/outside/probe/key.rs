@@ -146,7 +146,7 @@ impl KeyLocation {
     pub(super) fn field_that_cannot_be_set(&self, body: &str) -> Option<String> {
         let path = self.json.as_ref()?;
         let dummy_key = Some("0");
-        let is_reachable = json_text::set(body, path, dummy_key).is_some();
+        let is_reachable = json_text::set_or_remove(body, path, dummy_key).is_some();
         if is_reachable { None } else { Some(path.join(".")) }
     }
 
@@ -159,7 +159,7 @@ impl KeyLocation {
                 Ok(number) if wants_number => number.to_string(),
                 _ => Value::from(key).to_string(),
             };
-            return json_text::set(&body, path, key.map(as_json).as_deref()).unwrap_or(body);
+            return json_text::set_or_remove(&body, path, key.map(as_json).as_deref()).unwrap_or(body);
         }
         match &self.form {
             Some(name) => set_form_field(&body, name, key),

@@ -169,7 +169,8 @@ impl Transport {
         let mut http = request.http.clone();
         // `JsonRpc` is a whole MCP call that the user wrote as the body. Give each attempt a fresh JSON-RPC id.
         if matches!(request.framing, McpFraming::JsonRpc { new_id_per_attempt: true })
-            && let Some(with_new_id) = json_text::set(http.body(), &["id".to_owned()], Some(&fresh_id().to_string()))
+            && let Some(with_new_id) =
+                json_text::set_or_remove(http.body(), &["id".to_owned()], Some(&fresh_id().to_string()))
         {
             *http.body_mut() = with_new_id;
         }

@@ -120,7 +120,7 @@ impl PlaybackSchedule {
     }
 
     /// The playing time at which the stop is reached. A brief hold always follows, so this is less than the duration.
-    pub const fn stop_time(&self) -> Option<Duration> {
+    pub const fn stop_playing_time(&self) -> Option<Duration> {
         self.stop_playing_time
     }
 

@@ -97,13 +97,13 @@ proptest! {
         let stop = SpeakerStop { at: trace.events()[event].at, event_limit: Some(event) };
         let span = PlaybackRange { stop: Some(stop), ..PlaybackRange::between(Time::ZERO, trace.end()) };
         let schedule = PlaybackSchedule::new(&[&trace], Pace::PAGE, span);
-        let stop_time = schedule.stop_time().unwrap();
+        let stop_playing_time = schedule.stop_playing_time().unwrap();
 
-        prop_assert!(stop_time < schedule.duration());
-        prop_assert_eq!(schedule.position(stop_time).clock_time, stop.at);
+        prop_assert!(stop_playing_time < schedule.duration());
+        prop_assert_eq!(schedule.position(stop_playing_time).clock_time, stop.at);
         for position in drawn(&schedule) {
             let is_held_back = position.exact_time < stop.at || position.event_limit == Some(event);
-            prop_assert_eq!(is_held_back, position.played <= stop_time);
+            prop_assert_eq!(is_held_back, position.played <= stop_playing_time);
         }
     }
 }

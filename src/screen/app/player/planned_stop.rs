@@ -20,14 +20,14 @@ impl App {
 
     pub(in crate::app) fn is_at_planned_stop(&self) -> bool {
         let Some(OngoingPlayback { schedule, position }) = &self.place.playback else { return false };
-        !self.player.playing && schedule.stop_time() == Some(position.played)
+        !self.player.playing && schedule.stop_playing_time() == Some(position.played)
     }
 
     /// Whether the page is at its stop or beyond it.
     pub(in crate::app) fn has_reached_planned_stop(&self) -> bool {
         match &self.place.playback {
             Some(OngoingPlayback { schedule, position }) => {
-                schedule.stop_time().is_some_and(|stop| stop <= position.played)
+                schedule.stop_playing_time().is_some_and(|stop| stop <= position.played)
             }
             None => self.has_clock_reached_stop(),
         }

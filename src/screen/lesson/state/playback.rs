@@ -116,7 +116,7 @@ impl LessonState {
 
         // The setup sentence stays until the stop, or until the end if there is no stop. If that leaves too little time
         // to read the sentence, delay the start of the run. A summary and a chat keep the timing of their own `Pace`.
-        let setup_time = schedule.stop_time().unwrap_or(schedule.duration());
+        let setup_time = schedule.stop_playing_time().unwrap_or(schedule.duration());
         let is_summary_or_chat = screen == View::Summary || is_chat;
         let needs_reading_time = self.setup_sentence().is_some() && !is_summary_or_chat;
         if needs_reading_time && let Some(delay) = SETUP_TIME_MIN.checked_sub(setup_time) {

@@ -54,9 +54,9 @@ fn a_stop_before_an_event_shows_what_leads_up_to_it_in_its_final_place() {
         let stop = json!({ "before": { "event": event, "nth": nth }, "say": "Stop." });
         let mut page =
             PlayingPage::new(&json!({ "run": run, "at": "end", "headline": "H", "compare": compare, "stop": stop }));
-        let stop_time = page.schedule.stop_time().unwrap();
-        let before = page.picture(stop_time);
-        let after = page.picture(stop_time + Duration::from_millis(1));
+        let stop_playing_time = page.schedule.stop_playing_time().unwrap();
+        let before = page.picture(stop_playing_time);
+        let after = page.picture(stop_playing_time + Duration::from_millis(1));
 
         assert!(!before.contains(withheld) && after.contains(withheld), "{withheld}\n{before}\n{after}");
         assert_eq!(find(&before, shown).y, find(&after, shown).y, "{before}\n{after}");
