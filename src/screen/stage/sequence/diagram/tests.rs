@@ -20,6 +20,7 @@
 //! | `Diagram::fitted` | Both steps, with the best spacing for a height. Of such a long run, only a part. |
 
 use proptest::prelude::*;
+use retryscope_core::internal::spec::{HasSpec as _, SpecParts};
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{Contract, Scenario, Strategy as RetryStrategy};
 use retryscope_core::sim::simulate;
@@ -189,8 +190,8 @@ proptest! {
         //     ...
         //     harness resends the saved call   a resend: `is_new` is false
         //       acme  $49  "March invoice"     the saved arguments, which have no row of their own
-        //
-        // Known gap: `trace()` simulates a bare `Scenario`, which has no record, so no assertion below is reached.
+        let trace = trace.spec().edited(SpecParts::pin_key).simulate().unwrap();
+        let mut box_count = 0;
         let options = RowOptions { scripted_calls: 2, draws_record_box: true, ..RowOptions::default() };
         for diagram in diagrams_of(LayoutInput { options, ..input(&trace) }) {
             let entry = |index: usize| diagram.rows[index].agent_cell.map(|cell| cell.entry);
@@ -202,6 +203,7 @@ proptest! {
                     let expected = record.map(|row| Some(AgentEntry::Record(row)));
                     let three_rows_above = (index - 3..index).map(entry);
                     prop_assert!(three_rows_above.eq(expected));
+                    box_count += 1;
                 } else {
                     // The saved arguments are drawn over the next row, so it must hold no entry and no `waits 30 s`.
                     prop_assert_eq!(entry(index + 1), None);
@@ -209,6 +211,7 @@ proptest! {
                 }
             }
         }
+        prop_assert!(box_count > 0);
     }
 
     #[test]
