@@ -3,9 +3,12 @@
 //! Both policies are described by their answers to the questions of `retryscope advise`, and each changed answer gives
 //! one instruction. For example, if "Does your client run a lookup before it retries?" changes to "no lookup", the
 //! instruction is "Remove the lookup before a retry". Any differences that the answers miss are described afterwards.
+//!
+//! A [`Fix`] holds the new policy as a `Strategy`, which cannot express a pinned key. So if the fix has one key for all
+//! attempts, the user is told to pin that key.
 
 use super::questionnaire::{ATTEMPTS, CLIENT_KEY, LOOKUP};
-use super::{Question, answered as with_answers_applied, questions};
+use super::{Question, answered, questions};
 use crate::model::number::counted;
 use crate::model::strategy::habit::Habit;
 use crate::model::strategy::{KeyPolicy, OnExhausted, Verify};
@@ -17,39 +20,43 @@ use crate::search::fix::Fix;
 pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     let fixed = Scenario { strategy: fix.strategy.clone(), ..scenario.clone() };
     let questions = questions();
-    let matching_answer_index = Question::given;
 
+    // Give one instruction for each answer that changes.
     let mut instructions = Vec::new();
     let mut new_answers = Vec::new();
-    let mut has_key_instruction = false;
+    let mut key_answer_changed = false;
     for question in &questions {
-        let Some(new_answer_index) = matching_answer_index(question, &fixed) else { continue };
-        let old_answer_index = matching_answer_index(question, scenario);
+        // `given` finds the listed answer that describes a scenario. A custom setting may match none of the answers.
+        let Some(new_answer_index) = question.given(&fixed) else { continue };
+        let old_answer_index = question.given(scenario);
         if old_answer_index == Some(new_answer_index) {
             continue;
         }
         instructions.push(instruction(question, scenario, &fixed));
         new_answers.push(&question.answers[new_answer_index]);
-        has_key_instruction |= question.id.as_str() == CLIENT_KEY;
+        key_answer_changed |= question.id.as_str() == CLIENT_KEY;
     }
 
     // This is the strategy that the user would have after following the instructions so far. Each remaining difference
     // from the fix needs another instruction.
-    let mut strategy_so_far = match with_answers_applied(scenario, &new_answers) {
+    let mut strategy_so_far = match answered(scenario, &new_answers) {
         Ok(with_new_answers) => with_new_answers.strategy,
-        Err(_invalid_scenario) => scenario.strategy.clone(),
+        // The new answers contradict each other or the scenario, so compare the fix with the original strategy.
+        Err(_) => scenario.strategy.clone(),
     };
 
-    // A pinned key resends the first arguments, so the instruction to pin it also ends a drift.
+    // Pinning also removes a drift, because it resends the first arguments. Suppose that a client already has one key
+    // for all attempts, but changes a timestamp on each retry. Its answer about keys stays the same, so the loop above
+    // has not told it to pin the key. Add that instruction here.
     let fix_removes_drift = strategy_so_far.drift.is_some() && fix.strategy.drift.is_none();
     if fix_removes_drift && stands_for_pinned_key(&fix.strategy) {
-        // If the client already had one key for all attempts, its answer is unchanged, and gave no instruction above.
-        if !has_key_instruction {
+        if !key_answer_changed {
             instructions.insert(0, pin_the_key());
         }
         strategy_so_far.drift = None;
     }
 
+    // The fix may also change the retries of the transport, which is an SDK or a proxy below the harness.
     if strategy_so_far.transport != fix.strategy.transport {
         let sdk_instruction = match fix.strategy.transport {
             Some(_) => "Make SDK and proxy retries send the same key",
@@ -63,7 +70,6 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     instructions
 }
 
-/// A `Strategy` cannot express a pinned key. So if a fix has one key for all attempts, the user is told to pin it.
 fn stands_for_pinned_key(fixed_strategy: &Strategy) -> bool {
     fixed_strategy.key == KeyPolicy::PerIntent
 }
@@ -87,6 +93,7 @@ fn instruction(question: &Question, before: &Scenario, after: &Scenario) -> Stri
             effect.substitute_nouns("If an attempt gets no clear response, look up the charge by its key")
         }
         (LOOKUP, _) => effect.substitute_nouns("If an attempt gets no clear response, look for a matching charge"),
+        // Any other change has no wording of its own, so quote the new answer and the old one.
         _ => format!(
             "{}: {} (instead of: {})",
             question.label,

@@ -108,7 +108,8 @@ fn record_precautions(run: &RunSpec) -> Vec<String> {
             name_the_operation.into(),
             "State the material arguments, or every reworded retry goes to a person.".into(),
         ],
-        // The key is already pinned, so that step is left out.
+        // The key is already pinned, so that step is left out. A run cannot show where the real ID comes from, so the
+        // naming step stays.
         Some(_) => vec![name_the_operation.into()],
         None if needs_operation_id(run) => vec![name_the_operation.into(), pin_the_key.into()],
         // The service stores no key that spans attempts, so neither step applies.

@@ -6,6 +6,8 @@
 //!
 //! 1. Only the client changes: it sends once. The network can still deliver that request twice, so this is a stopgap.
 //! 2. The service honours keys too, and the client resends a pinned key. This passes, so it is the remedy.
+//!
+//! If the service needs no change, there is only the first check. A client that passes it is the remedy.
 
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
@@ -14,19 +16,22 @@ use super::searched::searched_spec;
 use super::{Remedy, bounds, released};
 use crate::model::Text;
 use crate::model::spec::RunSpec;
-use crate::recipe::fix::{self, Changes};
-use crate::search::fix::Fix as CheckedPolicy;
+use crate::recipe::fix::{Changes, with_client_following_recipe};
+use crate::search::fix::{Fix, SweepResult};
 use crate::search::safety::sweep;
 
 pub(super) struct RecipeTrial {
     /// What has to change for the client to be safe. `Remedy::None` if even the recipe does not pass the check.
     pub(super) remedy: Remedy,
     /// The changed client, if it is not enough on its own. It is still the policy to use against today's service.
-    pub(super) stopgap: Option<CheckedPolicy>,
+    pub(super) stopgap: Option<Fix>,
 }
 
 pub(super) fn try_recipe(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> RecipeTrial {
-    let client_only = run_safety_check(&spec_with_fixed_client(spec), stop, progress);
+    let client_spec = spec_with_fixed_client(spec);
+    let check = run_safety_check(&client_spec, stop, progress);
+    let client_passes = check.passes();
+    let client_only = as_fix(&client_spec, check);
 
     let changes = Changes::to_pass_safety_check(spec);
     let service_must_change = !changes.service_changes().is_empty();
@@ -35,10 +40,7 @@ pub(super) fn try_recipe(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64
         return RecipeTrial { remedy, stopgap: Some(client_only) };
     }
 
-    // A policy that is the whole remedy is reported as safe. So it must cause no duplicate and no false report, and
-    // must also complete the task if nothing fails.
-    let is_harmless_and_completes = client_only.swept.passes();
-    if is_harmless_and_completes {
+    if client_passes {
         RecipeTrial { remedy: Remedy::Policy(client_only), stopgap: None }
     } else {
         RecipeTrial { remedy: Remedy::None, stopgap: Some(client_only) }
@@ -47,18 +49,19 @@ pub(super) fn try_recipe(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64
 
 /// The run of the first check: the changed client against today's service.
 pub(super) fn spec_with_fixed_client(spec: &RunSpec) -> RunSpec {
-    prepared_for_safety_check(&fix::with_client_following_recipe(spec))
+    prepared_for_safety_check(&with_client_following_recipe(spec))
 }
 
 /// The second check, in which both the client and the service have changed.
 fn try_with_fixed_service(spec: &RunSpec, changes: &Changes, stop: &AtomicBool, progress: &AtomicU64) -> Remedy {
     let fixed_spec = changes.spec_with_all_changes();
-    let new_policy = run_safety_check(&prepared_for_safety_check(&fixed_spec), stop, progress);
+    let checked_spec = prepared_for_safety_check(&fixed_spec);
+    let check = run_safety_check(&checked_spec, stop, progress);
 
-    // A change to the service counts as a remedy if it stops the harm, even if the client always has to ask a person.
-    let is_harmless = new_policy.swept.rules_out_failure();
-    if is_harmless {
-        released::service_remedy(spec, &fixed_spec, changes.service_changes(), new_policy)
+    // The service's changes are advised in order to stop duplicates and false reports, so `is_harmless` is enough.
+    // `passes` would also reject a client that asks a person even if nothing fails.
+    if check.is_harmless() {
+        released::service_remedy(spec, &fixed_spec, changes.service_changes(), as_fix(&checked_spec, check))
     } else {
         Remedy::None
     }
@@ -74,8 +77,12 @@ fn prepared_for_safety_check(spec: &RunSpec) -> RunSpec {
     try_add_rewording(&named).unwrap_or(named)
 }
 
-fn run_safety_check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> CheckedPolicy {
-    let results = sweep::check(spec, &bounds(spec.settings()), stop, progress);
-    // The check ran on the exact spec. The result can hold only a `Strategy`, so it gets an approximation.
-    CheckedPolicy { strategy: released::closest_scenario(spec).strategy, swept: results }
+fn run_safety_check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> SweepResult {
+    sweep::check(spec, &bounds(spec.settings()), stop, progress)
+}
+
+/// Pairs the changed client's strategy with the results of its safety check.
+fn as_fix(spec: &RunSpec, check: SweepResult) -> Fix {
+    // `Fix` is a released type that cannot hold a pinned key, so it gets the most similar plain strategy.
+    Fix { strategy: released::closest_scenario(spec).strategy, swept: check }
 }

@@ -30,7 +30,7 @@ use stated_fault::add_failure_under_stated_fault;
 pub struct SpecAdvice {
     /// The run exactly as the user gave it.
     spec: RunSpec,
-    /// The outcomes of the current policy, what has to change, and a policy to use until then. This released type
+    /// The outcomes of the current policy, what has to change, and a policy to use until then. `Advice`
     /// cannot hold a pinned key or a circumstance, so `spec` is kept beside it.
     results: Advice,
     /// Besides fault plans, the safety check tries some extra runs, such as an agent crash. `results` does not keep
@@ -113,6 +113,8 @@ impl SpecAdvice {
         let forbidden = &DUPLICATE_OR_FALSE_REPORT;
         let extra_runs = self.extra_runs();
 
+        // Assumptions are blamed for a failing run, so find one first.
+        //
         // If the service rejects every request, the policy does no harm, but it never works. `simulate_example_failure`
         // looks only for harm, so ask the extra runs about that case.
         let example_failure =

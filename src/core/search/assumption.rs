@@ -49,7 +49,7 @@ pub const PERSON_MUST_WAIT_SENTENCE: &str =
 pub enum AssumptionKind {
     /// The service accepts this client's requests.
     RequestsAccepted,
-    /// A request without a clear response had no effect.
+    /// A request without a clear response had no effect, so resending is safe.
     NoHiddenEffect,
     /// No second worker, repeated turn or restart starts the operation again.
     StartedOnce,
@@ -182,7 +182,7 @@ impl Assumption {
     }
 
     /// Whether to suggest `pinned-key`: the client has one key per operation, but does not save the first arguments.
-    pub(super) fn is_same_arguments_with_per_intent_key(&self) -> bool {
+    pub(super) fn suggests_pinned_key(&self) -> bool {
         self.kind == AssumptionKind::SameArguments
             && self.profiles.iter().any(|agent| *agent.key_source() == KeySource::PerIntent)
     }

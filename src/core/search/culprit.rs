@@ -43,7 +43,7 @@ impl CulpritSetting {
     /// |---|---|
     /// | A round trip takes longer than the timeout of the agent that made the report. | `TimeoutTooShort` |
     /// | The run has a lease, and the harm disappears without leases. | `ExpiredLease` |
-    /// | The run has no faults, another agent had an effect, and the harm needs other agents. | `ConflictingAgents` |
+    /// | The run has no faults, another agent had an effect, and the harm disappears if the agent runs alone. | `ConflictingAgents` |
     fn of_false_report(run: &Trace, harm: OutcomeKind) -> Option<Self> {
         let spec = run.spec();
         let outcome_per_agent = run.kinds();

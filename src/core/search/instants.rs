@@ -67,7 +67,9 @@ pub struct Sweep {
     shifted_run: Vec<Event>,
     /// The run for the arrival time that was tried before.
     previous_run: Vec<Event>,
+    /// The times of the events and deadlines in `current_run`.
     current_times_ms: Vec<u64>,
+    /// The same list for `shifted_run`.
     shifted_times_ms: Vec<u64>,
     /// The times that are the same in the current and the shifted run, sorted.
     fixed_times_ms: Vec<u64>,
@@ -75,12 +77,12 @@ pub struct Sweep {
 
 impl Sweep {
     /// Splits `from..=until` into *stretches*, which are ranges with the same order of events. Returns
-    /// `(ranges, is_complete)`, in which the flag is false if the sweep gave up after [`CROSSINGS_MAX`].
+    /// `(stretches, is_complete)`, in which the flag is false if the sweep gave up after [`CROSSINGS_MAX`].
     ///
     /// `run` simulates an arrival at the given time into an empty event list. `plan` holds the other faults.
     ///
-    /// The sweep learns the end of a pause from the events, and a longer wait can hide that end. So if a backoff has
-    /// jitter, `run` should append an event at the end of each pause, as `simulate_for_sweep` does.
+    /// If a backoff has jitter, `run` should append an event at the end of each pause, as `simulate_for_sweep` does.
+    /// Otherwise the sweep cannot see a pause that ends while the agent is still waiting for a `Retry-After`.
     pub fn stretches(
         &mut self,
         participants: &Participants<'_>,
@@ -88,30 +90,41 @@ impl Sweep {
         (from, until): (Time, Time),
         mut run: impl FnMut(Time, &mut Vec<Event>),
     ) -> (Vec<TimeRange>, bool) {
-        let mut ranges: Vec<TimeRange> = Vec::new();
+        let mut stretches: Vec<TimeRange> = Vec::new();
         let mut at = from;
-        let mut last_look_ahead = None;
+        // Each round also simulates `at` + 1 ms, into `shifted_run`. If the order changes there, the next round starts
+        // at that very time, and reuses the run.
+        let mut is_already_simulated = false;
         for _ in 0..CROSSINGS_MAX {
             if at > until {
-                return (ranges, true);
+                return (stretches, true);
             }
 
-            self.move_to(at, last_look_ahead, &mut run);
+            // Put the run for `at` into `current_run`, and keep the old one as `previous_run`.
+            std::mem::swap(&mut self.previous_run, &mut self.current_run);
+            if is_already_simulated {
+                std::mem::swap(&mut self.current_run, &mut self.shifted_run);
+            } else {
+                self.current_run.clear();
+                run(at, &mut self.current_run);
+            }
+
+            // Find the last arrival time that is sure to give the same order of events.
             let ahead = self.look_ahead(participants, plan, (at, until), &mut run);
             let last = match ahead {
                 LookAhead::ChangesAtOnce => at,
                 LookAhead::SameUntil(last) => last,
             };
-            match ranges.last_mut() {
-                // Crossing a deadline such as a cancelled timer changes no event, so the previous range continues.
+            match stretches.last_mut() {
+                // Crossing a deadline such as a cancelled timer changes no event, so the previous stretch continues.
                 Some(previous) if same_shape(&self.previous_run, &self.current_run) => previous.last = last,
-                _ => ranges.push(TimeRange { first: at, last }),
+                _ => stretches.push(TimeRange { first: at, last }),
             }
 
             at = last + SimDuration::ms(1);
-            last_look_ahead = Some(ahead);
+            is_already_simulated = matches!(ahead, LookAhead::ChangesAtOnce);
         }
-        (ranges, false)
+        (stretches, false)
     }
 
     /// Like [`Self::stretches`], but splits the lengths of a delay instead of arrival times. A [`TimeRange`] can hold
@@ -127,20 +140,8 @@ impl Sweep {
         self.stretches(participants, plan, limits, |time, events| run(time.since(Time::ZERO), events))
     }
 
-    /// Makes `current_run` the run for an arrival at `at`, and keeps the old one as `previous_run`.
-    fn move_to(&mut self, at: Time, last_look_ahead: Option<LookAhead>, run: &mut impl FnMut(Time, &mut Vec<Event>)) {
-        std::mem::swap(&mut self.previous_run, &mut self.current_run);
-        match last_look_ahead {
-            // `at` is 1 ms after the last time tried, so `shifted_run` already holds its run.
-            Some(LookAhead::ChangesAtOnce) => std::mem::swap(&mut self.current_run, &mut self.shifted_run),
-            Some(LookAhead::SameUntil(_)) | None => {
-                self.current_run.clear();
-                run(at, &mut self.current_run);
-            }
-        }
-    }
-
-    /// Compares `current_run`, in which the message arrives at `at`, with an arrival 1 ms later.
+    /// Compares `current_run`, in which the message arrives at `at`, with an arrival 1 ms later. Leaves the later run
+    /// in `shifted_run`.
     fn look_ahead(
         &mut self,
         participants: &Participants<'_>,

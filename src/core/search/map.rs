@@ -237,6 +237,7 @@ impl Map {
     }
 
     /// Like [`Map::advance`], but varies `spec`, which must be `base` plus any pinned or hashed keys and circumstances.
+    /// `base` is a `Scenario`, which cannot hold those.
     pub(super) fn advance_with_spec(&mut self, spec: &RunSpec, cells: usize) -> bool {
         let columns = self.x.values.len();
         let first = self.cells.len();

@@ -9,12 +9,9 @@
 //! | `Exhaustion` | Every attempt fails. | The agent reports "completed" anyway. |
 //! | `OrdinaryEvent` | An everyday error from a fixed list, such as a 500 after the charge | The agent reports "failed". |
 //!
-//! It also adds witnesses, each of which breaks one assumption of the policy. There are two kinds:
-//!
-//! | Witness | Example | If it would do harm, the verdict is |
-//! |---|---|---|
-//! | A *required run* is plausible, so the check simulates it. | Two requests with one key overlap. | "Not safe" |
-//! | An *illustration* is far-fetched, so the check skips it. | A request arrives just after a person has decided, however long that person waits. | Still "Safe, if" the assumption holds |
+//! The extra runs also include the plausible witnesses, such as two requests with one key that overlap. If one of them
+//! does harm, the check fails. A far-fetched witness, such as a request that is a day late, is not simulated. The
+//! report only lists its assumption: "Safe, if …".
 //!
 //! This file has the results: the finished [`ExtraRuns`], and a [`Failure`] for a run that does harm.
 //! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
@@ -54,6 +51,7 @@ pub struct ExtraRuns {
 #[derive(Clone, Debug)]
 struct ExtraRun {
     trigger: Trigger,
+    /// The trace, with one outcome for each agent.
     run: JudgedRun,
     /// If the run is a witness, the index of its assumption in [`ExtraRuns::assumptions`].
     assumption_index: Option<usize>,
@@ -90,7 +88,7 @@ impl ExtraRuns {
         self.runs
             .iter()
             .filter_map(|extra| failure_of(extra.trigger, &extra.run, forbid))
-            // `false` sorts first.
+            // `false` sorts first, so a failure that needs no change to the service wins.
             .min_by_key(Failure::needs_service_change)
     }
 }
@@ -116,6 +114,7 @@ pub struct Failure {
 }
 
 impl Failure {
+    /// The failing run is `base` with the counterexample's faults.
     pub(super) fn new(trigger: Trigger, counterexample: Counterexample, base: &RunSpec) -> Self {
         let spec = base.edited(|parts| parts.base_scenario = counterexample.scenario(&parts.base_scenario));
         Self { trigger, scenario: spec.to_scenario(), counterexample, spec, effect_has_wrong_arguments: false }
@@ -136,14 +135,18 @@ impl HasSpec for Failure {
 /// The failure of the first agent whose outcome is a forbidden duplicate or false report.
 fn failure_of(trigger: Trigger, run: &JudgedRun, forbid: &[Forbid]) -> Option<Failure> {
     let JudgedRun { trace, outcomes } = run;
-    let mut wrong =
-        trace.agents().zip(outcomes.iter().copied()).filter(|(_, kind)| is_duplicate_or_false_report(*kind));
-    wrong.find_map(|(agent, kind)| {
+    for (agent, &outcome) in trace.agents().zip(outcomes) {
+        if !is_duplicate_or_false_report(outcome) {
+            continue;
+        }
+        // A rule can forbid a verdict, such as any duplicate, or an outcome, such as a false success.
         let verdict = trace.tally().verdict_of(trace.task_id_of(agent));
-        let forbidden = forbid.iter().copied().find(|forbidden_outcome| forbidden_outcome.is(verdict, kind))?;
+        let Some(&broken_rule) = forbid.iter().find(|rule| rule.is(verdict, outcome)) else { continue };
+
         // With exactly one effect, "completed" can be false only because that effect has the wrong arguments.
-        let effect_has_wrong_arguments = kind == OutcomeKind::FalseSuccess && verdict == Verdict::ExactlyOnce;
-        let failure = Failure::new(trigger, Counterexample::of_run(trace, forbidden, kind), trace.spec());
-        Some(Failure { effect_has_wrong_arguments, ..failure })
-    })
+        let effect_has_wrong_arguments = outcome == OutcomeKind::FalseSuccess && verdict == Verdict::ExactlyOnce;
+        let failure = Failure::new(trigger, Counterexample::of_run(trace, broken_rule, outcome), trace.spec());
+        return Some(Failure { effect_has_wrong_arguments, ..failure });
+    }
+    None
 }

@@ -56,7 +56,7 @@ impl Prevention {
 pub fn prevent(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
     // For a policy with very many attempts, the search would take too long. A fix for this one run is still useful.
     if !is_affordable(scenario) {
-        return try_small_change_without_search(scenario, stop);
+        return try_small_change_without_other_faults(scenario, stop);
     }
     try_small_change(scenario, stop)
         .or_else(|| try_larger_change(scenario, stop))
@@ -74,7 +74,7 @@ fn try_small_change(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention
 }
 
 /// Tries the same variants, but injects no other faults and adds no extra runs.
-fn try_small_change_without_search(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
+fn try_small_change_without_other_faults(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
     let is_forbidden = forbidden_in_search(scenario);
     let no_faults = Bounds { faults: 0, ..bounds(scenario) };
     let fixes_that_work_without_faults =

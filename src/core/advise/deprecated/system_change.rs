@@ -1,4 +1,4 @@
-//! What else could the user change, if a new retry policy is not enough?
+//! What else could the user change, if a new retry policy is not enough? Only the deprecated policy search asks this.
 //!
 //! The candidates come from the questionnaire of `retryscope advise`, in which each [`Answer`] edits a scenario. For
 //! example, if a service forgets keys after 20 s, one candidate is to answer "How long does the service keep a key?"
@@ -99,7 +99,7 @@ fn apply_answers(scenario: &Scenario, answers: &[Answer]) -> Option<Scenario> {
 /// An answer can have side effects that no fix should have.
 ///
 /// For example, one answer says that a task restarts "after a crash, with its key and progress". That answer sets a
-/// crash, even if the scenario had none. It also removes all other agents, even those that have a task of their own.
+/// crash, even if the scenario had none. It also removes all other agents, so any tasks of their own vanish.
 fn adds_crash_or_drops_task(original: &Scenario, changed: &Scenario) -> bool {
     let adds_crash = changed.strategy.crash.is_some() && original.strategy.crash.is_none();
     let drops_task = changed.tasks().len() < original.tasks().len();

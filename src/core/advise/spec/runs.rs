@@ -16,11 +16,13 @@ impl SpecAdvice {
         if self.results.is_safe() {
             return faultless.with_fault(lost_response());
         }
-        // A policy can fail without doing harm, for example if it never completes the task. Show it without faults.
+        // Show the harm. A policy that merely never completes the task has no counterexample, so show it without
+        // faults.
         self.counterexample().unwrap_or(faultless)
     }
 
-    /// The check's run in which the current policy does harm, if any. It is named after its strategy and service.
+    /// A run in which the current policy causes a duplicate or a false report, if one was found. The run is named after
+    /// its strategy and its service.
     pub fn counterexample(&self) -> Option<RunSpec> {
         let Scenario { strategy, contract, .. } = self.spec.base_scenario();
         let name = Text::new(&format!("{} under {}", strategy.name, contract.name));
@@ -29,28 +31,31 @@ impl SpecAdvice {
 
     /// The run to save for CI. It has the fixed client if the advice proposes changes, and otherwise the current one.
     ///
-    /// It has no fault, with one exception: an unsafe policy that survives a lost response is saved with that fault.
+    /// | That client | The saved fault |
+    /// |---|---|
+    /// | Is safe | None |
+    /// | Is unsafe, but survives a lost response | The lost response |
+    /// | Does not survive a lost response | None |
     ///
-    /// To let requests overlap, the safety check gives an instant service without a lock 2 s of processing time. The
-    /// saved run keeps those 2 s.
+    /// The service is saved as the safety check simulated it, which may add 2 s of processing time.
     pub fn recommended_spec(&self) -> RunSpec {
-        let policy = if self.results.proposes_changes() {
+        // Start from the run that the safety check was given. It has neither the user's fault nor any expectations.
+        let faultless = if self.results.proposes_changes() {
             recipe::spec_with_fixed_client(&self.spec)
         } else {
-            // The user's run as the safety check saw it, without its fault or its expectations.
             self.searched_spec()
         };
         if self.results.is_recommendation_safe() {
             // A safe policy needs no saved fault, because CI injects the faults with `retryscope explore`.
-            return policy;
+            return faultless;
         }
 
-        // The policy is still unsafe, for example because the service ignores keys. But it may survive a lost response.
-        // If so, save that run as a regression test: `retryscope check` will fail if someone adds an unsafe retry.
-        let with_lost_response = policy.with_fault(lost_response());
+        // Suppose that the service ignores keys, so the fixed client sends once. A redelivery still charges twice, but
+        // a lost response does not. Save the lost response as a regression test, which fails if someone adds a retry.
+        let with_lost_response = faultless.with_fault(lost_response());
         // This run has only the default expectation, which is exactly one effect.
         let takes_effect_once = with_lost_response.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
-        if takes_effect_once { with_lost_response } else { policy }
+        if takes_effect_once { with_lost_response } else { faultless }
     }
 
     /// [`Self::recommended_spec`] without its fault, for a caller that needs a plain `Scenario`.

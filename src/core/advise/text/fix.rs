@@ -64,8 +64,8 @@ impl SpecAdvice {
 
         let service_must_change = !changes.service_changes().is_empty();
         if service_must_change {
-            // The check has passed, yet part 3 asks for a change, such as keeping keys for longer. There is no harm to
-            // show, and "safe" would contradict part 3, so leave part 2 empty.
+            // The check tries only a few faults at a time, so it can miss a risk that part 3 removes, such as a key
+            // that expires during many retries. Saying "safe" would contradict part 3, so leave part 2 empty.
             return Vec::new();
         }
         vec![describe_safe_fix(&fixed_client, fixed_client_check), self.not_tested_after_fix(changes, &fixed_client)]
@@ -77,27 +77,25 @@ impl SpecAdvice {
         let bounds = bounds(fixed_client.settings());
         let extra_runs = ExtraRuns::of_spec(fixed_client, &bounds);
 
-        // The user's file may state a kind of fault that the check never tries, such as an outage. The list then
-        // mentions that outage, so it needs a run that contains the file's fault.
+        // The user's file may have a fault that the check never tries, such as an outage. `fixed_client_survives`
+        // simulates that fault separately, and the result decides how the sentence mentions outages.
+        let file_fault_coverage = if changes.fixed_client_survives(self.spec()) {
+            // "Not tested: outages beyond the file's own"
+            StatedFault::Covered
+        } else {
+            // "Not tested: outages (`retryscope check` runs the file's own)"
+            StatedFault::NotCovered
+        };
+
+        // The sentence depends on the kind of the file's fault. `fixed_client` has no fault, so put the file's back.
         let run_with_file_fault = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
-        let file_fault_coverage = self.coverage_of_file_fault(changes);
         let untested =
             coverage::untested_given_stated_fault(file_fault_coverage, &run_with_file_fault, &bounds, &extra_runs);
         format!("Not tested: {untested}.")
     }
 
-    /// Whether the claim "it is safe" also covers the fault in the user's file, such as one particular outage.
-    fn coverage_of_file_fault(&self, changes: &Changes) -> StatedFault {
-        if changes.fixed_client_survives(self.spec()) {
-            // The user is told that only other outages are untested.
-            StatedFault::Covered
-        } else {
-            // The claim excludes all outages, and the user is told that `retryscope check` runs the one in the file.
-            StatedFault::NotCovered
-        }
-    }
-
-    /// A warning to print above the recipe's four steps, if the step "resend" is unsafe with today's service.
+    /// A warning for callers that also print the general recipe. The recipe says to resend the key, which is unsafe if
+    /// today's service ignores keys or forgets them too soon.
     pub fn send_once_warning(&self) -> Option<&'static str> {
         Some(match self.changes()?.reason_to_send_once()? {
             SendOnceReason::NoKeys => "Send once for now. Resend only once the service takes keys.",
@@ -132,7 +130,7 @@ fn describe_remaining_problems(fixed_client: &RunSpec, check: &SweepResult) -> V
 /// The closing line if the check does not pass even after all changes, to both the client and the service.
 fn no_remedy_warning(changes: &Changes) -> AdviceLine {
     let warning = if changes.service_changes().is_empty() {
-        // Part 3 is empty, so this sentence directly follows the harm that part 2 describes.
+        // Part 3 is empty, so "that" refers to the harm which part 2 has just described.
         "No change to the service's handling of keys helps with that."
     } else {
         "The check could not confirm that these changes are enough."

@@ -29,6 +29,7 @@ use timeout::needed_timeout;
 
 /// The changes to advise for this one run: each part of the recipe that an agent lacks.
 pub(crate) fn missing_recipe_parts(spec: &RunSpec) -> Vec<ClientChange> {
+    // The timeout must allow for a request without faults. If the service needs 45 s, 30 s is raised to 120 s.
     let timeout_change = needed_timeout(spec).map(ClientChange::RaiseTimeout);
     // The lifetime depends on the timeout, so raise the timeout first.
     let with_timeout = with_changes(spec, timeout_change.as_slice());
@@ -40,8 +41,8 @@ pub(crate) fn missing_recipe_parts(spec: &RunSpec) -> Vec<ClientChange> {
     };
     changes.extend(timeout_change);
 
-    // A person who settles an "unknown" must wait for the changed client's slowest request. Otherwise the person may
-    // find nothing in the ledger while that request is in flight, and have the operation run again.
+    // In some runs, a person answers "unknown" by looking in the ledger. That person must first wait for the slowest
+    // request. Otherwise they may find nothing while the request is in flight, and have the operation run again.
     let person_checks_ledger = spec.person_wait_time().is_some();
     if person_checks_ledger {
         let longer_wait = person::wait_time_for_this_run(&with_changes(spec, &changes));
@@ -54,12 +55,12 @@ pub(crate) fn missing_recipe_parts(spec: &RunSpec) -> Vec<ClientChange> {
 pub(super) fn recipe_for_all_faults(spec: &RunSpec) -> Vec<ClientChange> {
     let mut changes = missing_recipe_parts(spec);
 
-    // A record normally blocks a change to a material argument, but not if every earlier call certainly failed. If a
-    // call for $49 cannot connect, a retry for $99 is sent, and charges the wrong amount. So the client itself has to
-    // keep its arguments.
+    // `explore` also tries a failed connection. Suppose that a call for $49 cannot connect, and the client mistakenly
+    // retries with $99. The harness knows that nothing was charged, so it accepts the new amount and charges $99.
+    // Pinning does not prevent this, so tell the client to keep its arguments.
     changes.extend(without_no_ops(spec, vec![ClientChange::KeepArguments]));
 
-    // So far, the person's wait covers the delays of this run. It has to cover the delays that `explore` tries.
+    // `explore` may delay a request for longer than this run does. If so, replace the person's wait with a longer one.
     if let Some(wait) = person::wait_time_for_all_faults(&with_changes(spec, &changes)) {
         changes.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
         changes.push(ClientChange::LetPersonWait(wait));
@@ -74,8 +75,12 @@ fn recipe_for_resending(spec: &RunSpec) -> Vec<ClientChange> {
         TreatRewordingAsRetry,
     };
     let mut candidates = vec![PinKey];
+    // Stop resending before the service forgets the key.
     candidates.extend(lifetime::longest_safe_resend_period(spec).map(ShortenKeyLifetime));
-    candidates.extend([TreatRewordingAsRetry, RepeatKeyInSdk]);
+    // If only free text changes, such as a description, resend the saved call instead of asking a person.
+    candidates.push(TreatRewordingAsRetry);
+    // An SDK that retries on its own must send the same key too.
+    candidates.push(RepeatKeyInSdk);
     candidates.extend(changes_for_honest_reports(spec, &candidates));
 
     // Retrying a request that the service has refused only wastes attempts. That is too minor to raise with a client
@@ -111,8 +116,10 @@ fn changes_for_honest_reports(spec: &RunSpec, earlier_changes: &[ClientChange]) 
 
     // A client that reports "completed" after a timeout is guessing. It should retry instead, or report unknown if no
     // retry can help. That depends on the earlier changes: after `SendOnce`, for example, there is no retry.
-    let pinned_spec = with_changes(spec, earlier_changes);
-    changes.extend(GuessedReportFix::candidates_for(&pinned_spec).map(ClientChange::StopGuessing));
+    let spec_so_far = with_changes(spec, earlier_changes);
+    changes.extend(GuessedReportFix::candidates_for(&spec_so_far).map(ClientChange::StopGuessing));
+
+    // A failed lookup proves nothing, so report unknown. A refused request must not be reported as "completed".
     changes.extend([ClientChange::EscalateFailedLookup, ClientChange::ReportRefusalAsFailed]);
     changes
 }

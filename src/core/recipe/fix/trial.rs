@@ -113,8 +113,8 @@ fn rename_changed(parts: &mut SpecParts, before: &SpecParts) {
     });
 }
 
-/// The name of a fixed strategy. It says for how long the key may be resent, unless that is the default, as in
-/// `pinned-for-270s`.
+/// The name of a fixed strategy. It says for how long the key may be resent, as in `pinned-for-270s`, unless that
+/// period is the default.
 fn fixed_strategy_name(key: &KeySource) -> Text {
     match key.pin_options() {
         Some(pin) if pin.sends_once() => Text::new("send-once"),

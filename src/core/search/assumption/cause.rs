@@ -64,7 +64,7 @@ fn blamed_kinds(
     let by_resimulation = Resimulation::new(run, harm, assumptions).causes();
 
     // Resimulation judges the whole run, and cannot say which duplicate a finding explains. So list all its findings
-    // at the first duplicate that its origin does not explain.
+    // at the first duplicate that its origin does not explain. This affects only the order of the causes.
     let first_unexplained = by_origin.iter().position(Vec::is_empty).unwrap_or(by_origin.len());
     let (earlier, later) = by_origin.split_at(first_unexplained);
     [earlier.concat(), by_resimulation, later.concat()].concat()

@@ -21,7 +21,8 @@ use crate::search::extra::crash;
 #[derive(Debug)]
 pub(super) struct AgentProfile {
     pub(super) spec_with_all_agents: RunSpec,
-    /// The run from which witnesses are built: this agent alone, without crashes or circumstances.
+    /// The run from which witnesses are built: this agent alone, without crashes or circumstances. Values that a
+    /// circumstance has set, such as a shorter retention, remain.
     ///
     /// A witness injects a fault by number, such as into call 2. Other agents and restarts would add calls, and so
     /// change which call has that number.

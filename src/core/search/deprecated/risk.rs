@@ -1,4 +1,5 @@
-//! Duplicate risk along a run: the share of possible continuations that end in a duplicate.
+//! Duplicate risk along a run: the share of possible continuations that end in a duplicate. For example, after 1 s,
+//! 3 of 10 continuations may charge twice.
 //!
 //! A fault plan whose run first differs from this run at 30 s is a *continuation* of every moment before 30 s. Only
 //! differences that the client or the service can see count. So a message that is in flight at some moment may arrive

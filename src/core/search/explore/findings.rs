@@ -96,11 +96,12 @@ impl Findings {
         // A plan counts once, for the first agent whose outcome is forbidden.
         for (verdict, kind) in verdicts().zip(tally.kinds(participants)) {
             // Find the first rule that forbids this agent's result.
-            let Some(&forbidden) = forbid.iter().find(|rule| rule.is(verdict, kind)) else { continue };
+            let Some(&broken_rule) = forbid.iter().find(|rule| rule.is(verdict, kind)) else { continue };
             self.forbidden += 1;
             let ends_at = settled_at(&walk.node_events);
             if self.is_new_smallest(participants.scenario, &node.plan, ends_at) {
-                self.smallest = Some(Counterexample { plan: node.plan.clone(), at: ends_at, forbidden, kind });
+                self.smallest =
+                    Some(Counterexample { plan: node.plan.clone(), at: ends_at, forbidden: broken_rule, kind });
             }
             break;
         }

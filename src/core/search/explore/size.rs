@@ -8,12 +8,18 @@
 //!
 //! The number of critical delays is not known in advance. So [`estimate`] takes the highest of four rules of thumb:
 //!
-//! | Estimate | Notices |
-//! |---|---|
-//! | [`estimate_from_run_length`] | A run that has many events to begin with |
-//! | [`estimate_from_pauses`] | Pauses that need no fault, as when the service is slower than the timeout |
-//! | [`estimate_from_first_call`] | A late message that has many critical delays |
-//! | [`estimate_after_one_fault`] | A fault that causes many retries, and so makes the runs long |
+//! | Estimate | Notices | Critical delays |
+//! |---|---|---|
+//! | [`estimate_from_run_length`] | A run that has many events to begin with | One for every 4 events |
+//! | [`estimate_from_pauses`] | Pauses that need no fault, as when the service is slower than the timeout | One |
+//! | [`estimate_from_first_call`] | A late message that has many critical delays | Counted |
+//! | [`estimate_after_one_fault`] | A fault that causes many retries, and so makes the runs long | One for each event |
+//!
+//! An estimate that does not apply returns 0.
+//!
+//! Pauses are handled in two ways. If they occur without a fault, [`estimate_from_pauses`] counts their lengths. If a
+//! fault causes them, they differ from plan to plan, and counting would take the whole search. For those pauses,
+//! [`guessed_pause_factor`] makes a rough allowance.
 
 use std::ops::ControlFlow;
 
@@ -35,7 +41,7 @@ pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
     let participants = &spec.participants();
     let size = if worst_case_of_faults_fits(participants, bounds) {
-        // Shortcut: only unusually many lengths of pauses can still make the search too large.
+        // The faults cannot make the search too large, so only the pauses that occur without a fault need counting.
         estimate_from_pauses(participants, bounds)
     } else {
         highest_estimate(participants, bounds)
@@ -43,15 +49,15 @@ pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> 
     size <= Bounds::PLANS_MAX
 }
 
-/// Whether the search fits the limit even with the most critical delays possible, given a typical amount of jitter.
+/// Whether the search fits the limit even with the most critical delays possible. Pauses are only guessed here.
 fn worst_case_of_faults_fits(participants: &Participants<'_>, bounds: &Bounds) -> bool {
     // A late message can arrive just before each event, or just after it.
     let most_critical_delays = 2 * u64::from(EVENTS_MAX);
     let plans = plans_at_most(participants, bounds, most_critical_delays);
-    plans.saturating_mul(jitter_factor(participants.scenario, bounds.pauses)) <= Bounds::PLANS_MAX
+    plans.saturating_mul(guessed_pause_factor(participants.scenario, bounds.pauses)) <= Bounds::PLANS_MAX
 }
 
-/// Estimates an upper bound on the size of the search. Stops counting above [`Bounds::PLANS_MAX`].
+/// Estimates the size of the search. Stops counting above [`Bounds::PLANS_MAX`].
 pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
     highest_estimate(&RunSpec::from_scenario(scenario.clone()).participants(), bounds)
 }
@@ -105,6 +111,7 @@ fn estimate_from_pauses(participants: &Participants<'_>, bounds: &Bounds) -> u64
     let mut walk = PlanWalk::new(participants, &only_pauses, &never_cancelled);
 
     let mut plans = plans_at_most(participants, bounds, CRITICAL_DELAYS);
+    // The search is a tree of plans. Start at its root, the empty plan, and follow one path down.
     let mut node = PlanNode::default();
     while plans <= Bounds::PLANS_MAX {
         // `visit` returns one child of the plan for each length of the next pause.
@@ -187,7 +194,7 @@ fn size_after_first_fault(run: &[Event], participants: &Participants<'_>, other_
     // `run` has its fault on call 1. The real search puts that fault on each call, and also varies the pauses.
     let places_for_first_fault = u64::from(other_faults.calls);
     let searched_pauses = count_pauses(run).min(other_faults.pauses);
-    let pause_factor = jitter_factor(participants.scenario, searched_pauses);
+    let pause_factor = guessed_pause_factor(participants.scenario, searched_pauses);
     let all_plans = plans.saturating_mul(places_for_first_fault).saturating_mul(pause_factor);
 
     all_plans.saturating_mul(event_count) / EVENTS_PER_TYPICAL_RUN
@@ -199,8 +206,8 @@ fn count_pauses(events: &[Event]) -> u32 {
     u32::try_from(pauses.count()).unwrap_or(u32::MAX)
 }
 
-/// How much jitter multiplies the plans. As a rule of thumb, 1, 2, 3 and 4 searched pauses give 1, 2, 4 and 8.
-fn jitter_factor(scenario: &Scenario, searched_pauses: u32) -> u64 {
+/// A guess at how much the pauses that faults cause multiply the plans: each pause after the first doubles them.
+fn guessed_pause_factor(scenario: &Scenario, searched_pauses: u32) -> u64 {
     if scenario.has_jitter() { 2_u64.saturating_pow(searched_pauses.saturating_sub(1)) } else { 1 }
 }
 

@@ -37,7 +37,7 @@ pub struct SweepResult {
 impl SweepResult {
     pub(crate) const fn passes(&self) -> bool {
         let always_gives_up = self.never_works.is_some();
-        self.rules_out_failure() && !always_gives_up
+        self.is_harmless() && !always_gives_up
     }
 
     /// Whether the policy passes. An inconclusive sweep is not a pass.
@@ -45,7 +45,8 @@ impl SweepResult {
         self.passes()
     }
 
-    pub(crate) const fn rules_out_failure(&self) -> bool {
+    /// Whether every run was simulated, and none is a failure. A policy that always gives up can still be harmless.
+    pub(crate) const fn is_harmless(&self) -> bool {
         let has_failure = self.wrong.is_some();
         let is_inconclusive = self.too_long > 0;
         !has_failure && !is_inconclusive

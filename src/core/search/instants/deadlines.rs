@@ -14,7 +14,7 @@ use crate::sim::record::{SENDING_MARGIN, wait_before_resend};
 use crate::trace::event::any_event;
 use crate::trace::{Event, EventKind, Payload, Refusal, Response};
 
-/// Collects every time that the simulator compares with another, in milliseconds.
+/// Collects every time that the simulator compares with another, in milliseconds since the start of the run.
 ///
 /// That includes deadlines that never become events: a lookup sent at 2 s with a timeout of 5 s adds 2 s and 7 s, even
 /// if it is answered in time.
@@ -59,7 +59,7 @@ pub(super) fn collect_times(
             }
             EventKind::Sent(message) => match message.payload {
                 Payload::Request { call, .. } => {
-                    // A queue delivers the request again when its lease expires.
+                    // A queue allows a limited time for the work, the *lease*, and then delivers the request again.
                     if let Some(fault) = plan.call(call)
                         && let RequestDelivery::Leased { lease, .. } = fault.request
                         && let Some(arrival) = message.arrives_at()
@@ -93,11 +93,12 @@ pub(super) fn collect_times(
                 }
             }
             // A client may wait for two things at once: its backoff ends at 31 s, and its lookup is due at 60 s. The
-            // event's `scheduled_end` is then 60 s, so add the end of the backoff too.
+            // event's `until()` is then 60 s, so add the end of the backoff too.
             EventKind::Paused { .. } => {
                 let earlier_pauses = attempts.saturating_sub(1);
                 add_time(at + shortest_pause(&strategy.backoff, earlier_pauses));
             }
+            // The SDK starts its own backoff before a resend.
             EventKind::Resending { .. } => {
                 if let Some(sdk) = &strategy.transport {
                     add_time(at + shortest_pause(&sdk.backoff, *resends));
@@ -124,7 +125,7 @@ pub(super) fn collect_times(
 
 /// The shortest length of a backoff, which is its exact length if it has no jitter.
 ///
-/// With jitter, the real end is listed too, because [`super::simulate_for_sweep`] appends an event at that time.
+/// Only that case matters here. A backoff with jitter gets an event at its real end from [`super::simulate_for_sweep`].
 fn shortest_pause(backoff: &Backoff, earlier_pauses: u32) -> SimDuration {
     backoff.pause(earlier_pauses, |shortest, _longest| shortest)
 }
@@ -152,20 +153,26 @@ fn stored_key_deadlines(contract: &Contract, stored_at: Time) -> impl Iterator<I
     [contract.retention.limit(), contract.lock.limit()].into_iter().flatten().map(move |period| stored_at + period)
 }
 
-/// The deadlines that a harness with a pinned key may count from `start`. Other keys have none.
+/// The three deadlines of a pinned key, measured from `start`. Other keys have none.
 ///
-/// `start` is the time at which an agent starts, restarts or begins an attempt. Which of those times really counts
-/// depends on the key's record. A needless time does no harm, so each of them gets all three deadlines.
+/// Before a harness resends, it waits for any attempt in flight, but only if that leaves a margin of 1 s before the key
+/// expires. Suppose that a key is first sent at 0 s, and a second worker starts at 45 s:
+///
+/// | Deadline | Measured from | Time |
+/// |---|---|---|
+/// | `end_of_wait` | 45 s | 55 s, if the wait is 10 s |
+/// | `end_of_margin` | 45 s | 56 s |
+/// | `key_expiry` | 0 s | 60 s, if the key may be resent for 1 min |
+///
+/// The worker may wait, because 56 s is before 60 s. For simplicity, every start, restart and attempt gets all three
+/// deadlines, although some of them are needless.
 fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, start: Time) -> impl Iterator<Item = Time> {
     let agent_settings = participants.spec(agent);
     let timeout = agent_settings.strategy.timeout;
     let pin = participants.rules().and_then(|rules| rules.for_agent(agent).key_source.pin_options());
     pin.into_iter().flat_map(move |pin| {
-        // Before it resends, the harness waits for an attempt in flight: up to 10 s if the timeout is 30 s.
         let end_of_wait = start + wait_before_resend(timeout);
-        // The harness skips that wait unless the key is still valid 1 s after it, which leaves time to resend.
         let end_of_margin = end_of_wait + SENDING_MARGIN;
-        // From this time on, a key that was first sent at `start` is too old to resend.
         let key_expiry = start + pin.key_lifetime;
         [end_of_wait, end_of_margin, key_expiry]
     })

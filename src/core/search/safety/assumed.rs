@@ -10,6 +10,8 @@
 //! The check simulates only plausible witnesses, such as that reworded retry. It skips far-fetched ones, such as a
 //! request that is a day late. That is why the second assumption has no failing run.
 //!
+//! *The file's run* is the user's scenario file (`file_spec`) simulated as written, with its own fault.
+//!
 //! [`ExtraRuns`] holds the list of assumptions, and the witnesses that were simulated. Each `index` here refers to the
 //! list of assumptions.
 
@@ -59,13 +61,14 @@ impl Assumptions {
     /// A sentence that recommends `pinned-key`, to follow the verdict "Safe, if …". It is for a policy that has one key
     /// for all attempts, but relies on the model to repeat the same arguments.
     pub fn pinned_key_recommendation(&self) -> Option<String> {
-        let pinning_helps = self.relied_on.iter().any(Assumption::is_same_arguments_with_per_intent_key);
+        let pinning_helps = self.relied_on.iter().any(Assumption::suggests_pinned_key);
         pinning_helps.then(|| PINNED_KEY_RECOMMENDATION.to_owned())
     }
 
     /// Whether the service rejects every request even without a fault, as when a required key is missing.
     pub fn service_always_rejects_client(&self) -> bool {
-        // With a narrow `--forbid`, a rejected client passes the check, so search both lists.
+        // If the user forbids only duplicates, such a client passes the check, and `failed` is empty. So search both
+        // lists.
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
         all.any(wrongly_assumes_acceptance)
     }
@@ -77,8 +80,10 @@ impl ExtraRuns {
     /// The failed assumptions are listed in this order:
     ///
     /// 1. The causes of `main_failure`, the run that has made the verdict "Not safe". It is `None` if the check passes.
-    /// 2. The causes of a failure of `file_spec`, the user's scenario file, with the fault that the file names.
+    /// 2. The causes of harm in the file's run.
     /// 3. Any other assumption that has a failing witness.
+    ///
+    /// Each comes with one failing run as its example.
     pub(crate) fn judge_assumptions(
         &self,
         file_spec: &RunSpec,
@@ -101,16 +106,17 @@ impl ExtraRuns {
                 continue;
             }
 
-            // Choose the run that shows this assumption best. The main failure is the last resort.
             let explains_file_failure = file_causes.iter().any(|cause| cause.index == *index);
-            let example = if explains_file_failure {
-                // The user has asked about this very run.
+            let failure = if explains_file_failure && let Some(file_failure) = &file_failure {
+                // The best example is the file's run, because the user has asked about it.
                 file_failure.clone()
+            } else if let Some(witness) = self.failing_witness(*index, forbid) {
+                // The next best is a witness, which was built for this one assumption.
+                witness
             } else {
-                // A witness was built for this one assumption, whereas the main failure may break several.
-                self.failing_witness(*index, forbid)
+                // The main failure comes last, because it may break several assumptions at once.
+                main_failure.clone()
             };
-            let failure = example.unwrap_or_else(|| main_failure.clone());
             judged.failed.push(FailedAssumption { assumption: assumption.clone(), failure });
         }
 
@@ -127,14 +133,15 @@ impl ExtraRuns {
         judged
     }
 
-    /// The assumptions that explain a failure.
+    /// The *causes* of a failure: the assumptions that explain it, each with its index.
     fn causes_of(&self, failure: &Failure) -> Vec<Cause> {
-        // A `Failure` keeps only the input of its run, and blame needs the events.
+        // A `Failure` keeps only the input of its run, so simulate it again to get the events.
         let Ok(run) = failure.spec().simulate() else { return Vec::new() };
         cause::causes_of_harm(&run, failure.counterexample.kind, &self.assumptions)
     }
 
-    /// A witness that fails for the same reason as the user's file does with the fault that it names.
+    /// A witness that fails for the same reason as the file's run. It lets the report show the problem that the user
+    /// has asked about, instead of an unrelated one.
     pub(in crate::search) fn witness_that_fails_like_file(
         &self,
         file_spec: &RunSpec,
@@ -184,7 +191,7 @@ fn wrongly_assumes_acceptance(assumption: &Assumption) -> bool {
     assumption.kind == AssumptionKind::RequestsAccepted
 }
 
-/// Runs the user's file with the fault that it names. `None` if the file names no fault, or if the run passes.
+/// Simulates the file's run. `None` if the file names no fault, or if the run passes.
 fn failure_of_file(file_spec: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
     if file_spec.base_scenario().fault.plan.is_empty() {
         return None;

@@ -12,6 +12,9 @@
 //!    └─ down until 33.001 s        both are hit
 //! ```
 //!
+//! Other decisions add a fault, or fix the length of a *pause*, which is a backoff with jitter. `next_pause` is the
+//! first pause whose length is still undecided.
+//!
 //! The search simulates a node's plan before it calls these methods, and `self.node_events` holds that run.
 
 use std::ops::RangeInclusive;
@@ -57,21 +60,19 @@ impl PlanWalk<'_> {
         }
         for at in self.arrivals_at_service(&self.period_to_decide(node, next_pause)) {
             let mut child = node.child(node.frontier.after_outage_change(at, &self.node_events));
+            // A plan has at most one outage.
             child.plan.outages[0].until = at.since(Time::ZERO) + SimDuration::ms(1);
             children.push(child);
         }
     }
 
     /// The period in which a child of `node` may start or end the outage.
-    ///
-    /// `next_pause` is the first *pause* (a backoff with jitter) whose length the search has yet to decide.
     fn period_to_decide(&self, node: &PlanNode, next_pause: Option<JitteredPause>) -> RangeInclusive<Time> {
-        // Decisions are made in the order of simulated time, so that no plan is reached twice. The period includes the
-        // millisecond of the node's last decision, unless a decided pause starts in that millisecond.
+        // The period starts at the node's last decision. Going back in time would reach the same plan a second time.
         let start = node.frontier.earliest_outage_change(&self.node_events);
 
-        // The period ends with the run, or at the next pause, whose length shifts the later arrivals. Other children of
-        // this node decide that length, and their children can then start or end the outage after the pause.
+        // The period ends at the next pause, because later arrival times are unknown until that pause has a length. If
+        // there is no such pause, the period ends with the run.
         let start_of_pause = next_pause.and_then(|pause| self.node_events.get(pause.event_index as usize));
         let end = start_of_pause.or(self.node_events.last()).map_or(Time::ZERO, |event| event.at);
         start..=end
@@ -80,11 +81,12 @@ impl PlanWalk<'_> {
     /// The distinct times at which a message reaches the service, or the service resumes a request that had to wait.
     /// Only times in `period` count, and only the calls and lookups that the bounds allow to have a fault.
     fn arrivals_at_service(&self, period: &RangeInclusive<Time>) -> Vec<Time> {
-        // IDs count up in the order of sending, so `push` puts each message at the index of its ID. A response has no
-        // target.
+        // A *target* is a call or a lookup with its number, such as call 2. A response has none. Message IDs count up
+        // in the order of sending, so `push` puts each message's target at the index of its ID.
         let mut target_by_message_id: Vec<Option<Target>> = Vec::new();
         let mut arrivals = Vec::new();
         for event in &self.node_events {
+            // `arrival` is `None` if the message never arrives, or if the waiting request has no time to resume.
             let (message, arrival) = match event.what {
                 EventKind::Sent(message) => {
                     target_by_message_id.push(Target::of_message(&message));

@@ -46,6 +46,7 @@ impl Changes {
         if self.client.is_empty() {
             return vec![AdviceLine::Remark("Your client already follows the recipe.".to_owned())];
         }
+        // The only flaw may be that a person reads the ledger too soon, such as after 1 min if a request takes 90 s.
         if let [ClientChange::LetPersonWait(_)] = self.client[..] {
             return self.lines("A person decides too early".to_owned(), self.client_steps());
         }
@@ -77,7 +78,7 @@ impl Changes {
         }
         let fixed_client = self.spec_with_client_changes();
         let pin = fixed_client.key_source().pin_options()?;
-        // If no material arguments are listed, every argument is material, so there is nothing to name.
+        // `None` makes every argument material, and an empty list makes none material. Neither has names to print.
         let names = Vec::from_iter(pin.material.clone()?);
         if names.is_empty() {
             return None;

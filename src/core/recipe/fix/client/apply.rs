@@ -90,8 +90,8 @@ fn pin_keys(parts: &mut SpecParts) {
     });
 }
 
-/// Does exactly what the advice says. A client without a pinned key is told to send once and then ask a person. A
-/// client with a pinned key is told only to change the key's lifetime.
+/// A client without a pinned key gets one, sends once, and then asks a person. A client that already has a pinned key
+/// changes only the key's lifetime.
 fn send_once(parts: &mut SpecParts) {
     let recommended_pin = PinOptions::recommended_for(parts);
     parts.change_policies(|strategy, key| {
@@ -115,6 +115,7 @@ fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &PinOptions) {
     // A pinned key is not recomputed when the arguments drift.
     if let Some(drift) = &mut strategy.drift {
         drift.key_follows = false;
+        // A drift that changed only the key now changes nothing.
         let retry_equals_first_call = drift.args.is_empty();
         if retry_equals_first_call {
             strategy.drift = None;

@@ -28,15 +28,15 @@ impl ServiceChange {
 
 /// Whether a delayed request can arrive after the service has forgotten its key.
 ///
-/// If the agent reports after 90 s and the horizon is 10 min, a request can arrive after 11.5 min. That outlasts a
-/// retention of 5 min.
+/// If the agent reports after 90 s and the horizon is 10 min, a request can arrive after 11.5 min. That is too late
+/// for a service whose *retention* (the time for which it keeps a key) is 5 min.
 fn can_outlast_retention(run: &RunSpec) -> bool {
     let Some(retention) = run.settings().contract.retention.limit() else { return false };
 
     // No run lasts longer than the one in which every attempt waits in vain.
     let longest_run = without_faults(run).edited(|parts| {
-        // The fixed client may send only once, because today's keys expire too soon. Let it resend here, because the
-        // goal is a service to which resending is safe.
+        // The fix may have told the client to send only once, because today's keys expire too soon. Let it resend here,
+        // because the goal is a service to which resending is safe.
         ClientChange::AllowResendsFor(PinOptions::DEFAULT_KEY_LIFETIME).apply(parts);
         parts.add_circumstance(Circumstance::NoResponses);
         for strategy in parts.base_scenario.strategies_mut() {
@@ -55,24 +55,19 @@ fn can_outlast_retention(run: &RunSpec) -> bool {
 
 /// Whether a slow request can still be running when the lock on its key expires.
 ///
-/// A contract can state a lock duration even if the service does not lock its keys yet. That duration applies once
-/// `LockKey` has added the lock.
+/// A service *locks* a key so that two requests with that key cannot run at once. If the service has no lock yet, the
+/// fix adds one, which lasts for the duration in the contract.
 fn can_outlast_lock(run: &RunSpec) -> bool {
     let contract = &run.settings().contract;
     let Some(lock_duration) = contract.lock.limit() else { return false };
 
-    // Slow work normally takes 1.5 timeouts, such as 45 s. But if the contract states a processing time that fits in
-    // the lock, the contract is trusted, and `slow_work` fits in the lock too.
+    // This is the slowest work that the safety check tries. It is normally 1.5 timeouts, such as 45 s.
     let slow_work = slow_processing_time(run.settings());
 
-    let already_locks = contract.in_progress != InProgress::BothRun;
-    let longest_work = if already_locks {
-        slow_work
-    } else {
-        // A service that has yet to get its lock is assumed to work for at least 2 s. So a lock of 1 s is too short,
-        // even if the contract states 500 ms of work.
-        slow_work.max(UNLOCKED_PROCESSING_MIN)
-    };
+    // A missing lock matters only if requests overlap, and requests overlap only if they take time. So a service
+    // without a lock is assumed to work for at least 2 s, and its new lock has to outlast those 2 s too.
+    let lacks_lock = contract.in_progress == InProgress::BothRun;
+    let longest_work = if lacks_lock { slow_work.max(UNLOCKED_PROCESSING_MIN) } else { slow_work };
     longest_work >= lock_duration
 }
 
@@ -89,7 +84,7 @@ fn can_service_crash_do_harm(contract: &Contract) -> bool {
 /// Whether a run without network faults completes only if the service replays its first response. For example, the
 /// agent restarts and resends, and needs the replay to learn that its charge was made.
 ///
-/// A lost response is no reason to ask for replays. The client then reports unknown, which is honest and acceptable.
+/// Network faults are left out, because a client that reports unknown after a lost response is honest and acceptable.
 fn needs_replay_to_complete(run: &RunSpec) -> bool {
     let completes = |run: &RunSpec| run.simulate().is_ok_and(|trace| trace.worst() == OutcomeKind::Right);
     let faultless = without_faults(run);

@@ -1,8 +1,9 @@
 //! What an agent with a pinned key has to assume about requests that cannot connect. `explore` states such an
 //! assumption in its verdict: "Safe, if …". Each assumption is returned as an [`AssumptionRow`], if the agent needs it.
 //!
-//! A request that cannot connect has had no effect. The harness then marks the key's record as *ready*, which means
-//! that any worker may send the operation again. Some agents treat a 429 in the same way.
+//! A key's record starts as *ready*: nothing has taken effect, and any worker may send the operation. Sending ends that
+//! state. But a request that cannot connect has had no effect, so the harness marks the record as ready again. Some
+//! agents treat a 429 in the same way.
 
 use super::AssumptionRow;
 use super::reports::{ReportOccasion, occasions_for};
@@ -37,17 +38,17 @@ pub(super) fn resends_connect(agent: &AgentProfile) -> Option<AssumptionRow> {
     Some(AssumptionRow::new(AssumptionKind::ResendsConnect, format!("no resend by the SDK meets {errors}")))
 }
 
-/// Whether a record that is ready despite a charge can lead to a duplicate or a false report.
+/// Whether harm can follow if the record is marked as ready although the customer was charged. The agent may charge
+/// again under a new key or a forgotten key, or it may falsely report "failed".
 ///
-/// A plain resend is not counted. If the service has the key, it recognises the resend. Without keys, the SDK's own
-/// resend could charge again, so the agent already assumes that a request without a clear response had no
-/// effect (`NoHiddenEffect`).
+/// An agent whose service ignores keys can also charge again. That case needs no test here, because the verdict already
+/// states a broader assumption for it: a request without a clear response had no effect.
 fn is_harmed_if_wrongly_ready(agent: &AgentProfile, pin: &PinOptions) -> bool {
     may_pin_new_key(agent, pin) || may_resend_forgotten_key(agent) || reports_failed_while_ready(agent)
 }
 
-/// If the next call changes a material argument, a ready record pins a new key instead of asking a person. That key
-/// charges again.
+/// If the record is ready and the next call changes a material argument, the harness pins a new key instead of asking a
+/// person. The new key charges again.
 fn may_pin_new_key(agent: &AgentProfile, pin: &PinOptions) -> bool {
     agent.changes_material_argument(pin) || is_wording_material(agent, pin)
 }
@@ -57,8 +58,8 @@ fn is_wording_material(agent: &AgentProfile, pin: &PinOptions) -> bool {
     agent.rewording_or_default().retry_arguments().iter().any(|(argument, _new_value)| pin.is_material(argument))
 }
 
-/// If the arguments stay the same, a ready record keeps its key, but counts the key's age from zero again. The harness
-/// may then resend the key after the service has forgotten it, which charges again.
+/// If the record is ready and the arguments stay the same, the harness keeps the key, but treats it as never sent. So
+/// it may resend the key after the service has forgotten it, which charges again.
 fn may_resend_forgotten_key(agent: &AgentProfile) -> bool {
     let service_forgets_keys = agent.service.retention.is_some();
     agent.uses_keys() && service_forgets_keys

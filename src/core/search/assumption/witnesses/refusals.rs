@@ -7,8 +7,8 @@
 //! 3. The harness sees only that refusal. It concludes that nothing was charged, and marks the key's record as *ready*
 //!    to be sent as if for the first time.
 //!
-//! Three kinds of harm can follow, one for each `then_` function. Not every system has a second worker, so a run with
-//! one only illustrates a risk. Harm in any other run makes the verdict of `explore` "Not safe".
+//! Three kinds of harm can follow, one for each `then_` function. Some witnesses add a second worker, which not every
+//! system has, so they only illustrate a risk. Harm in any other run makes the verdict of `explore` "Not safe".
 
 use super::{
     FAULTS_THAT_HIDE_AN_EFFECT, ONE_MS, processing_within_timeout, refusals_that_prove_no_effect, slow_service,

@@ -41,7 +41,7 @@ pub(super) fn hidden_effects(profile: &AgentProfile) -> Vec<Witness> {
 /// The runs that expose an SDK which leaves the key out of its resends.
 fn repeated_resends(profile: &AgentProfile) -> Vec<Witness> {
     let mut all = Vec::new();
-    // Call 1 is lost, cannot connect, or gets a 500, a 503 or a 429. The SDK resends the request as call 2.
+    // Call 1 has no effect, for example because it is lost. The SDK resends the request as call 2, without the key.
     for first_fault in FAULTS_THAT_PREVENT_AN_EFFECT {
         // Call 2 takes effect. It is repeated, because it gets no clear response or because the network copies it.
         for second_fault in FAULTS_THAT_HIDE_AN_EFFECT.into_iter().chain([CopyAfter(ONE_SECOND)]) {

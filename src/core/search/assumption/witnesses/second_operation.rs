@@ -4,8 +4,10 @@
 //! orders, both get one key. The service charges only the first, but the agent reports both as "completed". Likewise,
 //! if one order's request is lost, a lookup by arguments can find the other's charge.
 //!
-//! This file builds such runs as witnesses. A duplicate or a false report in one makes the verdict of `explore`
-//! "Not safe". A far-fetched witness is exempt, and is only shown as an *illustration*. Calls count from 1.
+//! This file builds such runs as witnesses. If a plausible witness ends in a duplicate or a false report, the verdict
+//! of `explore` is "Not safe". A far-fetched witness never affects the verdict.
+//!
+//! Calls are numbered from 1 in the order of sending, across both operations.
 
 use super::{FAULTS_THAT_PREVENT_AN_EFFECT, ONE_MS, ONE_SECOND, round_trip};
 use crate::model::SimDuration;
@@ -25,8 +27,9 @@ pub(super) fn with_same_arguments(profile: &AgentProfile) -> Vec<Witness> {
     // With a read lag, that lookup may come too early to see the other operation's effect. So the remaining runs put
     // off the lookup until the effect is visible.
     let time_until_visible = round_trip(profile) + profile.service.read_lag + ONE_SECOND;
-    // A wait beyond the horizon counts as far-fetched.
-    let is_plausible = time_until_visible <= profile.spec_of_agent_alone.settings().horizon;
+    // These runs are plausible only if that wait is no longer than the horizon.
+    let horizon = profile.spec_of_agent_alone.settings().horizon;
+    let is_plausible = time_until_visible <= horizon;
 
     // The first operation gets a 429, whose `Retry-After` delays its lookup.
     all.push(first_operation_fails(profile, RateLimit(time_until_visible)).affects_verdict_if(is_plausible));
