@@ -154,7 +154,7 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
     if args.table {
         return print_table(args.format);
     }
-    // Only `--no-copies` can make this list empty.
+    // The search needs at least one kind of fault. Only `--no-copies` can remove the last one.
     let fault_names = args.requested_bounds().names();
     let has_nothing_to_inject = fault_names.is_empty();
     if has_nothing_to_inject {

@@ -100,6 +100,7 @@ fn list(journal: &Path, format: Format) -> Result<String, guard::Error> {
         calls: Vec<UnresolvedCall>,
     }
 
+    // A journal that does not exist reads as empty.
     let calls = guard::unresolved(journal)?;
     if !journal.exists() {
         warn(&format!("{}: there is no journal yet; if the guard uses another, pass --journal", input::shown(journal)));

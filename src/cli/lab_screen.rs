@@ -67,7 +67,8 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     Ok(if is_judged && summary.failure(expected).is_some() { EXIT_FAILED } else { EXIT_OK })
 }
 
-/// Brings the session up to date, and returns whether its run has ended or has begun to end.
+/// Brings the session up to date, and returns whether its run has ended or has begun to end. For example, a run
+/// has begun to end if the client has exited, and the lab only waits for a delayed request.
 fn has_finished_by_itself(session: &mut Session) -> bool {
     session.poll_ended();
     session.is_ending()

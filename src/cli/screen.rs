@@ -139,15 +139,16 @@ fn print_without_terminal(
     if is_recorded_run {
         return commands::run(&args.run_selection, Format::Text);
     }
-    // Each cell of the summary varies this run: a default one, the file's, or the one that the options select.
-    let template = match (selected_spec, file) {
-        (None, _) => summary::default_template(&args.summary_axes, None),
-        (Some(spec), Some(_)) => spec,
+
+    let axes = &args.summary_axes;
+    let text = match (selected_spec, file) {
+        (None, _) => summary::render_default(axes, None, SummaryFormat::Text)?,
+        (Some(spec), Some(_)) => summary::render(axes, &spec, SummaryFormat::Text)?,
         // For the screen, `--strategy pinned-intent-key` was replaced with `pinned-key`. The summary must use the
         // strategy that the user typed, so build the spec again. That replacement does not apply to a file.
-        (Some(_), None) => args.run_selection.spec_from_presets()?,
+        (Some(_), None) => summary::render(axes, &args.run_selection.spec_from_presets()?, SummaryFormat::Text)?,
     };
-    print(&summary::render(&args.summary_axes, &template, SummaryFormat::Text)?)?;
+    print(&text)?;
     Ok(EXIT_OK)
 }
 

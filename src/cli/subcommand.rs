@@ -164,11 +164,11 @@ impl Command {
         let printed = |text: String| print(&text).map(|()| EXIT_OK);
         match self {
             Self::Summary { selected, file, contract, scenario, format } => {
-                let base = match file.or(scenario) {
-                    Some(file) => input::read_spec(&file)?,
-                    None => summary::default_template(&selected, contract),
+                let text = match file.or(scenario) {
+                    Some(file) => summary::render(&selected, &input::read_spec(&file)?, format)?,
+                    None => summary::render_default(&selected, contract, format)?,
                 };
-                printed(summary::render(&selected, &base, format)?)
+                printed(text)
             }
             Self::Run { selected_run, format } => commands::run(&selected_run, format),
             Self::Check { files, strict, details, format } => {

@@ -8,7 +8,7 @@ use std::fmt::Display;
 
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::model::{Contract, Strategy, Text};
+use retryscope_core::model::{Contract, Text};
 use retryscope_core::sim::key_reuse_under;
 use retryscope_core::trace::Trace;
 use retryscope_outside::internal::summary_json;
@@ -20,8 +20,42 @@ use crate::report;
 /// The longest summary in JSON. A summary of all presets under all faults is below 1 MiB.
 const SUMMARY_BYTES_MAX: usize = 64 << 20;
 
+/// How the column for the older strategy `pinned-intent-key` runs. No other column depends on this choice.
+#[derive(Clone, Copy)]
+enum PinnedIntentKey {
+    /// It sends the same key on every attempt, but saves nothing, as in earlier releases.
+    WithoutRecord,
+    /// It saves its key and arguments, as `pinned-key` does.
+    WithRecord,
+}
+
+/// The summary if the user chose no run. Its first cell is the template, so there is no extra column or row.
+pub(super) fn render_default(
+    selected: &SetOptions,
+    contract: Option<Contract>,
+    format: SummaryFormat,
+) -> Result<String, Failure> {
+    let first_cell = RunSpec::from_command_line(selected.first_scenario(contract));
+    render_table(selected, &first_cell, PinnedIntentKey::WithoutRecord, format)
+}
+
+/// The summary for a template that the user chose. `selected` holds the options `--strategies` and `--faults`.
 pub(super) fn render(selected: &SetOptions, template: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
-    let runs = simulate_cells(selected, template)?;
+    // A *bare scenario* uses none of the newer features (circumstances, hashed keys and records), so it keeps the
+    // behaviour of earlier releases.
+    let pinned_intent_key =
+        if template.is_bare_scenario() { PinnedIntentKey::WithoutRecord } else { PinnedIntentKey::WithRecord };
+    render_table(selected, template, pinned_intent_key, format)
+}
+
+fn render_table(
+    selected: &SetOptions,
+    template: &RunSpec,
+    pinned_intent_key: PinnedIntentKey,
+    format: SummaryFormat,
+) -> Result<String, Failure> {
+    let columns = column_specs(selected, template, pinned_intent_key);
+    let runs = simulate_cells(selected, template, &columns)?;
     for run in &runs {
         // Warn if the simulation ended before a delayed request arrived that could change the result.
         if let Some(late) = caveat::late_request(run) {
@@ -45,8 +79,7 @@ pub(super) fn render(selected: &SetOptions, template: &RunSpec, format: SummaryF
 }
 
 /// The runs of a summary, row by row. Each fault has a row, and each strategy a column.
-fn simulate_cells(selected: &SetOptions, template: &RunSpec) -> Result<Vec<Trace>, String> {
-    let columns = column_specs(selected, template);
+fn simulate_cells(selected: &SetOptions, template: &RunSpec, columns: &[RunSpec]) -> Result<Vec<Trace>, String> {
     let mut faults = selected.faults();
     if !faults.contains(&template.base_scenario().fault) {
         faults.push(template.base_scenario().fault.clone());
@@ -54,7 +87,7 @@ fn simulate_cells(selected: &SetOptions, template: &RunSpec) -> Result<Vec<Trace
 
     let mut runs = Vec::new();
     for fault in &faults {
-        for column in &columns {
+        for column in columns {
             let spec = column.with_fault(fault.clone());
             let cell_error =
                 |error: &dyn Display| format!("{} under {}: {error}", spec.base_scenario().strategy.name, fault.name);
@@ -71,7 +104,7 @@ fn simulate_cells(selected: &SetOptions, template: &RunSpec) -> Result<Vec<Trace
 
 /// One run for each column: the template with each selected strategy. If the template's own strategy was not selected,
 /// the template itself is the last column.
-fn column_specs(selected: &SetOptions, template: &RunSpec) -> Vec<RunSpec> {
+fn column_specs(selected: &SetOptions, template: &RunSpec, pinned_intent_key: PinnedIntentKey) -> Vec<RunSpec> {
     // The file's name, description and expected results only apply to its own run.
     let template = template.edited(|parts| {
         parts.base_scenario.name = Text::new("");
@@ -79,41 +112,17 @@ fn column_specs(selected: &SetOptions, template: &RunSpec) -> Vec<RunSpec> {
         parts.base_scenario.expect = None;
     });
 
-    let mut columns: Vec<RunSpec> =
-        selected.strategies().iter().map(|strategy| column_spec(&template, strategy)).collect();
-    let template_has_column = columns.iter().any(|column| column.policy() == template.policy());
-    if !template_has_column {
+    let mut columns: Vec<RunSpec> = selected
+        .strategies()
+        .iter()
+        .map(|strategy| match pinned_intent_key {
+            PinnedIntentKey::WithoutRecord => template.with_strategy_and_its_key(strategy),
+            PinnedIntentKey::WithRecord => template.with_strategy_adding_record(strategy),
+        })
+        .collect();
+    let is_own_strategy_selected = columns.iter().any(|column| column.policy() == template.policy());
+    if !is_own_strategy_selected {
         columns.push(template);
     }
     columns
-}
-
-/// The template with another preset strategy.
-///
-/// A *bare scenario* has no circumstance, and no hashed or pinned key. If the template is bare, the strategy
-/// `pinned-intent-key` runs without a record, as in earlier releases. Otherwise it gets a record, like `pinned-key`.
-/// All other strategies are the same in both cases.
-fn column_spec(template: &RunSpec, strategy: &Strategy) -> RunSpec {
-    if template.is_bare_scenario() {
-        template.with_strategy_and_its_key(strategy)
-    } else {
-        template.with_strategy_adding_record(strategy)
-    }
-}
-
-/// The template if the user gave no file. It is a cell of the first row, so it adds no extra column or row.
-///
-/// A bare cell is preferred, so that the order of `--strategies` does not change the results. For example, with
-/// `--strategies hashed-key,pinned-intent-key`, the second cell is the template. The first is not bare, and would give
-/// `pinned-intent-key` a record.
-pub(super) fn default_template(selected: &SetOptions, contract: Option<Contract>) -> RunSpec {
-    let first_cell = RunSpec::from_command_line(selected.first_scenario(contract));
-    for strategy in selected.strategies() {
-        let cell = first_cell.with_strategy_and_its_key(&strategy);
-        if cell.is_bare_scenario() {
-            return cell;
-        }
-    }
-    // No cell is bare, so `pinned-intent-key` is not selected, and any cell will do.
-    first_cell
 }

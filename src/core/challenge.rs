@@ -112,7 +112,7 @@ impl Challenge {
     pub fn from_json(text: &str) -> Result<Self, Errors> {
         json::checked(text, |challenge: &Self| {
             challenge.check_texts()?;
-            // This type cannot hold circumstances.
+            // `ChallengeSpec` shares the next check, and can have circumstances. This type cannot.
             let circumstance_count = 0;
             challenge.check_solution_if_kind_is_read(circumstance_count)?;
             challenge.scenario.check().map_err(|errors| errors.under("scenario"))
@@ -179,7 +179,8 @@ impl Challenge {
         self.to_spec().judge_run(trace)
     }
 
-    /// The run that the player of a `read` challenge has to reproduce. `None` if it has too many events.
+    /// The run that the player of a `read` challenge has to reproduce. `None` if it exceeds the simulator's limit
+    /// on events.
     pub fn truth(&self) -> Option<Trace> {
         self.to_spec().target_run()
     }

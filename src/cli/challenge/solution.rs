@@ -1,10 +1,14 @@
 //! Solves a challenge for `challenge check`, to tell its author whether it is worth playing.
 //!
-//! | Kind | The player must |
+//! | Challenge | The player must |
 //! |---|---|
 //! | `Break` | Inject faults until a strategy fails, or press `=` to claim that nothing breaks it |
 //! | `Read` | Find the fault that explains a given ledger and report |
 //! | `Mend` | Fix a retry policy |
+//! | A `Break` or `Read` that lists tricks | Reach the same goal by playing those tricks during the run |
+//!
+//! The *grader* is the code that scores a player's submission. It also searches for the best solution, which
+//! `best_moves` returns. A player who does as well as that solution earns the *best mark*.
 //!
 //! Each function returns text for the author. `Ok` describes the best solution, as in "its par is 1 trick". `Err` says
 //! what is wrong with the challenge, as in "it breaks without any trick, so there is nothing to play".
@@ -19,9 +23,8 @@ const NO_FIX: &str = "no standard policy is correct in every run; submit a fix i
                       it, and list faults that no client survives in rules.without";
 
 pub(super) fn solve(challenge: &ChallengeSpec) -> Result<String, String> {
-    let is_level = challenge.rules().lists_tricks();
-    if is_level {
-        return solve_level(challenge);
+    if challenge.rules().lists_tricks() {
+        return solve_with_tricks(challenge);
     }
     match challenge.challenge().kind {
         Kind::Break => solve_break(challenge),
@@ -31,8 +34,6 @@ pub(super) fn solve(challenge: &ChallengeSpec) -> Result<String, String> {
 }
 
 fn solve_break(challenge: &ChallengeSpec) -> Result<String, String> {
-    // A win with a *discouraged* fault (`rules.bestWithout` in the file) does not earn the best mark, so this search
-    // leaves those faults out.
     if let Some(solution) = challenge.best_moves() {
         return match solution.count() {
             0 => Err("it breaks without any fault, so there is nothing to inject".to_owned()),
@@ -41,7 +42,8 @@ fn solve_break(challenge: &ChallengeSpec) -> Result<String, String> {
         };
     }
 
-    // The grader of a claim tries the discouraged faults too, so one of them may still break the strategy.
+    // Either nothing breaks the strategy, or only a *discouraged* fault does. The file lists those faults in
+    // `rules.bestWithout`, and `best_moves` never uses them. The grader does try them when it tests a claim.
     let claim = claim_unbreakable(challenge);
     let has_discouraged_faults = !challenge.rules().discouraged_faults.is_empty();
     if claim.is_err() && has_discouraged_faults {
@@ -75,38 +77,42 @@ fn solve_mend(challenge: &ChallengeSpec) -> Result<String, String> {
 
     // In an *escalation*, the agent asks a person.
     let escalations = counted(best.escalations, "escalation");
-    Ok(format!("it can be fixed, with {escalations} and at most {}", counted(best.cost, "call")))
+    let calls = counted(best.cost, "call");
+    Ok(format!("it can be fixed, with {escalations} and at most {calls}"))
 }
 
-/// Describes the par of a level, or why no player can reach it.
+/// Describes the par of a level, or why no player can reach it. The par has three sources, which should agree:
 ///
-/// A player acts only at *stops*, the moments at which the game pauses, such as after a timeout. The grader also tries
-/// delays that end between two stops, so it may find a solution that nobody can play.
-fn solve_level(level: &ChallengeSpec) -> Result<String, String> {
+/// - `playable_par` comes from playing every possible game. A player acts only at *stops*, the moments at which the
+///   game pauses, such as after a timeout.
+/// - `graders_par` comes from the grader's search. It can be lower, because the grader may also delay a message until
+///   a time between two stops.
+/// - `stated_par` is the number that the author wrote in the file, if any.
+fn solve_with_tricks(level: &ChallengeSpec) -> Result<String, String> {
     let stated_par = level.rules().par;
-    let tricks_with_any_delay = level.best_moves().map(|moves| moves.count());
+    let graders_par = level.best_moves().map(|moves| moves.count());
     match level.play_every_game() {
         GameSearchResult::Winnable { tricks: 0 } => {
             Err("it breaks without any trick, so there is nothing to play".to_owned())
         }
-        GameSearchResult::Winnable { tricks: tricks_in_game } => {
-            let needed = counted(tricks_in_game, "trick");
-            if let Some(par) = tricks_with_any_delay
-                && par < tricks_in_game
+        GameSearchResult::Winnable { tricks: playable_par } => {
+            let needed = counted(playable_par, "trick");
+            if let Some(graders_par) = graders_par
+                && graders_par < playable_par
             {
                 return Err(format!(
-                    "its par is {par}, but that needs a delay between two stops; a game needs {needed}"
+                    "its par is {graders_par}, but that needs a delay between two stops; a game needs {needed}"
                 ));
             }
-            if let Some(stated) = stated_par
-                && stated != tricks_in_game
+            if let Some(stated_par) = stated_par
+                && stated_par != playable_par
             {
-                return Err(format!("its par is {tricks_in_game}, but rules.par is {stated}"));
+                return Err(format!("its par is {playable_par}, but rules.par is {stated_par}"));
             }
             Ok(format!("its par is {needed}"))
         }
         GameSearchResult::Unwinnable { .. } => {
-            if tricks_with_any_delay.is_some() {
+            if graders_par.is_some() {
                 return Err("it has a solution, but none that can be played with its tricks and stops".to_owned());
             }
             if stated_par.is_some() {
@@ -118,7 +124,7 @@ fn solve_level(level: &ChallengeSpec) -> Result<String, String> {
     }
 }
 
-/// Submits the challenge unchanged, which claims that nothing breaks it, as `=` does.
+/// Claims that nothing breaks the strategy, as a player does by pressing `=`. That submits the starting run unchanged.
 /// The grader gives a score only if it agrees with the claim.
 fn claim_unbreakable(challenge: &ChallengeSpec) -> Result<String, String> {
     let Grade { score, told: feedback, .. } = challenge.judge_fix_or_claim(&challenge.initial_run()).grade;

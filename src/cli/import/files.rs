@@ -40,13 +40,15 @@ impl fmt::Display for FileError {
     }
 }
 
+/// Imports `paths`, each of which is a file or a directory.
 pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<FileError>) {
     let mut listing = Listing::default();
     for path in paths {
         listing.add_argument(&input::expand_home(path));
     }
+    // Only `files` are read. The listing has set aside the files whose type is not JSON, and those in which an agent
+    // saved a long tool result.
     let Listing { files, mut errors, non_json_count, tool_result_files, .. } = listing;
-    // An agent may save long tool results in files of their own. Those are skipped without being read.
     let mut files_without_log: Vec<&Path> = tool_result_files.iter().map(PathBuf::as_path).collect();
 
     // With `--trace ID`, the importer keeps only the entries with that trace ID, so the file may have any size.
@@ -66,7 +68,7 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
                 Ok(ReadOutcome::NotALog) => files_without_log.push(file.path.as_path()),
                 Err(error) => errors.push(error),
             }
-            // Count the whole file as read, even if reading it stopped early.
+            // Move the progress bar to the end of this file, even if reading stopped early.
             counter.bytes_read = bytes_after_file;
         }
         importer.finish()
@@ -78,6 +80,8 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
     }
     analysis.warnings.extend(files_without_log_warning(&files_without_log));
     analysis.summary.skipped_files = non_json_count + files_without_log.len();
+
+    // A named file is either imported or an error. If neither happened, all the paths must be directories.
     if analysis.summary.files == 0 && errors.is_empty() {
         errors.extend(paths.iter().map(|path| FileError::new(path, "the directory has no log")));
     }
@@ -102,26 +106,22 @@ enum ReadOutcome {
     NotALog,
 }
 
-/// Reads one file into the importer.
-///
-/// | The file holds | If the user named it | If it was found in a directory |
-/// |---|---|---|
-/// | A valid record or log | `Imported` | `Imported` |
-/// | What may be a log, in an unsupported format | An error | An error |
-/// | Something unrelated | An error | `NotALog` |
+/// Reads one file into the importer, as a record or as a log.
 fn read(listed: &ListedFile, importer: &mut Importer, counter: &mut ByteCounter<'_>) -> Result<ReadOutcome, FileError> {
     let path = listed.path.as_path();
     let file_error = |error: ImportError| FileError::new(path, error);
     let file = input::open_bytes(path).map_err(|error| file_error(error.into()))?;
+
     // `decode` decompresses the file if necessary, and converts it to UTF-8.
     let mut text = match import::decode(CountingReader { reader: file, counter }) {
-        // Let the importer decide between the last two rows of the table. It needs the raw bytes, and `decode` has
-        // consumed the reader, so open the file again.
+        Ok(text) => text,
+        // In a directory, a zip archive is an error, because it may hold a log, but an HTML page is skipped. `decode`
+        // calls both `Unsupported`. Only the importer tells them apart, so give it the file from the start.
         Err(ImportError::Unsupported { .. }) if !listed.is_named_by_user => {
-            let file = input::open_bytes(path).map_err(|error| file_error(error.into()))?;
-            return read_if_log(path, file, importer);
+            let reopened = input::open_bytes(path).map_err(|error| file_error(error.into()))?;
+            return read_if_log(path, reopened, importer);
         }
-        result => result.map_err(file_error)?,
+        Err(error) => return Err(file_error(error)),
     };
 
     let mut head = Vec::new();
@@ -143,17 +143,18 @@ fn read(listed: &ListedFile, importer: &mut Importer, counter: &mut ByteCounter<
     }
 }
 
+/// Imports a log, and skips an unrelated file. Fails if the file looks like a log, but cannot be read.
 fn read_if_log(path: &Path, content: impl Read, importer: &mut Importer) -> Result<ReadOutcome, FileError> {
     let is_log = importer.read_if_log(&input::shown(path), content).map_err(|error| FileError::new(path, error))?;
     Ok(if is_log { ReadOutcome::Imported } else { ReadOutcome::NotALog })
 }
 
-/// Whether a file that begins with `head` is a record. `possible_kinds` looks for a top-level field `run`, which a log
-/// may have too. So this also requires the characters with which every record starts.
+/// Whether a file that begins with `head` is a record. Every record starts with `{"run":{`, but a log may do so too.
+/// So the file must also have no top-level field that belongs to another kind of file, such as a log's `event`.
 fn is_record(head: &[u8]) -> bool {
     const START: &[u8] = br#"{"run":{"#;
-    input::possible_kinds(head) == [input::Kind::Record]
-        && head.iter().filter(|byte| !byte.is_ascii_whitespace()).take(START.len()).eq(START)
+    let starts_like_record = head.iter().filter(|byte| !byte.is_ascii_whitespace()).take(START.len()).eq(START);
+    starts_like_record && input::possible_kinds(head) == [input::Kind::Record]
 }
 
 /// Counts the bytes that were read from all files, for the progress bar.
@@ -163,6 +164,7 @@ struct ByteCounter<'a> {
     total: u64,
 }
 
+/// A reader that advances the progress bar.
 struct CountingReader<'a, 'b, R> {
     reader: R,
     counter: &'a mut ByteCounter<'b>,

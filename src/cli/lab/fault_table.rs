@@ -2,8 +2,13 @@
 //!
 //! The run without a fault is the *baseline*, which shows how many effects the client intends. It therefore runs first,
 //! but keeps its place in the table: `--faults lost-ack,none` runs `none` first, and prints it second.
+//!
+//! An MCP client may get a second round of runs. Some faults reset the connection. If the mock streams its response,
+//! that reset comes after the headers, when many clients no longer resend. So `--faults all` repeats those faults
+//! without streaming, which gives an *early reset*: one that comes before any part of the response.
 
 use std::io::{Write as _, stderr};
+use std::ops::ControlFlow;
 
 use retryscope_outside::internal::lab::client_start_error;
 use retryscope_outside::internal::lab::early_reset::{has_streamed_call, stop_streaming};
@@ -20,38 +25,23 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
     let signals = &Signals::capture();
 
     let baseline_index = setups.iter().position(|setup| setup.scenario.fault.plan.is_empty());
-    let mut queue: Vec<Setup> = setups.iter().filter(|setup| !setup.scenario.fault.plan.is_empty()).cloned().collect();
+    let mut first_round: Vec<Setup> =
+        setups.iter().filter(|setup| !setup.scenario.fault.plan.is_empty()).cloned().collect();
     if let Some(index) = baseline_index {
-        queue.insert(0, setups[index].clone());
+        first_round.insert(0, setups[index].clone());
     }
 
-    // `runs.len()` is the index of the next setup. A `for` loop would not do, because the queue can grow below.
-    let mut runs: Vec<RunSummary> = Vec::new();
-    while let Some(setup) = queue.get(runs.len()) {
-        _ = writeln!(stderr(), "{} of {}: {}", runs.len() + 1, queue.len(), setup.scenario.fault.name);
-        lab.engine.reset(Some(setup.clone()));
-        if baseline_index.is_some()
-            && let Some(baseline) = runs.first()
-        {
-            lab.engine.compare_with(baseline);
-        }
-        runs.push(run_for_summary_only(options, lab, signals)?);
-        if let Some(status) = signals.status() {
-            return Ok(status);
-        }
-        if let Some(error) = client_start_error(&lab.engine) {
-            return Err(error.into());
-        }
+    let has_baseline = baseline_index.is_some();
+    let mut runs = Vec::new();
+    if let ControlFlow::Break(status) = run_round(options, lab, signals, &first_round, has_baseline, &mut runs)? {
+        return Ok(status);
+    }
 
-        // Some faults reset the connection. If the mock streams its response, that reset comes after the headers, when
-        // many MCP clients no longer resend. To provoke their retries, repeat those faults without streaming.
-        let was_last_planned = runs.len() == setups.len();
-        if was_last_planned && has_streamed_call(&lab.engine) {
-            queue.extend(options.early_reset_runs(setups));
-            let has_queued_repeats = queue.len() > setups.len();
-            if has_queued_repeats {
-                stop_streaming(&lab.engine);
-            }
+    let second_round = if has_streamed_call(&lab.engine) { options.early_reset_runs(setups) } else { Vec::new() };
+    if !second_round.is_empty() {
+        stop_streaming(&lab.engine);
+        if let ControlFlow::Break(status) = run_round(options, lab, signals, &second_round, has_baseline, &mut runs)? {
+            return Ok(status);
         }
     }
 
@@ -67,6 +57,8 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
         runs[..=index].rotate_left(1);
     }
     print_table(options, &runs)?;
+
+    // `trouble` is an error of the lab itself, as opposed to a failure of the client.
     if let Some(lab_error) = runs.iter().find_map(|run| run.result.trouble.clone()) {
         return Err(lab_error.into());
     }
@@ -74,6 +66,35 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
     let expected = None;
     let has_failed = runs.iter().any(|run| run.failure(expected).is_some());
     Ok(if has_failed { EXIT_FAILED } else { EXIT_OK })
+}
+
+/// Runs the client once for each setup, and appends the results to `runs`. With `has_baseline`, every later run is
+/// compared with the first of `runs`. Returns `Break` with the exit status after a signal, such as Ctrl-C.
+fn run_round(
+    options: &LabOptions,
+    lab: &Lab,
+    signals: &Signals,
+    setups: &[Setup],
+    has_baseline: bool,
+    runs: &mut Vec<RunSummary>,
+) -> Result<ControlFlow<u8>, Failure> {
+    let total = runs.len() + setups.len();
+    for setup in setups {
+        _ = writeln!(stderr(), "{} of {total}: {}", runs.len() + 1, setup.scenario.fault.name);
+        lab.engine.reset(Some(setup.clone()));
+        if has_baseline && let Some(baseline) = runs.first() {
+            lab.engine.compare_with(baseline);
+        }
+
+        runs.push(run_for_summary_only(options, lab, signals)?);
+        if let Some(status) = signals.status() {
+            return Ok(ControlFlow::Break(status));
+        }
+        if let Some(error) = client_start_error(&lab.engine) {
+            return Err(error.into());
+        }
+    }
+    Ok(ControlFlow::Continue(()))
 }
 
 fn print_table(options: &LabOptions, runs: &[RunSummary]) -> Result<(), Failure> {

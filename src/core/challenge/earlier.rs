@@ -68,8 +68,8 @@ impl ChallengeSpec {
 fn with_reworded_retry(spec: &RunSpec, strategy: &Strategy, rewording: Circumstance) -> RunSpec {
     let reworded = spec.edited(|parts| parts.add_circumstance(rewording));
 
-    // `"key": "per-intent"` alone does not say whether the key changes with the words, so a rewording could not be
-    // simulated. Read it as a pinned key. Any other strategy, including one without a key, stays as it is.
+    // Read a plain `per-intent` key as pinned. It does not say whether the key changes with the words, so a rewording
+    // could not be simulated otherwise. Any other strategy, including one without a key, stays as it is.
     let is_ambiguous_per_intent_key = !reworded.key_source().is_known_after_rewording(strategy);
     if is_ambiguous_per_intent_key { reworded.edited(SpecParts::pin_key) } else { reworded }
 }

@@ -20,7 +20,8 @@ pub(super) fn upgrade_imitated_pins(beats: &mut [BeatStaging]) {
 
     for beat in beats {
         if let Some(run) = &mut beat.run {
-            upgrade_run(run, &beat.page.model, &rewordings);
+            let captions = &beat.page.model;
+            upgrade_run(run, captions, &rewordings);
         }
         if let Some(run) = &mut beat.answer_run {
             // An answer page with a separate run has no captions.
@@ -56,8 +57,8 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
     } else {
         None
     };
-    let upgraded =
-        run.edited(|parts| parts.circumstances.extend(rewording.map(Circumstance::Rewording))).with_pinned_key();
+    let with_rewording = run.edited(|parts| parts.circumstances.extend(rewording.map(Circumstance::Rewording)));
+    let upgraded = with_rewording.with_pinned_key();
 
     // The page must still show the run that its author saw.
     if upgraded.check().is_ok()

@@ -3,6 +3,8 @@
 //! An [`Effect`] also says which arguments identify it, such as customer and amount. A *look-alike lookup* searches the
 //! ledger for an effect with the same values in those arguments.
 //!
+//! These fields and methods of an `Effect` supply the parts of sentences about it:
+//!
 //! | Field or method | For a charge | For an e-mail |
 //! |---|---|---|
 //! | `done` | (the customer is) `charged` | `sent` |
@@ -125,7 +127,8 @@ impl Effect {
         id
     }
 
-    /// The start of the noun's last word: `em` for an e-mail, `cha` for a chat. `id` unless it is all ASCII letters.
+    /// The start of the noun's last word: `em` for an e-mail, `cha` for a chat.
+    /// Falls back to "id" if that start is not all ASCII letters.
     fn id_prefix(&self) -> String {
         let word = self.noun.split_whitespace().next_back().unwrap_or_default();
         let letters = word.chars().filter(|c| c.is_alphanumeric()).map(|c| c.to_ascii_lowercase());

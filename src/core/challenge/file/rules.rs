@@ -2,7 +2,8 @@
 //!
 //! The kinds of challenge are `break` (cause harm), `mend` (fix the strategy) and `read` (reproduce a given run).
 //!
-//! A *move* adds one fault or one circumstance to the run. A file offers moves in one of two styles:
+//! A *move* adds one fault or one circumstance to the run. A trick is a move that is made while the run plays.
+//! A file offers moves in one of two styles:
 //!
 //! ```text
 //! { "tricks": ["lose", "crash"] }           The player may lose a message, and chooses when the agent crashes.
@@ -81,6 +82,7 @@ impl RulesFile {
             forbidden_faults,
             discouraged_faults: self.discouraged_faults,
             key_lifetimes,
+            // The reference fix is the program's own best policy, with which it compares the player's fix.
             // A file cannot state this rule. Only the older challenge `06-fix-without-keys` gets it.
             reference_fix_avoids_lookup_by_arguments: false,
         })

@@ -1,10 +1,13 @@
 //! Runs the game's clock after a move, until the player has another choice or the game is over.
 //!
-//! A *stop* is an instant at which the game can pause, as when a message is halfway. Not every stop offers a choice.
-//! For example, if the player spends the last trick on losing response 1, the retry can only be delivered. So the game
-//! passes that stop without asking, and ends when the retry charges again.
+//! `self.trace` already contains the whole run, as it goes on if the player makes no further trick. `self.now` is the
+//! player's position in that run, and moves forward from stop to stop.
 //!
-//! `self.trace` already holds the whole run, as it goes on if the player makes no further trick.
+//! A *stop* is an instant at which the game can pause, as when a message is halfway to its receiver. The player may
+//! then deliver that message, lose it, or *hold* it and *release* it at a later stop.
+//!
+//! Not every stop offers a choice. For example, if the player spends the last trick on losing response 1, the retry can
+//! only be delivered. So the game passes that stop without asking, and ends when the retry charges again.
 
 use super::{Game, StopReason};
 use crate::challenge::Kind;
@@ -25,11 +28,11 @@ impl Game {
     pub(super) fn advance_to_next_choice(&mut self) -> Result<(), TooManyEvents> {
         loop {
             let next = self.next_stop();
+            // The game ends early if the player wins by the time of the next stop.
             if let Some(won_at) = self.winning_duplicate_at()
                 && next.is_none_or(|next| won_at <= next.at)
             {
-                self.now = self.now.max(won_at);
-                return self.finish();
+                return self.finish_from(won_at);
             }
             let Some(stop) = next else { return self.idle_or_finish() };
 
@@ -46,10 +49,13 @@ impl Game {
         // The player is not asked about a response for which the agent no longer waits.
         if self.is_stopped_at_abandoned_response() {
             self.deliver_stopped_message();
-            if !self.needs_stop_for_release() {
+
+            // A player who holds a message must still get the chance to release it now. If another message causes a
+            // stop at this same instant, that stop gives the chance.
+            let must_offer_release = self.held_messages().next().is_some() && !self.has_message_stop_now();
+            if !must_offer_release {
                 return StopOutcome::Passed;
             }
-            // The stop remains, but is no longer about that response.
             self.stop_reason = StopReason::BetweenMessages;
         }
 
@@ -66,40 +72,42 @@ impl Game {
     fn is_stopped_at_abandoned_response(&self) -> bool {
         let StopReason::MessageInFlight(id) = self.stop_reason else { return false };
         let message = self.trace.message(id);
-        let Some(request) = message.answers() else { return false };
+        let Some(answered_request) = message.answers() else { return false };
 
+        // Look for an event, between sending the request and now, with which the agent stopped waiting.
         let past = self.trace.during(Time::ZERO, self.now).iter();
         let mut since_request =
-            past.skip_while(|event| !matches!(event.what, EventKind::Sent(sent) if sent.id == request));
+            past.skip_while(|event| !matches!(event.what, EventKind::Sent(sent) if sent.id == answered_request));
         since_request.any(|event| {
             event.agent == message.agent
                 && matches!(event.what, any_event!(TimedOut | LookupTimedOut | Resending | HarnessCrashed | Reported))
         })
     }
 
-    /// Whether the game needs an extra stop now, so that the player can release a held message. No extra stop is needed
-    /// if another message is halfway now, because the player can make the release at that message's stop.
-    fn needs_stop_for_release(&self) -> bool {
-        let is_holding = self.held_messages().next().is_some();
-        let stops_now_anyway = self.next_message_stop().is_some_and(|next| next.at <= self.now);
-        is_holding && !stops_now_anyway
+    fn has_message_stop_now(&self) -> bool {
+        self.next_message_stop().is_some_and(|next| next.at <= self.now)
     }
 
-    /// After the last event, only a held request or lookup can still change anything. If the player holds one, the
-    /// game is *idle* until its release.
+    /// Moves to the run's last event when no stop is left, and ends the game. But a held request or lookup could still
+    /// change the outcome. If the player holds one, the game stays *idle* until its release.
     fn idle_or_finish(&mut self) -> Result<(), TooManyEvents> {
+        // `Ended` only marks the end of the simulation, so it does not count as the last event.
         let last_event = self.trace.events().iter().rfind(|event| !matches!(event.what, EventKind::Ended { .. }));
         self.now = self.now.max(last_event.map_or(Time::ZERO, |event| event.at));
-        if self.held_messages().any(Message::is_outbound) {
+
+        let holds_request_or_lookup = self.held_messages().any(Message::is_outbound);
+        if holds_request_or_lookup {
             self.stop_reason = StopReason::Idle;
             return Ok(());
         }
-        self.finish()
+        self.finish_from(self.now)
     }
 
-    /// Delivers everything that is left, so that the verdict is that of a complete run.
-    fn finish(&mut self) -> Result<(), TooManyEvents> {
+    /// Releases all held messages at `release_at`, and skips to the end, so that the verdict is that of a complete run.
+    fn finish_from(&mut self, release_at: Time) -> Result<(), TooManyEvents> {
+        self.now = self.now.max(release_at);
         self.release_all();
+
         self.update_trace()?;
         self.now = self.trace.end();
         self.stop_reason = StopReason::End;

@@ -51,15 +51,14 @@ impl ChallengeSpec {
         }
 
         let extra_runs = self.crash_and_exhaustion_runs(spec);
-        let exhaustion_failure = match main_failure(&extra_runs) {
-            Some(failure) if is_after_crash(&failure) => {
-                let outcome = harm(failure.counterexample.kind);
-                let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", failure.describe()));
-                return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(failure) };
-            }
-            // A failure under exhaustion does not reject the fix.
-            under_exhaustion => under_exhaustion,
-        };
+        let mut extra_failure = main_failure(&extra_runs);
+        // A failure after a crash rejects the fix. A failure under exhaustion does not.
+        if let Some(failure) = extra_failure.take_if(|failure| is_after_crash(failure)) {
+            let outcome = harm(failure.counterexample.kind);
+            let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", failure.describe()));
+            return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(failure) };
+        }
+        let exhaustion_failure = extra_failure;
 
         // Whatever the runs have shown, "failed" or "completed" after the last timeout would be a guess.
         if !ends_by_asking_person(&spec.settings().strategy) {

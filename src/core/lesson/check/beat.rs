@@ -28,11 +28,12 @@ impl Resolver {
         let Some(run) = self.stated_or_inherited_run(path, &beat) else { return };
         staging.run = Some(self.runs[run].spec.clone());
         self.check_marks(path, &beat.mark, beat.screen, run);
+        // `versus` compares the run with the same run under another fault.
         self.check_versus_run(path, beat.versus.as_ref(), run);
         let time_if_valid = self.resolve_time(format!("{path}.at"), beat.at, run);
 
         // Resolving a question also writes the run and the `stop` of its answer page into `staging`.
-        let question_if_valid = match beat.question {
+        let question_result = match beat.question {
             Some(question) => self.resolve_question(path, question, run, time_if_valid, &mut staging).map(Some),
             None => Ok(None),
         };
@@ -46,7 +47,7 @@ impl Resolver {
         }
 
         // All errors have been reported by now.
-        let (Some(at), Ok(question)) = (time_if_valid, question_if_valid) else { return };
+        let (Some(at), Ok(question)) = (time_if_valid, question_result) else { return };
         self.stagings.push(staging);
         self.beats.push(ResolvedBeat {
             chapter: chapter_index,

@@ -122,5 +122,6 @@ fn code_overflow(lines: &[Text], steps: &[Step], screen: ScreenName) -> Option<S
 /// The columns that a line needs if it may be broken in two.
 fn folded_width(line: &str) -> usize {
     let widest_part = fold_statement(line).iter().map(|part| width(part)).max().unwrap_or(0);
+    // Folding adds indentation, so a part can be wider than the whole line.
     widest_part.min(width(line))
 }

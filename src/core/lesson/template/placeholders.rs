@@ -5,6 +5,7 @@
 //! `charge`. A speaker's words can have any length, so `fit` cuts them to size.
 //!
 //! The values come from the lesson's [`TalkSubject`]: the speaker's task or the default payment, and variations on it.
+//! Most values are words. Others are a whole task or its arguments, for the runs that the lesson simulates.
 
 mod python;
 mod story;
@@ -55,7 +56,7 @@ fn vocabulary(task: &Task) -> Placeholders {
     vec![
         // The task of the opening run. `operation_id` keeps a speaker's ID, but calls the default task `invoice-7`.
         ("task", PlaceholderValue::Task(Task { id: operation_id(task), ..task.clone() })),
-        // A look-alike effect that is in the ledger before the run.
+        // An effect with the same arguments, which one page puts in the ledger before its run.
         ("earlier entry", PlaceholderValue::Args(task.args.clone())),
         ("noun", words(&short_word(&effect.noun))),
         ("nouns", words(&short_word(&effect.plural))),
@@ -166,30 +167,21 @@ fn pinned_key(subject: &TalkSubject<'_>) -> Placeholders {
 }
 
 /// The words for two separate operations, such as charging `invoice-7` and then `invoice-8`.
-///
-/// Both charges have the same arguments. But if a speaker's task has its ID in an argument, as in
-/// `"order": "order-7"`, the arguments of its two operations differ. Two sentences depend on which case applies.
 fn operations(subject: &TalkSubject<'_>) -> Placeholders {
     let TalkSubject { task_with_free_text: first_task, second_task, .. } = subject;
+    // The talk's word for one operation.
     let job = if *subject.task == Task::default() { "invoice" } else { "operation" };
 
-    // The talk shows that a reworded retry changes a hashed key. `why_not_hash_less` is the presenter's answer to the
-    // obvious objection: why not leave the reworded argument out of the hash?
-    let (two_operations, why_not_hash_less) = if subject.operations_have_same_arguments() {
-        (
-            format!("The same two {job}s, now with pinned keys."),
-            "Hashing fewer arguments does not help, because two real operations can then get the same key.",
-        )
+    // An earlier page has introduced the two operations, but only if they have the same arguments.
+    let two_operations = if subject.operations_have_same_arguments() {
+        format!("The same two {job}s, now with pinned keys.")
     } else {
-        (
-            format!("Now there are two {job}s, each with a pinned key."),
-            "Hashing only the ID would keep the key, but many services refuse a known key with new words.",
-        )
+        format!("Now there are two {job}s, each with a pinned key.")
     };
     vec![
         ("job", words(job)),
         ("two operations", words(&two_operations)),
-        ("why not hash less", words(why_not_hash_less)),
+        ("why not hash less", words(why_not_hash_less(subject))),
         ("operation ID", words(&short_id(&first_task.id))),
         ("second ID", words(&short_id(&second_task.id))),
         // Another name for `{{task with free text}}`. Users' copies of the lesson file can contain both names.
@@ -198,12 +190,28 @@ fn operations(subject: &TalkSubject<'_>) -> Placeholders {
     ]
 }
 
+/// The speaker's answer to an objection, on the page where a reworded retry changes a hashed key.
+fn why_not_hash_less(subject: &TalkSubject<'_>) -> &'static str {
+    if subject.operations_have_same_arguments() {
+        // The objection is: "Why not leave the reworded argument out of the hash?"
+        "Hashing fewer arguments does not help, because two real operations can then get the same key."
+    } else {
+        // An argument holds the operation ID, as in `"order": "order-7"`. The objection is: "Why not hash only that?"
+        "Hashing only the ID would keep the key, but many services refuse a known key with new words."
+    }
+}
+
 /// The words and arguments for a retry that changes a material argument, such as the amount.
 ///
-/// The words complete sentences such as "If the {{material field}} changes, ask a person."
+/// | Placeholder | Its sentence for the default payment |
+/// |---|---|
+/// | `material field` | The model changes the *amount*. |
+/// | `material fields` | If the *amount or customer* changes, the harness asks a person instead. |
+/// | `a material change` | It would refuse *a changed amount* in the same way. |
 fn material_change(subject: &TalkSubject<'_>) -> Placeholders {
     let Some((name, value)) = subject.material_change() else {
-        // The task has no material argument. The page that uses "changed args" is then left out.
+        // The task has no argument besides its free text, so a retry can differ further only by adding one. The lesson
+        // then leaves out the page that needs "changed args".
         return vec![
             ("material field", words("rest of the call")),
             ("material fields", words("rest of the call")),
@@ -212,8 +220,10 @@ fn material_change(subject: &TalkSubject<'_>) -> Placeholders {
     };
 
     let field = if name == "amountCents" { "amount".to_owned() } else { field_in_words(name) };
+    // The customer who pays a charge is material too, and serves as a second example.
     let also_names_customer = payer(subject.task).is_some() && name != "customer";
     let fields = if also_names_customer { format!("{field} or customer") } else { field.clone() };
+
     let change = Map::from_iter([(name.to_owned(), value)]);
     let change = Args::new(change).expect("a customer stays a string, and an amount in range");
     vec![
@@ -224,8 +234,8 @@ fn material_change(subject: &TalkSubject<'_>) -> Placeholders {
     ]
 }
 
-/// An argument's name as a noun: `"unit price"` for `unitPrice`. The quotes keep a name such as `service` apart from
-/// the lesson's own words.
+/// An argument's name as a noun for a sentence. For example, `unitPrice` becomes `"unit price"`, with the quotes.
+/// Without them, an argument called `service` would give the misleading "If the service changes".
 fn field_in_words(name: &str) -> String {
     let spaced = |c: char| if c.is_uppercase() { format!(" {}", c.to_lowercase()) } else { c.to_string() };
     let phrase: String = name.replace(['_', '-'], " ").chars().map(spaced).collect();
@@ -248,7 +258,8 @@ pub(super) fn of_earlier_releases() -> Placeholders {
         ("step 3", words(recipe::STEPS[2])),
         ("step 4", words(recipe::STEPS[3])),
         ("reworded field", words("\"description\"")),
-        // A moment in a run: the harness skips the call for invoice-8, because invoice-7 had the same arguments.
+        // The moment of the second call, which is for invoice-8. Its event is `call-skipped`, because the harness has
+        // already sent the same arguments for invoice-7.
         ("second call", PlaceholderValue::Json(json!({ "event": "call-skipped" }))),
         ("why not skip", words("Because a second invoice can have exactly the same arguments.")),
         ("result of skipping", words("Here invoice-8 is reported as completed, and never sent.")),

@@ -1,14 +1,16 @@
 //! Applies the circumstance `agent-restarts`, by adding a crash to the strategies of a scenario.
 //!
+//! `Scenario::strategy` belongs to the first agent. Each agent in `Scenario::others` is in one of three states:
+//!
+//! - It *inherits* the first agent's strategy, and so crashes whenever the first agent does. Its `strategy` is `None`.
+//! - It has a *copy* of that strategy, so that it can be spared a crash. For example, if the first agent crashes at
+//!   3 s, a worker that starts at 10 s gets a copy without that crash. Both a restart and a circumstance that adds an
+//!   agent can make such a copy.
+//! - It has its *own* strategy from the scenario file. A restart never affects that agent.
+//!
 //! A strategy has room for one `Crash`, which the scenario file may already have set. The restart is a `Crash` too. It
 //! *fits* if the strategy has none yet, or if the two overlap and can be merged. Otherwise the simulator schedules the
 //! restart separately.
-//!
-//! `Scenario::strategy` belongs to the first agent. An agent in `Scenario::others` whose `strategy` is `None`
-//! *inherits* that strategy, and so crashes whenever the first agent does.
-//!
-//! For example, all agents restart at 3 s, but a second worker starts only at 10 s. That worker first gets its own copy
-//! of the strategy, and the crash is then added only to the original.
 
 use super::Circumstance;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
@@ -20,9 +22,8 @@ use crate::model::{Scenario, SimDuration, Strategy};
 /// `in_file` is the scenario as the file wrote it, before any circumstance was applied.
 pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart: &Crash, all_agents: bool) {
     for (index, other) in scenario.others.iter_mut().enumerate() {
-        // If the file gives another agent its own strategy, that strategy alone says when the agent crashes.
-        let has_strategy_in_file = in_file.others.get(index).is_some_and(|agent| agent.strategy.is_some());
-        if has_strategy_in_file {
+        let has_own_strategy = in_file.others.get(index).is_some_and(|agent| agent.strategy.is_some());
+        if has_own_strategy {
             continue;
         }
 
@@ -31,12 +32,11 @@ pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart
         match (&mut other.strategy, should_restart) {
             // The agent will inherit the restart.
             (None, true) => {}
-            // The agent must not inherit the restart, so it gets a copy of the strategy as it is now.
+            // The agent must not inherit the restart, so copy the strategy before the restart is added below.
             (None, false) => other.strategy = Some(scenario.strategy.clone()),
-            // The agent already has a copy, so add the restart there. For example, `second-worker` gives a worker that
-            // starts at 10 s a copy without the first agent's crash at 3 s. A restart at 20 s goes into that copy.
+            // The circumstance that added this agent gave it a copy without a crash, so the restart always fits.
             (Some(copy), true) => add_restart_if_it_fits(copy, restart),
-            // The agent already has a copy, which the restart does not reach.
+            // The agent already has a copy, so it will not inherit the restart.
             (Some(_), false) => {}
         }
     }
@@ -45,7 +45,7 @@ pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart
     add_restart_if_it_fits(&mut scenario.strategy, restart);
 }
 
-/// For example, if the restart lasts from 3 s to 8 s:
+/// Writes the restart into the strategy's `crash` field. For example, if the restart lasts from 3 s to 8 s:
 ///
 /// | The strategy's crash before | Its crash afterwards |
 /// |---|---|
@@ -65,8 +65,8 @@ fn add_restart_if_it_fits(strategy: &mut Strategy, restart: &Crash) {
 }
 
 impl Circumstance {
-    /// The restart of `agent`, if it did not fit into the agent's strategy, so that the simulator must schedule it
-    /// separately. This happens only with the first agent's strategy, if that has a crash at another time.
+    /// Returns the restart if the simulator must schedule it separately for `agent`. That is the case if the agent
+    /// should restart with the first agent's strategy, but the restart did not fit there.
     ///
     /// Agent 0 is the first agent, and agent 1 is `others[0]`. `settings` is the scenario after [`apply_restart`].
     pub(crate) fn additional_restart_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
@@ -79,6 +79,7 @@ impl Circumstance {
             return None;
         }
 
+        // A restart that fitted is now part of the strategy's crash, so the two overlap.
         let strategy_crash = settings.strategy.crash.as_ref()?;
         let restart_fits = strategy_crash.overlaps(restart);
         if restart_fits { None } else { Some(restart) }

@@ -27,6 +27,8 @@ enum Entry {
     Lookup(LookupFault),
     /// Fixes the length of a random backoff: `{"pause": 1, "lasts": "2s"}`.
     Pause(Pause),
+    /// An outage of the service. Only `down` has a meaning. Older files may also have the three fields of a call here,
+    /// as in `"request": "deliver"`. Those are accepted and ignored, as long as they inject no fault.
     Down {
         #[serde(deserialize_with = "nonempty_outage")]
         down: Outage,
@@ -39,7 +41,7 @@ enum Entry {
     },
 }
 
-/// A call's field in an outage entry. Older files may have these, as long as they inject nothing.
+/// A field that accepts only `null` or `"deliver"`, the two values that inject no fault.
 #[derive(Default)]
 struct NoFault;
 

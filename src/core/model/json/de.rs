@@ -198,6 +198,7 @@ impl<'de> Variant<'de> {
         if let Value::String(name) = value {
             return Ok(Self { name, data: VariantData::Absent });
         }
+        // A variant with data is written as `{"name": data}`. A unit variant must be a string, so null is refused here.
         if let Value::Object(map) = value
             && map.len() == 1
             && let Some((name, data)) = map.iter().next()

@@ -45,6 +45,7 @@ impl<'a> RunRules<'a> {
     /// `id_table` numbers the run's agents, tasks and arguments. If the model rewords its retry, the reworded arguments
     /// are added to that table.
     pub(super) fn new(spec_parts: &'a SpecParts, settings: &Scenario, id_table: &mut IdTable<'_>) -> Self {
+        // The clone lets `AgentRules::new` borrow `id_table` mutably.
         let agent_specs = id_table.agents.clone();
         let agents: Vec<AgentRules<'a>> = agent_specs
             .iter()
@@ -123,8 +124,8 @@ impl<'a> AgentRules<'a> {
             .iter()
             .find_map(|circumstance| circumstance.additional_restart_of(agent_index, settings));
 
-        // A custom strategy that says only `"key": "per-intent"` leaves open which key a reworded retry carries.
-        // `RunSpec::check` rejects such a file with an error. In a spec that was not checked, the agent never rewords.
+        // An agent rewords only if its strategy defines the key of a reworded retry. A custom strategy with only
+        // `"key": "per-intent"` does not. `RunSpec::check` rejects that, but this spec may not have been checked.
         let defines_key_of_reworded_retry = key_source.is_known_after_rewording(agent.strategy);
         let rewording = if defines_key_of_reworded_retry { spec_parts.rewording() } else { None };
         Self { key_source, additional_restart, attempt_args: AttemptArgs::new(agent, rewording, id_table) }

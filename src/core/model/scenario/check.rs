@@ -59,7 +59,7 @@ impl Scenario {
     fn check_agent(&self, refuse: &mut impl FnMut(&str, String), agent: usize) {
         let (task, strategy, starts_at) = self.agent_settings(agent);
 
-        // Report an inherited strategy's errors only once, for the first agent.
+        // Report an error in an inherited `verify` only once, for the first agent.
         let has_own_strategy = agent == 0 || self.others[agent - 1].strategy.is_some();
         if strategy.verify == Verify::ByKey && has_own_strategy {
             let path = agent_path(agent, "strategy.verify");

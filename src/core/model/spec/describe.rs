@@ -94,7 +94,7 @@ fn with_drift_corrected_for_key(strategy: &Strategy, key: &KeySource) -> Strateg
         match key {
             KeySource::Hashed => drift.key_follows = true,
             KeySource::Pinned(_) => drift.key_follows = false,
-            // For every other key, the field is right already.
+            // For every other key, the field is right already. `HashedWithId` is itself derived from this field.
             _ => {}
         }
     }
@@ -170,7 +170,7 @@ impl KeySource {
 
 impl PinOptions {
     fn describe(&self) -> String {
-        let lifetime = if self.sends_once() {
+        let resending = if self.sends_once() {
             "The harness saves the call under its operation ID, and sends it only once.".to_owned()
         } else {
             format!("The key is pinned, and the harness resends it for up to {}.", self.key_lifetime.human())
@@ -183,6 +183,6 @@ impl PinOptions {
                 format!("Material arguments: {}.", truncated_name(&Text::new(&names.join(", "))))
             }
         };
-        format!("{lifetime} {material}")
+        format!("{resending} {material}")
     }
 }

@@ -130,6 +130,7 @@ impl From<StrategyFile> for ParsedPolicy {
             crash: file.crash,
         };
         let key = match file.key {
+            // `"key": "pinned"` is parsed with default options. Replace them with the file's.
             KeySource::Pinned(_) => KeySource::Pinned(pin),
             KeySource::Hashed => KeySource::Hashed,
             // This needs the whole strategy, because `per-intent` with `drift.keyFollows` means `HashedWithId`.
