@@ -39,7 +39,8 @@ pub(crate) struct Arguments {
     shown_json: StoredJson,
     /// What is compared, if that differs from what is shown: a part of the payload, or its normalised Unicode spelling.
     compared_json: Option<StoredJson>,
-    /// Hashes of the compared payload, from exact to tolerant. `None` if the arguments are only span attributes.
+    /// Hashes of the compared payload, with and without fields such as `timestamp` and `note`.
+    /// `None` if the arguments are only span attributes.
     pub fingerprints: Option<Fingerprints>,
     /// The span attributes that help to identify the task, such as `order.id`.
     pub labels: Box<[Label]>,
@@ -149,8 +150,9 @@ impl Arguments {
     /// Whether `other` may be the same request in other words, as when a model writes a retry from memory.
     pub(crate) fn may_be_reworded_as(&self, other: &Self) -> bool {
         // A retry may have new made-up IDs, so the payloads are first compared without them.
-        if let (Some(own), Some(other)) = (&self.without_ids, &other.without_ids)
-            && (own.fingerprints == other.fingerprints || own.may_be_reworded_as(other))
+        if let (Some(own_without_ids), Some(other_without_ids)) = (&self.without_ids, &other.without_ids)
+            && (own_without_ids.fingerprints == other_without_ids.fingerprints
+                || own_without_ids.may_be_reworded_as(other_without_ids))
         {
             return true;
         }

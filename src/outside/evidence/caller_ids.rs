@@ -73,7 +73,8 @@ impl CallName {
         /// Words which say that the ID belongs to a person, a place or an earlier object.
         const EXISTING_SUBJECTS: &str = "customer user account tenant recipient contact product item store channel \
             field phone orig original parent previous old";
-        /// Words for the request itself, which is new in any call. A `transaction`, by contrast, may already exist.
+        /// Words for the request itself, which is new in any call. `transaction` is not among them, because in a call
+        /// such as `refund`, it may name the earlier payment.
         const REQUESTS: &str = "request req operation mutation";
         /// Verbs of calls that need an existing object.
         const ACTS_ON_EXISTING: &str = "cancel delete remove void revoke refund reverse update modify amend edit \
@@ -100,7 +101,7 @@ fn is_named_as_callers_own(subject: &[String], ending: &str) -> bool {
         [] => ending == "reference",
         // `external_id` is made up, but `client_id` names the caller itself.
         [word] if ending == "id" || ending == "uuid" => words::list_contains(CALLER_ASSIGNED, word),
-        // In `client_order_id` and `merchant_ref`, the first word says who assigned the ID.
+        // In `client_order_id` and `merchant_ref`, a word of the subject says who assigned the ID.
         _ => words::list_contains_any(CALLERS, subject) || words::list_contains_any(CALLER_ASSIGNED, subject),
     }
 }

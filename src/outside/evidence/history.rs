@@ -4,8 +4,10 @@
 //! are normal. Here a call only joins an earlier one for a reason that concerns those two calls: a [`LinkReason`].
 //!
 //! For example, call 0 times out, call 1 has the same key and times out too, and call 2 is a rewording without the key.
-//! All three are one task. The calls that certainly belong together form a *part* of the task, so calls 0 and 1 are one
-//! part, and call 2 is another.
+//! All three are one task.
+//!
+//! A link is called *certain* if it is reliable enough to treat both calls as one operation, even if it was inferred.
+//! Calls with such links form a *part* of the task. Here calls 0 and 1 are one part, and call 2 is another.
 //!
 //! The time needed is linear in the number of calls.
 
@@ -24,21 +26,43 @@ use super::arguments::{Arguments, LabelKind};
 use super::payload::Fingerprints;
 use super::{Fingerprint, Source};
 
+/// Why a call belongs to the same task as an earlier one, from the strongest reason to the weakest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum LinkReason {
+    SameOperationId,
+    SameKey,
+    /// A job such as `nightly-billing` ran twice, and both calls are the same step of that job.
+    JobRerun,
+    SamePayloadAfterFailure,
+    /// The earlier call had succeeded or was still running.
+    SamePayloadWithoutFailure,
+    /// The next call on the same route. This finds a retry even if the log has no payloads.
+    NextCallAfterFailure,
+    /// It followed a failure, and differs only in an ID that the caller made up. It may be another task.
+    NewMadeUpId,
+    /// It followed a failure with a reworded payload. It may be another task.
+    Reworded,
+    /// Any other uncertain link. For example, the same payload went to another host after a failure, or was sent under
+    /// a new key while the earlier call was still running.
+    PossibleRetry,
+}
+
+impl LinkReason {
+    /// Whether the link is reliable enough to treat both calls as one operation, even if it was inferred.
+    pub(crate) const fn is_certain(self) -> bool {
+        !matches!(self, Self::NewMadeUpId | Self::Reworded | Self::PossibleRetry)
+    }
+
+    /// A link counts as observed only if the client itself gave both calls the same operation ID or key.
+    pub(crate) const fn source(self) -> Source {
+        if matches!(self, Self::SameOperationId | Self::SameKey) { Source::Observed } else { Source::Inferred }
+    }
+}
+
 /// Assigns each call to a task. `calls` must be in sending order.
 ///
 /// The most reliable passes come first, so that a weak rule cannot take a call that has a better match. A *scope* is a
 /// conversation, or else an OpenTelemetry trace.
-///
-/// | Pass | The later call | Certain link | Uncertain link |
-/// |---|---|---|---|
-/// | 1 | Has the same operation ID, or is the same step of a job that ran twice | `SameOperationId`, `JobRerun` | |
-/// | 2 | Has the same key | `SameKey` | |
-/// | 3 | Has the same payload and scope | `SamePayloadAfterFailure`, `SamePayloadWithoutFailure` | `PossibleRetry` |
-/// | 4 | Is next in the scope, and nothing tells it apart | `NextCallAfterFailure` | |
-/// | 5 | Has the same payload in another scope, within an hour | `SamePayloadAfterFailure` | |
-/// | 6 | Differs only in an ID such as `client_order_id` | | `NewMadeUpId` |
-/// | 7 | Is next in the scope, even with new words or another host | As in pass 4 | `Reworded`, `PossibleRetry` |
-/// | 8 | Is next in any scope, within five minutes | `NextCallAfterFailure` | `PossibleRetry` |
 pub(crate) fn group_into_tasks(calls: &[LoggedCall<'_>]) -> Vec<TaskMembership> {
     let mut history = History {
         calls,
@@ -50,16 +74,21 @@ pub(crate) fn group_into_tasks(calls: &[LoggedCall<'_>]) -> Vec<TaskMembership> 
         is_search_incomplete: vec![false; calls.len()],
     };
 
-    // Passes 1 to 3 can link a call however it ended.
+    // These three passes can link a call whether it succeeded or failed.
     history.link_by_operation_id_or_rerun();
     history.link_by_key();
     history.link_by_content_within_scope();
 
-    // Passes 4 to 8 look for the retry of a call whose client may have seen a failure.
+    // The other passes look for the retry of a call whose client may have seen a failure. First try the next call on
+    // its route and in its scope, if the log shows no difference between the two calls.
     history.link_by_order_within_scope(SearchPass::CertainLinks);
+    // Try a call with the same payload in another scope, within an hour.
     history.link_by_content_across_scopes();
+    // Try a call that differs only in an ID such as `client_order_id`.
     history.link_despite_new_ids();
+    // Try the next call in the scope again, but now allow new words or another host.
     history.link_by_order_within_scope(SearchPass::AllLinks);
+    // As a last resort, try the next call on the route in any scope, within five minutes.
     history.link_by_order_across_scopes();
 
     let membership = |call| TaskMembership {
@@ -122,46 +151,14 @@ pub(crate) enum RetryLocation {
     /// In another run of the job that made the call, such as `nightly-billing`.
     Job {
         name: Fingerprint,
-        /// True if the job failed. Always false for a server or a queue consumer, whose next run may be unrelated.
+        /// Whether the job failed, and so should run again. This is never assumed of a server or a queue consumer,
+        /// whose next run may handle an unrelated request.
         is_expected_to_run_again: bool,
     },
     /// Anywhere, as when only the server logged the call.
     Unknown,
     /// Only in the call's own scope, as when an agent retries within its conversation.
     SameScope,
-}
-
-/// Why a call belongs to the same task as an earlier one, from the strongest reason to the weakest.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum LinkReason {
-    SameOperationId,
-    SameKey,
-    /// The corresponding call in another run of one job.
-    JobRerun,
-    SamePayloadAfterFailure,
-    /// The earlier call had succeeded or was still running.
-    SamePayloadWithoutFailure,
-    /// The next call on the same route. This finds a retry even if the log has no payloads.
-    NextCallAfterFailure,
-    /// It followed a failure, and differs only in an ID that the caller made up. It may be another task.
-    NewMadeUpId,
-    /// It followed a failure with a reworded payload. It may be another task.
-    Reworded,
-    /// Any other uncertain link. For example, the same payload went to another host after a failure, or was sent under
-    /// a new key while the earlier call was still running.
-    PossibleRetry,
-}
-
-impl LinkReason {
-    /// Whether the link is reliable enough to treat both calls as one operation, even if it was inferred.
-    pub(crate) const fn is_certain(self) -> bool {
-        !matches!(self, Self::NewMadeUpId | Self::Reworded | Self::PossibleRetry)
-    }
-
-    /// Stricter than `is_certain`: a link counts as observed only if the client itself marked both calls alike.
-    pub(crate) const fn source(self) -> Source {
-        if matches!(self, Self::SameOperationId | Self::SameKey) { Source::Observed } else { Source::Inferred }
-    }
 }
 
 /// Where one call belongs. Tasks and parts are named by the index of their first call.

@@ -7,7 +7,7 @@
 //! |---|---|---|---|
 //! | `payload.stable` | Payload | | A client retries |
 //! | `payload.essential` | Payload | Free text, such as a `note` | A model rewords its retry |
-//! | `outline.without_clock_readings` | Route, payload | The current time, in any field | A job runs again |
+//! | `outline.without_clock_readings` | Route, payload | The current time, under any name | A job runs again |
 //! | `outline.without_run_ids` | Route, payload | That time, and a UUID such as `run_id` | The job also has a new ID |
 
 mod routes;

@@ -2,6 +2,9 @@
 //!
 //! For example, `{"client_order_id": "a1", "item": "book"}` becomes `{"item": "book"}`. Inside a text, only the value
 //! is removed: `client_order_id=a1&item=book` becomes `client_order_id=&item=book`.
+//!
+//! [`CallName`] recognises a made-up ID mainly by the names of the field and the call. In `place_order`, the caller has
+//! just made up its `client_order_id`. In `cancel_order`, the same field says which order to cancel, so it must stay.
 
 use serde_json::Value;
 
@@ -37,11 +40,13 @@ fn strip_value(call_name: &CallName, value: &Value) -> Value {
     }
 }
 
+/// Removes the values of made-up IDs, and also of *volatile* fields, which change with each attempt. For example, a
+/// signed query gets a new `timestamp` with its new ID. An object can keep such a member, because the hash of its
+/// content leaves that member out.
 fn strip_text(call_name: &CallName, text: &str) -> String {
     let mut kept = String::new();
     let mut copied_until = 0;
     for pair in pairs(text) {
-        // A signed query gets a new timestamp and signature with its new ID.
         if call_name.is_made_up_id(pair.name, pair.value) || fields::is_volatile(pair.name) {
             kept += &text[copied_until..pair.value_start];
             copied_until = pair.value_start + pair.value.len();
@@ -51,17 +56,23 @@ fn strip_text(call_name: &CallName, text: &str) -> String {
 }
 
 fn is_made_up_member(call_name: &CallName, name: &str, value: &Value) -> bool {
-    (value.is_string() || value.is_number()) && call_name.is_made_up_id(name, value.as_str().unwrap_or_default())
+    match value {
+        Value::String(text) => call_name.is_made_up_id(name, text),
+        // A value only matters if it mixes letters and digits like a UUID. So for a number, the name alone decides.
+        Value::Number(_) => call_name.is_made_up_id(name, ""),
+        _ => false,
+    }
 }
 
 /// `name=value` or `"name": "value"` in a URL, a form, JSON or code.
 struct NameValuePair<'a> {
     name: &'a str,
     value: &'a str,
-    /// The offset in the whole text.
+    /// The byte offset of `value` in the whole text.
     value_start: usize,
 }
 
+/// Pairs the word before each `=` or `:` with the word after it, skipping any quotes and spaces between them.
 fn pairs(text: &str) -> impl Iterator<Item = NameValuePair<'_>> {
     const PADDING: [char; 4] = [' ', '"', '\'', '\\'];
     let ends_word = |letter: char| !letter.is_ascii_alphanumeric() && letter != '_' && letter != '-';

@@ -1,6 +1,5 @@
-//! `retryscope import` has found no retry of a call in the same *scope*: its conversation or its OpenTelemetry trace.
-//! This file is the last resort, and guesses among the next calls on that route in any scope. Agents retry within
-//! their conversation and are left out, so "scope" and "trace" mean the same below.
+//! A job may fail, and send its retry in a new OpenTelemetry trace, or *scope*. This file is the last resort of
+//! `retryscope import` for finding such a retry. It guesses among the next calls on the same route, in any trace.
 //!
 //! To *link* two calls is to mark the later one as a retry of the earlier. This file makes links of two strengths. With
 //! `NextCallAfterFailure`, the report treats both calls as one operation. `PossibleRetry` is only a suspicion.
@@ -93,7 +92,7 @@ impl History<'_> {
     fn reason_to_link_across_scopes(&self, earlier: usize, later: usize) -> Option<LinkReason> {
         let earlier_call = &self.calls[earlier];
         let later_call = &self.calls[later];
-        // Only a success that the server alone logged gets here, because `link_to_following` skips the others.
+        // A success here is one that only the server logged, so its client may have timed out before it arrived.
         if earlier_call.succeeded {
             return may_be_resent_after_timeout(earlier_call, later_call).then_some(LinkReason::PossibleRetry);
         }
@@ -103,7 +102,8 @@ impl History<'_> {
             return None;
         }
 
-        // Rule out a call that began before the failure, or that has a different client or payload.
+        // Rule out a call that began before the failure, or that has a different client or payload. If nothing tells
+        // the calls apart, `reason` is the strong link.
         let reason = self.link_reason_after_failure(earlier, later)?;
         Some(if is_typical_retry(earlier_call, later_call) { reason } else { LinkReason::PossibleRetry })
     }

@@ -27,11 +27,12 @@ pub(crate) const PAYLOAD_WINDOW_NS: u64 = 3_600 * 1_000_000_000;
 
 impl History<'_> {
     pub(super) fn link_by_content_within_scope(&mut self) {
-        let mut latest = HashMap::new();
+        let mut latest_by_hash = HashMap::new();
         for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.operation_id.is_none()) {
             let Some(content) = call.content_hash() else { continue };
             let match_hash = Fingerprint::of((call.route, call.client, call.scope, content));
-            if let Some(earlier) = latest.insert(match_hash, index)
+            let previous_match = latest_by_hash.insert(match_hash, index);
+            if let Some(earlier) = previous_match
                 && self.links[index].is_none()
                 && let Some(link) = link_for_same_content(&self.calls[earlier], call)
             {
@@ -42,11 +43,11 @@ impl History<'_> {
 
     /// Links a failed call to a later one with the same content in another scope.
     pub(super) fn link_by_content_across_scopes(&mut self) {
-        let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
+        let mut awaiting_retry: HashMap<Fingerprint, usize> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let Some(content) = call.content_hash() else { continue };
             let match_hash = Fingerprint::of((call.route, call.client, content));
-            if let Some(&earlier) = failed.get(&match_hash)
+            if let Some(&earlier) = awaiting_retry.get(&match_hash)
                 && self.has_neither_link_nor_operation_id(index)
                 // A call that began before the failure cannot be a reaction to it.
                 && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
@@ -54,32 +55,32 @@ impl History<'_> {
                 && self.calls[earlier].scope != call.scope
             {
                 // Each failure explains one retry. If that retry fails too, it is inserted below.
-                failed.remove(&match_hash);
+                awaiting_retry.remove(&match_hash);
                 self.link(earlier, index, LinkReason::SamePayloadAfterFailure);
             }
             if self.is_failure_without_retry(index) {
-                failed.insert(match_hash, index);
+                awaiting_retry.insert(match_hash, index);
             }
         }
     }
 
     /// Links a failed call to a later one that differs only in a made-up ID, such as a new `client_order_id`.
     pub(super) fn link_despite_new_ids(&mut self) {
-        let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
+        let mut awaiting_retry: HashMap<Fingerprint, usize> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let Some(request) = call.request_hash_without_ids() else { continue };
             let match_hash = Fingerprint::of((call.client, request));
-            if let Some(&earlier) = failed.get(&match_hash)
+            if let Some(&earlier) = awaiting_retry.get(&match_hash)
                 && self.has_neither_link_nor_operation_id(index)
                 && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
                 // Within one scope, there is no time limit.
                 && (gap <= PAYLOAD_WINDOW_NS || self.calls[earlier].scope == call.scope)
             {
-                failed.remove(&match_hash);
+                awaiting_retry.remove(&match_hash);
                 self.link(earlier, index, LinkReason::NewMadeUpId);
             }
             if self.is_failure_without_retry(index) {
-                failed.insert(match_hash, index);
+                awaiting_retry.insert(match_hash, index);
             }
         }
     }
@@ -87,12 +88,14 @@ impl History<'_> {
 
 impl LoggedCall<'_> {
     /// The route and the content, apart from the IDs that the caller made up. `None` if the call has no such ID.
+    /// The ID may be in the payload, or in a route such as `POST /orders?client_order_id=a1`.
     fn request_hash_without_ids(&self) -> Option<Fingerprint> {
         let payload_without_ids = self.arguments.and_then(Arguments::fingerprints_without_made_up_ids);
         if payload_without_ids.is_none() && self.route_without_ids.is_none() {
             return None;
         }
-        let content = payload_without_ids.map(|payload| payload.essential).or_else(|| self.content_hash());
+        let content_without_ids = payload_without_ids.map(|payload| payload.essential);
+        let content = content_without_ids.or_else(|| self.content_hash());
         Some(Fingerprint::of((self.route_without_ids.unwrap_or(self.route), content)))
     }
 }
@@ -108,13 +111,14 @@ fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Op
         return Some(if is_other_host { LinkReason::PossibleRetry } else { LinkReason::SamePayloadAfterFailure });
     }
 
-    // Two cases are left: the earlier call had succeeded, or it was still running. The client had no failure to react
-    // to, so any difference, even in a `note`, means a second order.
+    // The client had seen no failure when it sent the later call. So any difference, even in a `note`, means a second
+    // order.
     let exact_payload = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.exact);
     if is_other_host || exact_payload(earlier) != exact_payload(later) {
         return None;
     }
 
+    // `succeeded` is the eventual result, so this also covers a call that was still running, and succeeded later.
     if earlier.succeeded && is_repeat_intended(earlier, later) {
         return None;
     }
@@ -132,13 +136,15 @@ fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Op
 }
 
 /// Whether an identical call after a success is taken for a new task.
+///
+/// The log is divided into *stretches*, in each of which an order is wanted only once. For example, a conversation
+/// starts a new stretch with each turn of the user, and with each undo. So "order, cancel, order" has two intended
+/// orders. A call's `repeat_scope` identifies its stretch.
 fn is_repeat_intended(success: &LoggedCall<'_>, repeat: &LoggedCall<'_>) -> bool {
-    // `repeat_scope` is not the conversation-wide `scope`. It is the stretch of the log in which an order is wanted
-    // only once. It is `None` for a tool that agents repeat on purpose, such as `update_status`.
-    let Some(repeat_scope) = success.repeat_scope else { return true };
-    // A new stretch starts with each trace, each turn of the user in a transcript, and each undo. So "order, cancel,
-    // order" has two intended orders.
-    if repeat.repeat_scope != Some(repeat_scope) {
+    // Agents repeat a tool such as `update_status` on purpose, so its calls belong to no stretch.
+    let is_repeatable_tool = success.repeat_scope.is_none();
+    let is_in_new_stretch = repeat.repeat_scope != success.repeat_scope;
+    if is_repeatable_tool || is_in_new_stretch {
         return true;
     }
     // The window is one minute in a browser's HAR file, which may cover a whole session. Other logs have no limit.

@@ -5,8 +5,8 @@
 //! For example, `send_email` times out. It waits in a queue of failed calls until another `send_email` in that
 //! conversation fits it. The two calls are then *linked* as attempts at one task.
 //!
-//! The search makes two passes. The first accepts only certain links, so that a guess cannot take a call that has a
-//! better match:
+//! The search makes two passes. The first accepts only links that are certain, so that a guess cannot take a call that
+//! has a better match:
 //!
 //! | Payloads | The later call | Link, from the strongest | Pass |
 //! |---|---|---|---|
@@ -79,7 +79,7 @@ impl History<'_> {
         let later_call = &self.calls[later];
         let candidates = (0..failed.len()).filter_map(|position| self.candidate_at(failed, position, later, pass));
 
-        // Prefer the strongest link, then the most equal attributes such as `order.id`, and then the earliest failure.
+        // Prefer the strongest link, then the most equal labels such as `order.id`, and then the earliest failure.
         candidates.min_by_key(|candidate| {
             let earlier_call = &self.calls[failed[candidate.position]];
             (candidate.link, Reverse(count_equal_labels(earlier_call, later_call)), earlier_call.ended_at)

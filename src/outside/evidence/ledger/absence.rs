@@ -27,7 +27,7 @@ pub(super) enum AbsenceReason {
     /// The write is lost, as when an order gets a 500, and nothing follows.
     Missing,
     /// The write is lost, because the service replayed another task's response. For example, the client has received
-    /// its success for a book, and then orders a lamp under the same key.
+    /// its success for a book, and then orders a lamp under the same key. The module `success` finds this case.
     MistakenForOtherTask,
     Unknown(Doubt),
 }
@@ -56,12 +56,12 @@ impl Judge<'_> {
         if let Some(reason) = self.explain_by_shared_key(task, Role::Retry) {
             return reason;
         }
-        // A task whose success was lost on the way back has both `succeeded_at_service` and `failed_for_client`.
         if !ledger.succeeded_at_service(task) {
             return self.explain_task_without_success(task);
         }
-        // The task may be a delayed original. Its client timed out, the retry took effect first, and the service then
-        // answered this task with a replay.
+
+        // The service answered with a success. If the client never received it, the task may be a delayed original:
+        // the client timed out, the retry took effect first, and the service then answered this task with a replay.
         if ledger.failed_for_client(task)
             && let Some(reason) = self.explain_by_shared_key(task, Role::Original)
         {
@@ -70,39 +70,25 @@ impl Judge<'_> {
         self.explain_success_without_effect(task)
     }
 
-    /// `None` unless the task has a counterpart that took effect under the same idempotency key.
-    ///
-    /// | The counterpart also has | Reason |
-    /// |---|---|
-    /// | The same route, payload and `order_id` | `SameOperationAsTaskWithEffect` |
-    /// | The same route and payload, without a task field | `Unknown` |
-    /// | The same caller and endpoint, but another payload | `Unknown` |
+    /// Looks for a counterpart that took effect under the same idempotency key. Returns `None` if there is none.
     fn explain_by_shared_key(&self, task: usize, role: Role) -> Option<AbsenceReason> {
-        if let Some(reason) = self.explain_by_similar_request_with_same_key(task, role) {
-            return Some(reason);
+        // The counterpart has the same route and payload, apart from free text such as a `note`. If the tasks have
+        // operation IDs, those are equal too.
+        if self.counterpart_took_effect(task, role, LinkRule::SimilarRequestWithSameKey) {
+            // Both have `order_id=7`, which proves that they are one operation.
+            if self.ledger.task_identity(task).has_explicit_operation_id() {
+                return Some(AbsenceReason::SameOperationAsTaskWithEffect);
+            }
+            // Without an ID, this may be one customer who refreshed an access token, or two who picked the same key.
+            return Some(AbsenceReason::Unknown(Doubt::PossibleRetry));
         }
-        // The key is the same, but the payload is not. "A book" may have been followed by the retry "one book", or by a
-        // new order for "a lamp".
+
+        // The counterpart has the same access token, but another payload. "A book" may have been followed by the retry
+        // "one book", or by a new order for "a lamp".
         if self.counterpart_took_effect(task, role, LinkRule::SameCallerAndKey) {
             return Some(AbsenceReason::Unknown(Doubt::PossibleRetry));
         }
         None
-    }
-
-    /// Looks for a counterpart that took effect with the same key and a *similar* request. Similar requests have the
-    /// same route and payload, apart from free text such as a `note`.
-    fn explain_by_similar_request_with_same_key(&self, task: usize, role: Role) -> Option<AbsenceReason> {
-        if !self.counterpart_took_effect(task, role, LinkRule::SimilarRequestWithSameKey) {
-            return None;
-        }
-        // That rule also requires equal operation IDs. So if this task has `order_id=7`, its counterpart does too,
-        // which proves that they are one operation.
-        if self.ledger.task_identity(task).has_explicit_operation_id() {
-            return Some(AbsenceReason::SameOperationAsTaskWithEffect);
-        }
-        // Otherwise, the two tasks may be one customer who refreshed an access token, or two customers who picked
-        // the same key.
-        Some(AbsenceReason::Unknown(Doubt::PossibleRetry))
     }
 
     /// Supposing that `task` has this role, did a task in the other role take effect? `link` says what they must share.
@@ -119,7 +105,7 @@ impl Judge<'_> {
             return AbsenceReason::SameOperationAsTaskWithEffect;
         }
         // An order got a 500, and then took effect with a new token but the same key.
-        if let Some(reason) = self.explain_by_similar_request_with_same_key(task, Role::Original) {
+        if let Some(reason) = self.explain_by_shared_key(task, Role::Original) {
             return reason;
         }
         // The count does not cover an endpoint such as `POST /login`, so no effect is expected there.
@@ -127,7 +113,7 @@ impl Judge<'_> {
             return AbsenceReason::UncountedEndpoint;
         }
 
-        // The loose matches come last, because they can only raise a doubt, and would also fit many of the tasks above.
+        // Finally, look for a counterpart without comparing keys. Such a loose match can only raise a doubt.
         if self.may_be_original_or_retry_of_task_with_effect(task) {
             return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }

@@ -1,20 +1,23 @@
 //! With `retryscope lab --count "GET /orders"`, the lab learns how many orders the service has, but not who made them.
 //! This file credits each rise of that count to the delivery that probably caused it.
 //!
-//! Deliveries that overlap in time form a *batch*, which ends when the lab counts while no delivery is running. For
-//! example, a book has been ordered, and its retry now runs beside a first order for a lamp:
+//! Each rise adds to a pool of *uncredited effects*. When a delivery finishes, it takes one of them at once if it is
+//! the likely cause. Otherwise, it waits as a *candidate*.
 //!
-//! 1. The lamp's order succeeds, and the count has risen by one. The lamp has no effect yet, so it is the likely cause,
-//!    and is credited at once.
-//! 2. The book's retry succeeds, and the count has risen again. The book already has its effect, so the retry only
-//!    becomes a *candidate*.
-//! 3. The batch ends, and the remaining effect goes to the best candidate, which is the book's retry.
+//! Deliveries that overlap in time form a *batch*, which ends when the lab counts while no delivery is running. The
+//! rest of the pool then goes to the candidates. Their main ranks are, from the best:
 //!
-//! An order that got a 500 and has no effect yet is a better candidate than a repeat. That holds even if it ran in an
-//! earlier batch, because a service may write after it has responded.
+//! - A success of a task that has no effect yet.
+//! - A 500 of such a task, even in an earlier batch, because a service may write after it has responded.
+//! - A *repeat*, whose task already has an effect.
+//! - A likely read: an earlier success on an endpoint that has never had an effect, such as `POST /login`.
 //!
-//! A wrong credit is more dangerous under `--expect N`, with which a run can pass on its total of effects. So two rules
-//! below apply only under that option. Both keep an effect with the request that has just run alone.
+//! For example, an order for a book has taken effect. Its retry now overlaps with a first order for a lamp:
+//!
+//! 1. The lamp's order succeeds, and the count has risen by one. The lamp has no effect yet, and the book has shown
+//!    that orders raise the count. So the lamp is credited at once.
+//! 2. The book's retry succeeds, and the count has risen again. The retry is a repeat, so it becomes a candidate.
+//! 3. The batch ends, and the remaining effect goes to the only candidate, which is the book's retry.
 
 mod candidates;
 mod certainty;
@@ -137,6 +140,9 @@ impl Ledger {
     ///
     /// If the retry waited, the ranking would give the second effect to the lamp, which has none yet. `--expect 2`
     /// would then pass a run with two books and no lamp.
+    ///
+    /// Only `--expect` needs this rule, because it lets a run pass on its total alone. Without that option, a suspect
+    /// credit makes the verdict unknown.
     fn must_credit_repeat_at_once(&self, repeat: DeliveryId) -> bool {
         if !self.has_expect_option() || !self.attribution.batch_has_one_task_and_no_late_writes() {
             return false;
@@ -172,7 +178,7 @@ impl Ledger {
     ///
     /// For example, an order for two pens has had two effects, which shows that this run has bulk requests. An order
     /// for a lamp then times out. Finally, an order for two books runs alone, and the count rises by two. Both effects
-    /// go to the books, and none to the lamp.
+    /// go to the books. If the lamp got one of them, its loss could go unnoticed in a run that passes on its total.
     fn lone_bulk_request(&self) -> Option<DeliveryId> {
         // If the service is known to write after it responds, the effect may really be the lamp's.
         if !self.has_expect_option() || self.attribution.service_writes_late {
@@ -181,7 +187,7 @@ impl Ledger {
 
         let id = self.attribution.batch_start;
         let [lone_delivery] = &self.deliveries[id..] else { return None };
-        // Further items need a first one. Until the delivery has an effect, it is an ordinary candidate.
+        // For its first effect, the delivery must compete like any other candidate.
         (lone_delivery.effects > 0 && self.any_request_had_several_effects()).then_some(id)
     }
 
@@ -203,7 +209,7 @@ impl Ledger {
 
         self.attribution.uncredited_effects -= 1;
         self.credit_effect(id, EffectCause::ThisDelivery);
-        // This endpoint has now had an effect, so other requests to it no longer look like reads.
+        // This endpoint has now had an effect, so its candidates no longer rank as likely reads.
         self.rerank_candidates_of(self.endpoint(self.deliveries[id].task));
     }
 }

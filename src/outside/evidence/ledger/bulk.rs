@@ -3,8 +3,9 @@
 //! A *bulk request* such as `{"items": ["book", "lamp"]}` may have one effect for each item. If a second effect may be
 //! such an item, the lab does not mark it as a duplicate.
 //!
-//! Deliveries that overlap in time form a *batch*. The service's count does not show which delivery of a batch raised
-//! it. So an effect that the lab credits to a repeat may be an item of the same task, or even of another task.
+//! The hard case is a *repeat*: a delivery whose task has already taken effect through another delivery. Deliveries
+//! that overlap in time form a *batch*, and the lab can only guess which of them raised the service's count. So an
+//! effect that it credits to a repeat may be an item of the same task, or even of another task.
 
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
 use crate::evidence::Outcome;
@@ -40,8 +41,8 @@ impl Ledger {
         }
         match self.sign_of_other_tasks_item(delivery) {
             ItemSign::Absent => false,
-            // A weak sign is not enough under `--expect`, where a duplicate that is mistaken for an item could let the
-            // run pass.
+            // A weak sign is not enough under `--expect`. If one order is made twice and another is lost, the total
+            // satisfies `--expect 2`, so the duplicate must not be explained away.
             ItemSign::Weak => !self.has_expect_option(),
             ItemSign::Strong => true,
         }
@@ -53,21 +54,21 @@ impl Ledger {
             return false;
         }
         if first_write.batch_id == repeat.batch_id {
-            return self.one_copy_may_have_both_effects(first_write, repeat);
+            return self.one_delivery_may_have_both_effects(first_write, repeat);
         }
         // The repeat came after the first attempt had ended. If that attempt failed after the book, the repeat may add
         // the lamp.
         first_write.response.outcome != Outcome::Success && self.has_more_items_than_effects(repeat.task)
     }
 
-    /// Two copies of one request ran at once, and the count rose by two. Is there any sign that one copy wrote both the
-    /// book and the lamp, while the service deduplicated the other copy?
-    fn one_copy_may_have_both_effects(&self, first: &Delivery, second: &Delivery) -> bool {
+    /// Both deliveries ran at once, and the count rose by two. Is there any sign that one of them wrote both the book
+    /// and the lamp, while the service deduplicated the other?
+    fn one_delivery_may_have_both_effects(&self, first_write: &Delivery, repeat: &Delivery) -> bool {
         // Under `--expect 2`, the user wants a second effect, so that effect may well be the lamp.
         let user_expects_more_effects = self.expect_option().is_some_and(|intended| self.total_effects < intended);
         // If both responses name order 1, one of them is probably a replay.
-        let got_same_object = second.response.has_same_primary_id_or_location(&first.response);
-        self.has_more_items_than_effects(second.task)
+        let got_same_object = repeat.response.has_same_primary_id_or_location(&first_write.response);
+        self.has_more_items_than_effects(repeat.task)
             || user_expects_more_effects
             || got_same_object
             || self.any_request_had_several_effects()
@@ -75,28 +76,34 @@ impl Ledger {
 
     /// Suppose that the repeat overlaps with another task, and the count rises by two. The lab guesses one effect for
     /// each. But if the other task is a bulk request, both effects may be its items.
+    ///
+    /// The lab does not know which other task wrote, so it looks for general signs of bulk requests:
+    ///
+    /// | The repeat's response | The run | Sign |
+    /// |---|---|---|
+    /// | Names a second order | The client sends bulk requests, and this batch has several tasks | `Weak` |
+    /// | Names no second order | The client sends bulk requests, or some request had several effects | `Strong` |
+    /// | Names no second order | An earlier bulk request may still be writing | `Weak` |
     fn sign_of_other_tasks_item(&self, repeat: &Delivery) -> ItemSign {
         // If the lab never had to guess, this task's effects are all its own.
         if !self.task_results[repeat.task].was_credited_by_guess {
             return ItemSign::Absent;
         }
-        // This task serves as a sample of what the client sends.
+        // If the repeat itself lists several items, assume that the client's other requests do too.
         let client_sends_bulk_requests = self.is_bulk_request(repeat.task);
 
-        // The repeat got order 2 after order 1, which almost always means a duplicate. A weak sign remains only if
-        // another bulk request may have run in the batch that is being credited.
+        // The repeat got order 2 after order 1, which almost always means a duplicate.
         if repeat.returned_object == ReturnedObject::DiffersFromEarlier {
             let may_overlap_bulk_request = client_sends_bulk_requests && self.attribution.batch_has_several_tasks;
             return if may_overlap_bulk_request { ItemSign::Weak } else { ItemSign::Absent };
         }
 
-        // The response shows no second order, and several effects for one request are normal in this run.
         if client_sends_bulk_requests || self.any_request_had_several_effects() {
             return ItemSign::Strong;
         }
 
-        // No request has had several effects so far. But an earlier order for a book and a lamp may have got its book,
-        // and a service that writes after responding may only now be adding the lamp.
+        // An earlier order for a book and a lamp may have got only its book so far. A service that writes after
+        // responding may now be adding the lamp.
         let may_be_late_item = self.attribution.service_writes_late && self.any_bulk_request_took_effect;
         if may_be_late_item { ItemSign::Weak } else { ItemSign::Absent }
     }

@@ -74,6 +74,7 @@ impl Ledger {
         self.in_flight -= 1;
         let response = self.reclassify_conflict(id, response);
         self.store_response(id, response);
+        // The report needs this, because a fault tests nothing if its call never reached the code that writes.
         self.record_whether_handler_was_reached(self.deliveries[id].call, response.outcome);
 
         match self.counting {
@@ -87,6 +88,7 @@ impl Ledger {
         // A replay can reveal an effect that the ledger has missed, such as one from the previous run.
         self.credit_effect_shown_by_replay(id);
 
+        // If the task's effect was credited by a guess, the verdict trusts that guess more after a success.
         self.record_whether_response_confirms_credit(id);
         self.take_newly_credited_effects()
     }
@@ -113,9 +115,9 @@ impl Ledger {
         let task = self.deliveries[id].task;
         let mut others = self.task_results[task].deliveries.iter().filter(|other| **other != id);
         // Another task could hold the key, and so could another delivery of this task, unless it was rejected.
-        let is_sole_holder_of_key = !self.tasks.any_other_task_has_same_key(task)
-            && others.all(|other| self.deliveries[*other].response.outcome == Outcome::Rejected);
-        if is_sole_holder_of_key {
+        let another_may_hold_key = self.tasks.any_other_task_has_same_key(task)
+            || others.any(|other| self.deliveries[*other].response.outcome != Outcome::Rejected);
+        if !another_may_hold_key {
             response.outcome = Outcome::Ambiguous;
         }
         response

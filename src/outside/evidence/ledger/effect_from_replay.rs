@@ -1,13 +1,12 @@
 //! A response that is marked as a replay shows that an earlier request took effect. This file credits that effect, if
 //! the ledger does not have it yet.
 //!
-//! For example, an order gets a response with the header `Idempotent-Replayed: true`:
+//! The mark is a header such as `Idempotent-Replayed: true`. If the lab counts the service's effects, a replay can only
+//! reveal an effect of an earlier run. Without a count, it can reveal:
 //!
-//! | The lab has | Before the replay | The replay reveals |
-//! |---|---|---|
-//! | A count | The order took effect in an earlier run, and not in this one | That run's effect |
-//! | No count | The order got 504, which left its effect unknown | Its first effect |
-//! | No count | The order got id 1, and its retry with a new key got 504 | A second effect, if the replay has id 2 |
+//! - A task's first effect. An order gets a 504, which leaves its effect unknown. Its retry then gets a replay.
+//! - A second effect. An order with key A gets id 1. Its retry with key B gets a 504. Key B is sent again, and the
+//!   service replays id 2.
 
 use super::effects::EffectCause;
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject};
@@ -52,7 +51,7 @@ impl Ledger {
         if response.status == Some(202) {
             return false;
         }
-        // If the replay is the task's only delivery, no other response in this run has shown the effect.
+        // If the replay is the task's only delivery, the original is from an earlier run, and is not running now.
         if self.task_results[task].deliveries.len() == 1 {
             return true;
         }
@@ -61,17 +60,18 @@ impl Ledger {
         self.is_idle()
     }
 
-    /// Whether the replay shows a second object, under a key that has no effect yet. This is the last row of the table.
+    /// Whether the replay shows a second object, like id 2 under key B in the example above.
     fn reveals_second_effect(&self, replay: DeliveryId) -> bool {
         let Delivery { call, task, response, .. } = self.deliveries[replay];
-        // The task needs a success before this replay, so that there are two objects to compare.
+        // A replay counts as a success, so it may itself be `first_success`. There is then no earlier id to compare.
         let Some(earlier_success) = self.task_results[task].first_success.filter(|first| *first != replay) else {
             return false;
         };
-        // If a call has no key, the service may deduplicate it by its operation ID, which then serves as its key.
-        let key_has_no_credited_effect =
-            self.tasks.calls[call].key_or_operation_id.is_some() && !self.has_effect_under_same_key(call);
-        key_has_no_credited_effect
-            && response.has_other_primary_id_or_location(&self.deliveries[earlier_success].response)
+        // A second effect is credited only once for each key, or for each operation ID if there is no key. With
+        // neither, every further replay of id 2 would be credited again.
+        if self.tasks.calls[call].key_or_operation_id.is_none() || self.has_effect_under_same_key(call) {
+            return false;
+        }
+        response.has_other_primary_id_or_location(&self.deliveries[earlier_success].response)
     }
 }

@@ -5,12 +5,12 @@
 //! | The retry has | It gets | A second effect? |
 //! |---|---|---|
 //! | The same key | Anything | No |
-//! | A new key, or none | Any result of an MCP tool that is assumed to execute every call | Yes |
-//! | A new key, or none | Order 1, or only `{"ok": true}`, from any other service | No |
+//! | A new key, or none | Order 1, or only `{"ok": true}` | No |
 //! | A new key, or none | Order 2 | Yes |
 //!
 //! "No" only means that nothing is credited. Whether the retry may still have written is asked at the end of the run.
-//! If a call has no idempotency key, the value of its task field, such as `order_id`, serves as its key.
+//!
+//! Some MCP tools are assumed to execute every call. For those, the middle row is "Yes" too.
 
 use super::effects::EffectCause;
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject};
@@ -33,7 +33,7 @@ impl Ledger {
     fn success_shows_further_effect(&self, delivery: DeliveryId) -> bool {
         let Delivery { call, response, returned_object, .. } = self.deliveries[delivery];
         // Few services mark their replays, and some build the response anew. So under a key that has taken effect,
-        // even a different response proves no second effect.
+        // even a different response proves no second effect. If a call has no key, its operation ID serves as one.
         if self.has_effect_under_same_key(call) {
             return false;
         }

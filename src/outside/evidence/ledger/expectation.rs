@@ -7,8 +7,8 @@
 //! In two cases, the comparison is too weak to give a verdict, and can only withdraw one: if the fault-free run did not
 //! pass itself, or if the total may include reads.
 //!
-//! The [`Assessment`] arrives with a verdict that was reached without that number. A verdict of `None` is unknown, and
-//! each [`Doubt`] gives a reason.
+//! The [`Assessment`] arrives with a verdict that was reached without the intended number. A verdict of `None` is
+//! unknown, and each [`Doubt`] gives a reason.
 
 mod doubts;
 mod duplicate;
@@ -62,7 +62,8 @@ impl Judge<'_> {
     }
 
     fn judge_by_total(&self, intended: usize, doubts: &BTreeSet<Doubt>) -> TotalVerdict {
-        // One operation took effect twice, or the count or the responses' ids prove more effects than intended.
+        // A task that is surely one operation took effect twice, or the count or the responses' ids prove more effects
+        // than intended.
         if self.has_unintended_duplicate(intended) {
             return TotalVerdict::Duplicate;
         }

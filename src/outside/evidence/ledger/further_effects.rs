@@ -6,6 +6,8 @@ use super::{Ledger, ReturnedObject};
 use crate::evidence::{Doubt, Outcome, estimate};
 
 impl Judge<'_> {
+    /// Returns a doubt if the task's responses suggest more effects than the lab has credited.
+    ///
     /// | Effects are | The task's responses | Doubt |
     /// |---|---|---|
     /// | Inferred | Allow a further effect, as a 504 and then a success do | `Uncounted` |
@@ -71,6 +73,7 @@ impl Judge<'_> {
         // A service that requires a key rightly rejects a request without one, and then accepts it with one.
         let has_added_key = rejected.key_or_operation_id.is_none() && accepted.key_or_operation_id.is_some();
         let is_unchanged = rejected.has_original_payload && accepted.has_original_payload && !has_added_key;
+        // The client must have sent the request again. Two deliveries of one call do not count.
         let is_separate_request = first.call != success.call;
         was_called_invalid && is_separate_request && is_unchanged
     }

@@ -4,37 +4,38 @@
 //! For example, an order fails, and the client resends it to a backup URL. The route differs, but
 //! `SameKeyAndPayloadOnAnyRoute` *links* the two tasks.
 //!
-//! A strict rule can show that two tasks are one operation. A loose one, such as `AnyTask`, shows only that they may
-//! be.
+//! The fewer parts a rule compares, the more retries it finds, but the more unrelated tasks it links too. So the lab
+//! uses a strict rule such as `SimilarRequestWithSameKey` to show that two tasks are one operation. A loose rule such
+//! as `AnyTask` shows only that they may be.
 
 use crate::evidence::{Fingerprint, Identity};
 
-/// Which parts of two requests must be equal. Each variant describes the retry that it catches.
+/// Which parts of two requests must be equal.
 ///
-/// *Similar* requests have the same route and payload, apart from free text such as a `note`. The *caller* is known by
-/// its access token. All rules ignore fields with names such as `timestamp` and `attempt`.
+/// The *caller* is known by its access token. *Similar* payloads are equal apart from free text such as a `note`. An
+/// *endpoint* is a route without its ids, such as `PUT /orders/ID`. All rules ignore fields with names such as
+/// `timestamp` and `attempt`.
 #[derive(Clone, Copy, Hash)]
 pub(super) enum LinkRule {
-    /// The retry has changed beyond recognition.
+    /// Compares nothing. It finds a retry that has changed beyond recognition.
     AnyTask,
-    /// Like `AnyTask`, but the retry must have no operation ID. The original may have one, so a shared fingerprint
-    /// cannot express that condition. `RetryLinks` checks it instead.
+    /// Compares nothing, but accepts only a retry that has no operation ID.
     AnyTaskWithoutOperationId,
-    /// The retry keeps only its `order_id`.
+    /// Requires only the same operation ID, such as `order_id=7`.
     SameOperationId,
-    /// The retry has a new token, a new key and a reworded `note`.
+    /// Requires the same route and a similar payload. The retry may have a new token and a new key.
     SimilarRequest,
-    /// An unchanged request is resent with a new token after a 401.
+    /// Requires the same route and payload, as when a request is resent with a new token after a 401.
     SameRouteAndPayload,
-    /// The retry has a new key and a reworded `note`. Another customer's equal order does not match.
+    /// Requires the same caller and route, and a similar payload. Another customer's equal order does not match.
     SimilarRequestFromSameCaller,
-    /// The retry has generated a value again: a UUID, or the current time in a field of any name.
+    /// Requires the same caller, route and payload, apart from any UUID or current time in them.
     SameExceptUuids,
-    /// The retry has a refreshed token, but has kept its key.
+    /// Requires the same key, operation ID and route, and a similar payload. The retry may have a new token.
     SimilarRequestWithSameKey,
-    /// The same caller sends the retry to a backup URL. It keeps its key, or else its operation ID.
+    /// Requires the same caller, key and payload. The retry may go to a backup URL.
     SameKeyAndPayloadOnAnyRoute,
-    /// The retry keeps its key, but rewords its payload from "a book" to "one book".
+    /// Requires the same caller, key, operation ID and endpoint. The retry may reword "a book" as "one book".
     SameCallerAndKey,
 }
 
@@ -52,12 +53,13 @@ impl LinkRule {
         Self::SameCallerAndKey,
     ];
 
-    /// A value that is equal for linked tasks. `None` if the request lacks the key or ID that this rule needs.
+    /// Hashes the parts that this rule compares. Tasks with equal fingerprints are linked. Returns `None`
+    /// if the request lacks the key or ID that the rule needs.
     pub(super) fn fingerprint(self, identity: &Identity) -> Option<Fingerprint> {
         let Identity { caller, route, endpoint, key, operation_id, payload, outline, .. } = *identity;
 
         let shared = match self {
-            // Every task gets the same value.
+            // Every task gets the same value. The search for retries checks separately whether a retry has an ID.
             Self::AnyTask | Self::AnyTaskWithoutOperationId => Fingerprint::of(()),
             Self::SameOperationId => Fingerprint::of(operation_id?),
             // The *essential* payload is the payload without its free text.
@@ -73,9 +75,9 @@ impl LinkRule {
                 // If it has both, both must be equal: orders 1 and 2 are two operations even under one key.
                 Fingerprint::of((deduplication_key, operation_id, identity.route_and_essential_payload()))
             }
+            // Here too, the operation ID serves as the key of a request that has none.
             Self::SameKeyAndPayloadOnAnyRoute => identity.caller_key_and_payload()?,
-            // An equal key does not link an order with an email, or order 1 with order 2. So the operation ID and the
-            // *endpoint* must be equal too. That is the route without its ids, such as `PUT /orders/ID`.
+            // The endpoint keeps an order apart from an email, and the operation ID keeps order 1 apart from order 2.
             Self::SameCallerAndKey => Fingerprint::of((caller, endpoint, operation_id, key?)),
         };
         // The fingerprints of all rules share one index, so the rule is part of the hash.

@@ -5,7 +5,7 @@
 //! retry needs no effect. So the result depends on how much the task without an effect looks like a retry:
 //!
 //! - `Trusted`: "a book" takes effect but gets a 500, and "one book" follows at once with the same key. "One book" has
-//!   no effect, but is probably a retry. The lab *excuses* that task.
+//!   no effect, but is probably a retry, so the lab *excuses* that task. The second effect is the lamp's.
 //! - `HidesLostTask`: both "a book" and "one book" take effect, and "a lamp" is then rejected under a new key. Nothing
 //!   suggests that the lamp is a retry.
 //! - `Doubtful`: the task shows only a weak sign of being a retry. For example, it reuses a key, but this client uses
@@ -68,7 +68,8 @@ impl Judge<'_> {
         }
     }
 
-    /// A task is excused if it matches a request that took effect, or if it seems to reword such a request.
+    /// A task is excused if its key, operation ID or payload ties it to a request that took effect, or if it seems to
+    /// reword such a request.
     fn unexcused_tasks_without_effect(&self) -> Vec<usize> {
         self.without_rewordings(self.unmatched_writes_without_effect())
     }

@@ -9,7 +9,8 @@ use super::{Task, Tasks};
 use crate::evidence::identity::OperationId;
 use crate::evidence::{Fingerprint, Identity};
 
-// All rules share the map `task_by_hash`, so each starts its hash with a tag. The tags only have to differ.
+// A task is stored in the map `task_by_hash` under hashes of its calls, where a later call can find it. There are four
+// kinds of hash. Each includes its own tag, so that it cannot match another kind. The text of a tag has no meaning.
 const ID_TAG: &str = "name";
 const KEY_AND_STABLE_TAG: &str = "request";
 const EXACT_TAG: &str = "payload";
@@ -95,6 +96,7 @@ impl Tasks {
             latest_failure: None,
             calls_sent_before_latest_failure: None,
             was_faulted: false,
+            // A repeat is *unmarked* if no key or operation ID shows that it is a repeat.
             has_unmarked_repeat_after_success: false,
             began_while_other_task_awaited_retry: self.awaiting_retry_count > 0,
             previous_call_with_key_failed,

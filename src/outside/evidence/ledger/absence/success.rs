@@ -4,7 +4,7 @@
 //! tries four explanations in order:
 //!
 //! 1. The request writes nothing that the lab counts, like a login.
-//! 2. The service took it for another task of this run, as when a lamp is ordered under the book's key.
+//! 2. The service took it for another task of this run, as when two different orders share a key.
 //! 3. The service replayed some other earlier response, such as one from before this run.
 //! 4. The service did write, and the lab's count missed it.
 
@@ -107,8 +107,8 @@ impl Judge<'_> {
         if self.is_rerun_of_task_with_effect(task) {
             return Doubt::PossibleRepeat;
         }
-        // Another task with this key may have received the original response, and the count has missed that task's
-        // effect.
+        // A shared key gets past step 2 only if no task has an effect. Another task with this key may then have
+        // received the original response, and the count has missed that task's effect.
         if self.ledger.tasks.any_other_task_has_same_key(task) && self.run_has_non_replay_success {
             return Doubt::CountIncomplete;
         }

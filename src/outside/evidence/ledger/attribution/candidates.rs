@@ -17,21 +17,23 @@ use crate::evidence::{Fingerprint, Outcome};
 /// How well a delivery explains an effect, best first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum CandidateRank {
-    /// Its task has no effect yet, and the service reported success or accepted it.
+    /// The delivery's task has no effect yet, and the service reported success or "202 Accepted".
     FirstSuccess,
-    /// Its task has no effect yet, and it ended ambiguously, as with a 500.
+    /// The delivery's task has no effect yet, and it ended ambiguously, as with a 500.
     AmbiguousError,
-    /// Its task already has an effect, but its response names a second object, such as order 2 after order 1.
+    /// The delivery's task already has an effect, but its response names a second object, such as
+    /// order 2 after order 1.
     NewObject,
-    /// Its task already has an effect. Either it is in the current batch, or it got "202 Accepted".
+    /// The delivery's task already has an effect. Either it is in the current batch, or it got "202 Accepted".
     Repeat,
-    /// It is in the current batch, but its response denies an effect, as a rejection or a replay does.
+    /// The delivery is in the current batch, but its response denies an effect, as a rejection or a replay does.
+    /// It is still a candidate, because a faulty service may write despite such a response.
     ResponseDeniesEffect,
-    /// It succeeded in an earlier batch and its endpoint has never had an effect, as with a login.
+    /// The delivery succeeded in an earlier batch and its endpoint has never had an effect, as with a login.
     LikelyRead,
-    /// Its task already has an effect, and it finished in an earlier batch.
+    /// The delivery's task already has an effect, and it finished in an earlier batch.
     RepeatInEarlierBatch,
-    /// It has an effect already, or cannot be the cause.
+    /// The delivery has an effect already, or cannot be the cause.
     RuledOut,
 }
 

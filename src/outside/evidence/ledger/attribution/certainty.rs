@@ -1,19 +1,14 @@
 //! The service's count has risen, and the lab credits the new effect to a delivery. This file records how far the
 //! verdict can trust that credit.
 //!
-//! | The effect goes to | The credit is | The verdict |
-//! |---|---|---|
-//! | An order that has just run alone | Certain | Relies on it |
-//! | The same, but the service has made *late writes* | A guess | Relies on it, unless the run has a sign against it |
-//! | An order that succeeded beside another order | A guess | Relies on it, unless the run has a sign against it |
-//! | An order that got a 400 beside another order | An implausible guess | Gets `Doubt::Attribution` |
-//! | An earlier login, although only orders have raised the count | An implausible guess | Gets `Doubt::Attribution` |
+//! Two things can hide who wrote. Deliveries that overlap in time form a *batch*, whose effects the lab can only count
+//! together. And a service may make *late writes*, which come after their response, as with "202 Accepted".
 //!
-//! Deliveries that overlap in time form a *batch*, whose effects the lab can only count together. A late write
-//! comes after its response, as with "202 Accepted". If a service makes those, a new effect may be an older request's.
-//!
-//! One sign against a guess is that another task's retry succeeded at the same time, without a key. That retry may have
-//! caused the effect instead. The module `misattribution` looks for such signs.
+//! - A credit is *certain* if its task has just run alone, and the service has made no late writes.
+//! - Any other credit is a *guess*. The verdict checks the guesses at the end of the run. It gives more trust to a
+//!   guess that the service has *confirmed*, by answering that task with a success.
+//! - A guess is *implausible* if its delivery seems to have written nothing, like an order that got a 400. That raises
+//!   a doubt at once.
 
 use super::candidates::CandidateRank;
 use crate::evidence::ledger::{Delivery, DeliveryId, Ledger};
@@ -31,12 +26,13 @@ impl Ledger {
         let is_in_current_batch = id >= self.attribution.batch_start;
         let is_certain = is_in_current_batch && self.attribution.batch_has_one_task_and_no_late_writes();
         if is_certain {
+            // This proves that the endpoint, such as `POST /orders`, writes. That helps to check the guesses later.
             self.attribution.endpoints_with_certain_effect.insert(self.endpoint(task));
         } else {
             self.task_results[task].was_credited_by_guess = true;
         }
 
-        // A success that came just before the credit confirms it: a guess deserves more trust after a 201 than a 500.
+        // A success that came just before the credit confirms it. A fresh 202 does not, as its outcome is `Accepted`.
         if is_in_current_batch && response.outcome == Outcome::Success {
             self.task_results[task].success_confirms_effect = true;
         }
@@ -47,15 +43,16 @@ impl Ledger {
     pub(in crate::evidence::ledger) fn record_whether_response_confirms_credit(&mut self, id: DeliveryId) {
         let Delivery { task, response, .. } = self.deliveries[id];
         let task_result = &mut self.task_results[task];
-        // A replayed 202 only shows that the work was queued.
+        // A replayed 202 has the outcome `Replay`, but only shows that the work was queued.
         let is_done = matches!(response.outcome, Outcome::Success | Outcome::Replay) && response.status != Some(202);
         task_result.success_confirms_effect |= is_done && task_result.effects > 0;
     }
 
-    /// Whether a task's first effect is about to go to a delivery that seems to have written nothing. The effect may
-    /// then really be another task's duplicate.
+    /// Whether a task's first effect is about to go to a delivery that seems to have written nothing.
+    ///
+    /// For example, task A writes twice while task B gets a 400. If the lab credits one effect to each, both tasks look
+    /// fine, although A is duplicated and B is lost.
     fn is_implausible_first_effect(&self, id: DeliveryId) -> bool {
-        // Only a first effect can make a lost task look complete.
         if self.has_effect(self.deliveries[id].task) {
             return false;
         }

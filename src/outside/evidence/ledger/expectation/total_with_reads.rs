@@ -23,6 +23,7 @@ impl Judge<'_> {
         self.ledger.infers_effects_from_responses() && !are_all_writes
     }
 
+    /// `intended` comes from `--expect`, or else from a run without a fault.
     pub(super) fn keep_verdict_or_ask_for_count(&self, intended: usize, assessment: &mut Assessment) {
         if self.verdict_needs_count(intended, assessment) {
             // Withdraw any claim that a task was lost, and the remark that it got another task's response.
@@ -32,9 +33,9 @@ impl Judge<'_> {
             assessment.doubts = [Doubt::Uncounted].into();
             assessment.verdict = None;
         } else if self.ledger.has_expect_option() {
-            // The verdict stays, but the report need not ask what the user has answered. For example, `--expect 1`
-            // settles whether the client meant one order or two.
-            assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
+            // The verdict stays. Even a duplicate can come with doubts, so drop those that the user has answered. For
+            // example, `--expect 1` settles whether the client meant one order or two.
+            assessment.doubts.retain(|doubt| !self.is_doubt_settled(*doubt, intended));
         }
     }
 

@@ -51,7 +51,8 @@ impl Judge<'_> {
         self.tasks_with_effect_despite_failure().any(|task| {
             let Some(next) = tasks.all.get(task + 1) else { return false };
             let Some(original) = tasks.all[task].identity.caller_key_and_payload() else { return false };
-            // The routes are not compared. With the same route as well, the two requests would normally be one task.
+            // Two tasks with the same caller, key and payload normally differ in their route, as `/v1/orders` and
+            // `/v2/orders` do. Otherwise, they would be one task.
             let has_same_key_and_payload = next.identity.caller_key_and_payload() == Some(original);
             // A request that was sent before the client had seen any failure is not a retry.
             has_same_key_and_payload && next.began_while_other_task_awaited_retry && self.ledger.has_effect(task + 1)

@@ -6,7 +6,7 @@
 //! 3. "A lamp" is rejected, and the client stops.
 //!
 //! The lab does not understand words. It has excused "a lamp" as a further retry, only because that task came right
-//! after a failure. Nothing confirms that guess, so the verdict becomes unknown.
+//! after a failure. No key, operation ID or replay *confirms* that excuse, so the verdict becomes unknown.
 
 use std::collections::{HashMap, HashSet};
 
@@ -18,18 +18,18 @@ impl Judge<'_> {
     /// `credited_effects_suggest_duplicate` says whether two credited effects may be one operation, like the two books
     /// above.
     pub(super) fn excused_task_may_be_lost(&self, credited_effects_suggest_duplicate: bool) -> bool {
-        // If a duplicate may have been credited to the wrong task, the lab does not know which calls took effect. Any
-        // task with an unconfirmed excuse may then be lost.
+        // The credits themselves may be wrong, as when a second book's effect was credited to an order for a pen. The
+        // lab then does not know which calls took effect, so any task with an unconfirmed excuse may be lost.
         if self.may_have_credited_repeat_to_other_task() {
             return self.tasks_with_unconfirmed_excuse().next().is_some();
         }
 
-        // Otherwise, there must be a possible duplicate, and an excused task that no retry made up for, like the lamp.
+        // The total is right, so an order can only be lost if a duplicate has taken its place.
         if !credited_effects_suggest_duplicate {
             return false;
         }
         let Some(&last_call_with_effect) = self.ledger.calls_with_effect.iter().max() else { return false };
-        self.tasks_with_unconfirmed_excuse().any(|task| self.lacks_retry_with_effect(task, last_call_with_effect))
+        self.tasks_with_unconfirmed_excuse().any(|task| self.may_be_lost(task, last_call_with_effect))
     }
 
     /// An excuse is confirmed if the task got a replay, or if its key or operation ID took effect in another task.
@@ -60,18 +60,24 @@ impl Judge<'_> {
         })
     }
 
-    /// Whether no later call seems to have made up for this task, which has no effect itself.
-    fn lacks_retry_with_effect(&self, task: TaskId, last_call_with_effect: CallId) -> bool {
-        // After a success, the client believes that the order is placed, and has no reason to retry.
+    /// Whether a task without an effect may be lost, judging by how it ended. Calls are numbered in order of arrival.
+    fn may_be_lost(&self, task: TaskId, last_call_with_effect: CallId) -> bool {
+        // The service reported a completed write, as with "201 Created". The client has no reason to retry, so the
+        // effect stays missing.
         if self.deliveries(task).any(Delivery::is_success_without_sign_of_replay) {
             return true;
         }
 
-        // After a failure, any later call with an effect may be the task's reworded retry. This can miss a loss: if
-        // "a lamp" is rejected and "one book" then takes effect, the lab takes the book for the lamp's retry.
+        // A task that is still running, or that got "202 Accepted" or a replay, shows no sign of a loss.
         let task = &self.ledger.tasks.all[task];
+        let has_failed = task.awaits_retry();
+        if !has_failed {
+            return false;
+        }
+
+        // Any call that took effect after the failure may be the task's reworded retry. In the example, no such call
+        // follows the lamp. If "one book" had come last, the lab would take it for the lamp's retry, and miss the loss.
         let retry_may_have_taken_effect = task.latest_failure_precedes(last_call_with_effect);
-        // A task that awaits no retry has not ended, or its client got a success such as a 202 or a replay.
-        task.awaits_retry() && !retry_may_have_taken_effect
+        !retry_may_have_taken_effect
     }
 }

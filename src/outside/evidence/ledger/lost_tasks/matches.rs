@@ -4,6 +4,9 @@
 //! refreshed token, and the service deduplicates it. Another token looks like another caller, so the lab lists the
 //! retry as a second task, without an effect. But its key and payload match the first task's.
 //!
+//! The task without an effect can be either attempt. In that example, it is the retry. If the first order had failed
+//! without writing, and the retry had taken effect, it would be the first attempt.
+//!
 //! A [`LinkRule`] says which parts must match. *Similar* requests have the same route and payload, apart from free text
 //! such as a `note`.
 
@@ -50,24 +53,30 @@ impl Judge<'_> {
     /// Whether a key or an operation ID ties this task to an *original*: a task that took effect, but failed for its
     /// client. That is strong evidence of a retry, so this task's own response does not matter.
     fn is_retry_by_key_or_operation_id(&self, task: usize) -> bool {
-        let rules =
-            [LinkRule::SimilarRequestWithSameKey, LinkRule::SameKeyAndPayloadOnAnyRoute, LinkRule::SameOperationId];
+        let rules = [
+            // The retry has a refreshed token.
+            LinkRule::SimilarRequestWithSameKey,
+            // The retry went to a backup URL.
+            LinkRule::SameKeyAndPayloadOnAnyRoute,
+            // The retry has kept only its `order_id`.
+            LinkRule::SameOperationId,
+        ];
         rules.into_iter().any(|rule| self.retry_links.has_possible_original_with_effect(task, rule))
     }
 
     /// Whether this task is similar to an original. That is weaker evidence, which would also fit a second order. So
     /// the caller must be the same, and the response must not name a new order.
     fn is_retry_by_content(&self, task: usize, are_returned_ids_unique: bool) -> bool {
-        // A deduplicated retry gets its original's id. An id that no other task got therefore suggests a new order.
-        let got_id_of_its_own = are_returned_ids_unique && self.succeeded_with_id(task);
-        !got_id_of_its_own
-            && self.retry_links.has_possible_original_with_effect(task, LinkRule::SimilarRequestFromSameCaller)
+        // A deduplicated retry gets its original's id, so a new id suggests a second order. If two tasks share an id,
+        // the ledger flags only one of them. So an id is surely new only if no id in the whole run was shared.
+        let surely_got_new_id = are_returned_ids_unique && self.succeeded_with_id(task);
+        if surely_got_new_id {
+            return false;
+        }
+        self.retry_links.has_possible_original_with_effect(task, LinkRule::SimilarRequestFromSameCaller)
     }
 
     /// Whether no two tasks got the same object, such as `{"id": 1}`.
-    ///
-    /// This is asked of the whole run, because only the second task to get an object is flagged `OfOtherTask`. A retry
-    /// that overtakes its original has no such flag.
     fn is_each_id_returned_to_one_task(&self) -> bool {
         self.ledger.deliveries.iter().all(|delivery| delivery.returned_object != ReturnedObject::OfOtherTask)
     }

@@ -7,7 +7,13 @@
 //! 2. The retry "one book" has no effect, because the service deduplicates it.
 //! 3. "A lamp" takes effect.
 //!
-//! "One book" has no effect, and yet nothing is lost, so the lab *excuses* that task.
+//! "One book" has no effect, and yet nothing is lost, so the lab *excuses* that task. That takes one of five signs:
+//!
+//! - Strong: the task failed, and a possible retry then took effect.
+//! - Strong: it has the key of a failed task that took effect.
+//! - Weak: it comes right after a failed task.
+//! - Weak: it got the same response as another task.
+//! - Weak: it succeeded under the key of any earlier task, even of one that did not fail.
 
 use std::collections::HashSet;
 
@@ -17,21 +23,23 @@ use crate::evidence::ledger::links::LinkRule;
 
 impl Judge<'_> {
     /// Takes tasks without an effect, and returns those that still seem lost.
+    ///
+    /// If both counted effects are books, the lamp must be lost. So the stronger the evidence of such a duplicate, the
+    /// more it takes to excuse a task.
     pub(super) fn without_rewordings(&self, mut tasks: Vec<usize>) -> Vec<usize> {
-        // If both counted effects are books, the lamp must be lost. So the stronger the evidence of a duplicate, the
-        // fewer tasks can be excused.
-        let excuse_needs_reused_key = match self.duplicate_evidence() {
-            // No task is excused.
-            DuplicateEvidence::Clear => return tasks,
-            DuplicateEvidence::Likely => true,
-            DuplicateEvidence::Weak => false,
-        };
+        let evidence = self.duplicate_evidence();
+        // The very same request took effect twice, so no task is excused.
+        if matches!(evidence, DuplicateEvidence::Clear) {
+            return tasks;
+        }
         let uses_one_key_for_everything = self.uses_one_key_for_everything();
 
         tasks.retain(|&task| {
-            let can_be_excused = !excuse_needs_reused_key || self.ledger.tasks.earlier_task_has_same_key(task);
-            let is_excused = can_be_excused && self.has_sign_of_rewording(task, uses_one_key_for_everything);
-            !is_excused
+            // If two nearly equal requests took effect, a sign alone is not enough. The client must also have marked
+            // the task as a repeat, by reusing a key.
+            let lacks_required_key =
+                matches!(evidence, DuplicateEvidence::Likely) && !self.ledger.tasks.earlier_task_has_same_key(task);
+            lacks_required_key || !self.has_sign_of_rewording(task, uses_one_key_for_everything)
         });
         tasks
     }
@@ -40,7 +48,7 @@ impl Judge<'_> {
         if self.may_be_first_wording(task) || self.has_key_of_failed_original(task, uses_one_key_for_everything) {
             return true;
         }
-        // The weaker signs below do not count for a task with an operation ID, such as an order number. Requests with
+        // The three weak signs do not count for a task with an operation ID, such as an order number. Requests with
         // an ID are grouped by it whatever their words, so a rewording would not have become a separate task.
         if self.ledger.task_identity(task).operation_id.is_some() {
             return false;
@@ -50,7 +58,7 @@ impl Judge<'_> {
             || self.succeeded_under_used_key(task)
     }
 
-    /// Whether this task failed, and a later task that may be its reworded retry took effect.
+    /// Here the task is "a book", which failed without an effect. A later task such as "one book" then took effect.
     fn may_be_first_wording(&self, task: usize) -> bool {
         self.ledger.failed_for_client(task) && self.retry_links.any_possible_retry_took_effect(task)
     }

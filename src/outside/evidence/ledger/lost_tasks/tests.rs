@@ -1,5 +1,11 @@
 //! Runs that have the intended total of two effects, and also a rejected task. The lab cannot tell whether that task is
 //! a lost order or a harmless retry, so it gives no verdict, and asks the user for operation IDs.
+//!
+//! Each run has three requests under one idempotency key: an order for a book, an order for a lamp, and the book's
+//! reworded retry, whose text is "one book". The lab does not understand words, so it lists them as three tasks.
+//!
+//! The tests choose each response themselves, and the lab never learns why a request was rejected. `Ambiguous` stands
+//! for a 500, and `Rejected` for a 400.
 
 use retryscope_core::trace::Verdict;
 use serde_json::json;
@@ -25,15 +31,17 @@ fn order(item: &str) -> Identity {
     Identity::new("POST /orders", &json!({ "item": item })).with_key(Some("k"))
 }
 
-/// The network delivers "book" twice, and "lamp" is rejected, so there are two books and no lamp. The lab wrongly
-/// guesses that "one book" made the second effect. It must not then take "one book" for the lamp's retry, and pass.
+/// The network delivers the book's order twice, and the lamp is rejected. So there are two books and no lamp, and the
+/// run must not pass.
 ///
 /// ```text
-/// "book"      |-- writes -- 500
-/// its copy    |-- writes ---------------------- success
-/// "lamp"      |------------ rejected
-/// "one book"                          |-------- success
+/// book            |-- writes -- 500
+/// its copy        |-- writes ---------------------- success
+/// lamp            |------------ rejected
+/// reworded book                           |-------- success
 /// ```
+///
+/// The last request follows the lamp's failure and succeeds, so the lab could mistake it for the lamp's retry.
 #[test]
 fn a_rejected_order_is_in_doubt_if_effects_were_guessed() {
     // The ledger numbers the calls in the order in which they are added.
@@ -65,7 +73,7 @@ fn a_rejected_order_is_in_doubt_if_effects_were_guessed() {
 /// The book and the lamp run side by side, and each takes effect once. The book gets a 500, and the lamp succeeds.
 /// The book's reworded retry is rejected, so it looks like a third order that was lost.
 ///
-/// The arguments are the operation IDs, which `with_name` puts on the requests.
+/// `book_id` and `lamp_id` are optional operation IDs, which `with_name` puts on the requests.
 fn assess_rejected_retry([book_id, lamp_id]: [Option<&str>; 2]) -> Assessment {
     let [book, lamp, reworded_book] = [0, 1, 2];
     let mut ledger = ledger_expecting_two_orders();

@@ -1,10 +1,12 @@
 //! The lab is about to report a task as lost, because it has no effect. Could the task be a harmless retry instead? A
 //! weak sign of that is enough to make the verdict unknown.
 //!
+//! A harmless retry follows an *original*: a task that took effect, although its client received no success.
+//!
 //! For example, a client uses one key for everything, and the service stores a key only with a success:
 //!
-//! 1. "Book" takes effect, but gets a 500. A task that takes effect without a success for its client is an *original*.
-//! 2. "Lamp" succeeds, so the service stores the key with the lamp's payload.
+//! 1. An order for "a book" takes effect, but gets a 500. It is an original.
+//! 2. An order for "a lamp" succeeds, so the service stores the key with the lamp's payload.
 //! 3. The client retries its first order as "one book". The service rejects it, because the payload is not the lamp's.
 //!
 //! The lab lists three tasks, and "one book" seems lost. But it was rejected under a used key, and it follows an
@@ -26,7 +28,8 @@ impl Judge<'_> {
             .find(|task| self.deliveries(*task).any(|delivery| delivery.overlaps_other_task));
 
         seemingly_lost.iter().all(|&task| {
-            // Sign 1: the task reuses a failed request's key. That counts only if each order has its own key.
+            // Sign 1: the task reuses a failed request's key. That counts only if each order has its own key. If the
+            // client uses one key for everything, sharing it says nothing.
             if each_effect_has_own_key && self.has_key_of_failed_request(task) {
                 return true;
             }
@@ -37,8 +40,8 @@ impl Judge<'_> {
                 return false;
             }
 
-            // Sign 2: an original ran beside another task. Such a client may send other orders before it retries, so
-            // any later task may be the retry.
+            // Sign 2: an original overlapped with another task. Such a client may send other orders before it retries,
+            // so any later task may be the retry.
             let follows_concurrent_original = first_concurrent_original.is_some_and(|original| original < task);
             if follows_concurrent_original {
                 return true;
@@ -55,9 +58,11 @@ impl Judge<'_> {
         })
     }
 
-    /// Whether an original had this task's key, or the previous call with that key failed.
     fn has_key_of_failed_request(&self, task: usize) -> bool {
+        // An original from the same caller had this key, like "a book" above.
         let has_key_of_original = self.retry_links.has_possible_original_with_effect(task, LinkRule::SameCallerAndKey);
+        // Or the previous call with this key failed. That call need not have taken effect, and may have had another
+        // access token.
         let follows_failure_with_key = self.ledger.tasks.all[task].previous_call_with_key_failed;
         has_key_of_original || follows_failure_with_key
     }

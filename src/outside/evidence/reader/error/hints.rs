@@ -30,13 +30,17 @@ fn first_hint(message: &ErrorMessage<'_>) -> Option<Reason> {
         Some(Reason::ServerError(status))
     } else if matches.has(PhraseList::Aborted) {
         Some(Reason::Aborted)
-    } else if matches.has(PhraseList::Network) || matches.has_both_in_one_clause(PhraseList::Channel, PhraseList::Break)
-    {
-        // `Network` has phrases such as "fetch failed". In "socket lost", "socket" is a `Channel` and "lost" a `Break`.
+    } else if hints_at_disconnect(message) {
         Some(Reason::Disconnect)
     } else {
         matches.has(PhraseList::Uncertainty).then_some(Reason::UnknownOutcome)
     }
+}
+
+/// Looks for a whole phrase such as "fetch failed", or for a channel ("socket") together with its failure ("lost").
+fn hints_at_disconnect(message: &ErrorMessage<'_>) -> bool {
+    let matches = message.phrases();
+    matches.has(PhraseList::Network) || matches.has_both_in_one_clause(PhraseList::Channel, PhraseList::Break)
 }
 
 fn hints_at_timeout(message: &ErrorMessage<'_>) -> bool {
@@ -56,7 +60,7 @@ fn is_timeout_only_a_name(message: &ErrorMessage<'_>) -> bool {
     // There are three signs that "timeout" names a parameter. At least two must hold, because a single sign is weak: a
     // tool that has a `timeout` argument can still time out.
     let mentions_parameter_or_field = unquoted.has(PhraseList::ParameterWord);
-    let has_timeout_argument = message.arguments.contain_words_of("timeout");
-    let signs = [message.is_refusal, mentions_parameter_or_field, has_timeout_argument];
+    let call_arguments_mention_timeout = message.arguments.contain_words_of("timeout");
+    let signs = [message.is_refusal, mentions_parameter_or_field, call_arguments_mention_timeout];
     signs.into_iter().filter(|sign| *sign).count() >= 2
 }
