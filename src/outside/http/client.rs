@@ -73,7 +73,8 @@ pub fn parse_url(text: &str) -> Result<Uri, &'static str> {
     const EXPECTED: &str = "expected a URL such as http://127.0.0.1:3000 or https://localhost/api, without a user name";
     let url: Uri = text.parse().map_err(|_| EXPECTED)?;
     let authority = url.authority().ok_or(EXPECTED)?;
-    let has_valid_port = authority.port_u16().is_some() || authority.as_str() == authority.host();
+    let has_no_port = authority.as_str() == authority.host();
+    let has_valid_port = has_no_port || authority.port_u16().is_some();
     let has_host_without_user = !authority.host().is_empty() && !authority.as_str().contains('@');
     if matches!(url.scheme_str(), Some("http" | "https")) && has_host_without_user && has_valid_port {
         Ok(url)
@@ -89,8 +90,8 @@ pub struct Client {
     tls: Option<Arc<ClientConfig>>,
 }
 
-/// A private copy of `http::BoxError`. Rustdoc shows a private alias as its full type, but a public alias by its name.
-/// Using the public alias would therefore change the documented signature of `send_on`.
+/// A private copy of `super::BoxError`. Rustdoc shows a private alias as its full type, but a public alias by its name.
+/// Using the public alias would therefore change the documented signature of `send_on`, which is released.
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 impl Client {

@@ -163,6 +163,7 @@ fn parse_injection(body: &[u8]) -> Result<Command, ControlError> {
         parse_body::<FaultBody<String>>(body)?;
         return Ok(Command::InjectFault(fault));
     }
+    // The fault is an object, or an unknown name, for which parsing a `Fault` reports the error.
     Ok(Command::InjectFault(parse_body::<FaultBody<Fault>>(body)?.fault))
 }
 

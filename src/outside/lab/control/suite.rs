@@ -29,7 +29,8 @@ pub(super) fn reset(engine: &Engine, fault: Option<Fault>, expected_effects: Opt
 
 /// Starts an empty ledger, with `fault` or else the fault from the command line.
 fn start_run(engine: &Engine, fault: Option<Fault>) -> Value {
-    let mut setup = Setup::clone(&activate_suite(engine));
+    let command_line_setup = activate_suite(engine);
+    let mut setup = Setup::clone(&command_line_setup);
 
     if has_unread_result(engine) {
         // No test has read the previous run's result, so judge that run here. `settle` waits for its requests, which
@@ -58,6 +59,7 @@ fn start_run(engine: &Engine, fault: Option<Fault>) -> Value {
 
 /// Injects `fault`, counting the next request as call 1. The ledger is kept.
 pub(super) fn inject_fault(engine: &Engine, fault: Fault) -> Result<Value, ControlError> {
+    // Before the first call, a new run loses no effects, and allows any plan.
     if RunProgress::of(engine).call_count == 0 {
         return Ok(start_run(engine, Some(fault)));
     }

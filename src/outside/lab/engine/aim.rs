@@ -98,7 +98,7 @@ impl FaultAim {
         }
     }
 
-    pub(super) const fn record_success(&mut self) {
+    pub(super) const fn record_client_saw_success(&mut self) {
         if let Some(target) = &mut self.target {
             target.has_client_seen_success = true;
         }
@@ -108,7 +108,8 @@ impl FaultAim {
 impl FaultTarget {
     /// Whether the fault should leave this target, such as a login, and hit a request of a new kind too.
     fn should_fault_move_on(self, detection: WriteDetection, ledger: &Ledger) -> bool {
-        // Without a count, keep a target that `--match` calls a write. Leave any other once the client has succeeded.
+        // Without a count, keep a target that `--match` calls a write. Move on from any other target once the client
+        // has succeeded.
         if detection != WriteDetection::Count {
             return !self.is_declared_write && self.has_client_seen_success;
         }

@@ -34,7 +34,7 @@ use crate::http::key::truncate_key;
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     /// What the trace shows as the key: the idempotency key, or else the operation ID.
-    /// A mock deduplicates by this value. An operation ID must not act as a key, so the mock removes it first.
+    /// A mock clears this field if it holds an operation ID, and otherwise deduplicates by it.
     pub key_or_operation_id: Option<String>,
     pub key_kind: ShownKeyKind,
     /// The arguments, as the trace shows them.

@@ -9,6 +9,12 @@
 //! 2. It waits for the upstream's response.
 //! 3. It counts the upstream's effects.
 //!
+//! Step 1 has a *deadline*, which is the time at which that step begins plus the scenario's horizon. A request that is
+//! due after the deadline is not waited for.
+//!
+//! A test can reset the lab during any step, which starts another run. So the methods take the number of their run, and
+//! stop if it is no longer the current one.
+//!
 //! The engine's methods in this file block, so they must not be called on the server's thread.
 
 mod final_count;
@@ -34,6 +40,19 @@ enum DelayHandling {
     SkipAhead,
 }
 
+impl DelayHandling {
+    /// The time up to which the simulator plays its remaining events, such as a delayed response, after step 3.
+    fn simulate_until(self, now: Time, deadline: Time) -> Time {
+        match self {
+            // The simulator's clock follows the real one, so it must not run into the future.
+            Self::WaitInRealTime => now,
+            // Skipping takes no time, so play the whole horizon. The clock may already be past the deadline, because it
+            // kept running during steps 2 and 3.
+            Self::SkipAhead => deadline.max(now),
+        }
+    }
+}
+
 /// A reset has replaced the run that the lab was waiting for.
 struct AnotherRunStarted;
 
@@ -51,8 +70,8 @@ impl Engine {
         });
     }
 
-    /// Waits until the service has handled the requests in flight, without ending the run. Returns the run's elapsed
-    /// time when the wait began.
+    /// Waits until the service has handled the requests in flight, without ending the run. Returns the run's duration
+    /// for the report, which does not include this wait.
     pub(in crate::lab) fn wait_for_requests_in_flight(&self) -> Duration {
         let elapsed = Duration::from_millis(self.lock().now().as_ms());
         self.complete_requests_in_flight(self.run_number());
@@ -70,12 +89,10 @@ impl Engine {
         state.current_run.awaited_arrival.map(|at| at.since(state.now()))
     }
 
-    /// Delivers the delayed requests, waits for the responses, and counts the effects.
+    /// Takes the three steps: delivers the delayed requests, waits for the responses, and counts the effects.
     ///
-    /// The simulator may still hold other events, such as a delayed response. Returns the time up to which `finish`
-    /// should simulate those events, or `None` if another run has started in the meantime.
+    /// Returns the time up to which the remaining events should be simulated, or `None` if another run has started.
     fn complete_requests_in_flight(&self, run_number: u32) -> Option<Time> {
-        // The scenario's `horizon` limits the wait. A request that is due any later is never delivered.
         let deadline =
             self.update_if_current_run(run_number, |state| state.simulator.now() + state.setup.scenario.horizon)?;
         let delay_handling = if self.options().real_time && self.lock().upstream.is_some() {
@@ -106,11 +123,7 @@ impl Engine {
             if state.upstream.is_some() {
                 state.mark_unknown_if_undelivered(deadline);
             }
-            // In real time, the run ends now. After skipping ahead, it lasts at least until the deadline.
-            match delay_handling {
-                DelayHandling::WaitInRealTime => state.simulator.now(),
-                DelayHandling::SkipAhead => deadline.max(state.simulator.now()),
-            }
+            delay_handling.simulate_until(state.simulator.now(), deadline)
         })
     }
 
@@ -184,8 +197,7 @@ impl Engine {
 impl EngineState {
     /// Whether the simulator still holds a delayed request, and has an event that is due by the deadline.
     ///
-    /// Suppose that requests are due at 10 s and 900 s, and the deadline is at 600 s. The lab waits for the first
-    /// request, and stops once the next event is the one at 900 s.
+    /// The simulator does not say when its next request is due, so the time of its next event is used instead.
     fn should_wait_for_delayed_request(&self, deadline: Time) -> bool {
         if self.is_interrupted {
             return false;
@@ -213,6 +225,8 @@ impl EngineState {
     /// full delay. A real service gets the requests early.
     fn skip_ahead(&mut self, deadline: Time) {
         let now = self.simulator.now();
+        // The warning is about the last request only. If that request is due after the deadline, there is no warning
+        // here, even if an earlier request is delivered early.
         if let Some(due) = self.simulator.last_request_due().filter(|due| *due <= deadline) {
             let warning = if self.upstream.is_some() {
                 format!("A request logged at {due} was really delivered at {now}, so the full delay was not tested.")

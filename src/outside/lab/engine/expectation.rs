@@ -4,7 +4,7 @@
 //! March". The changed retry can look like a second task. Only the expected number then proves the duplicate. Two
 //! parts of the lab need that number:
 //!
-//! - The ledger decides the verdict. It has recorded two effects instead of one, so the run fails.
+//! - The lab's reconstructed ledger decides the verdict. It has two effects instead of one, so the run fails.
 //! - The simulator builds the trace that the user sees. It takes the number as its *task limit*: once that many tasks
 //!   have had an effect, it marks every further effect as a duplicate.
 
@@ -49,13 +49,13 @@ impl EngineState {
     /// Recomputes the task limit, which also depends on the effects so far. Call this before each write request.
     pub(super) fn refresh_task_limit(&mut self) {
         let Some(ledger_state) = &mut self.ledger_state else { return };
-        // A mock's effects happen in the simulator, so bring the ledger up to date first.
+        // A mock's effects happen in the simulator, so copy them to the lab's reconstructed ledger first.
         ledger_state.copy_mock_effects_to_ledger(&self.simulator);
         self.simulator.limit_tasks(self.task_limit());
     }
 
     /// Each task should have one effect, so the limit is the expected number of effects. Returns `None`, for no limit,
-    /// if a limit could make the trace mark a correct effect as a duplicate.
+    /// if the lab cannot rely on that number, on its count of effects, or on its count of tasks.
     fn task_limit(&self) -> Option<usize> {
         let ledger = &self.ledger_state.as_ref()?.ledger;
         let limit = match ledger.expectation()? {
@@ -73,11 +73,14 @@ impl EngineState {
             return Some(limit);
         }
 
-        // Lift the limit after a changed retry has made a duplicate. Suppose that a client charges March, April and May
-        // under `--expect 3`. If March counts as two tasks, the correct charge for May would be task 4 of 3.
+        // Lift the limit if the last changed retry made a duplicate, because that retry was counted as an extra task.
+        // Under `--expect 2`, the trace would otherwise mark the wrong charge:
         //
-        // Only the latest changed retry is checked, so a harmless one for April brings the limit back. The trace then
-        // marks the wrong charge, but the verdict is "duplicate" either way.
+        // - Task 1 is "March invoice".
+        // - Task 2 is "Invoice for March", the real duplicate.
+        // - Task 3 is "April invoice", which is correct but over the limit.
+        //
+        // Known limitation: earlier changed retries are not checked. That can affect the trace, but not the verdict.
         if ledger.did_last_changed_retry_duplicate() { None } else { Some(limit) }
     }
 

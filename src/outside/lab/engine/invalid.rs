@@ -1,7 +1,7 @@
 //! Counts *invalid* requests: those that the lab refuses itself, for example because they are malformed or too large.
 //!
 //! The lab may refuse a write that a real service would accept, such as a very large upload. A task is then missing
-//! through no fault of the client. So the `Ledger`, which decides the verdict, is told of each *possibly valid write*.
+//! through no fault of the client. So the lab's reconstructed ledger is told of each *possibly valid write*.
 //! After such a write, the run can pass only if `--expect` states the number of effects.
 
 use hyper::StatusCode;

@@ -25,6 +25,7 @@ pub(super) struct Secrets {
     masker: Masker,
     /// The arguments that the mock payment API returns to its client, by the fingerprint of their masked form.
     originals: HashMap<Fingerprint, Args>,
+    /// The total size of `originals`. The `payment` module fills that map, and limits its size.
     original_bytes: usize,
 }
 
@@ -47,8 +48,8 @@ impl Secrets {
         // The masker runs this closure once to collect the secrets, and again to replace them.
         let has_secret = self.masker.mask_and_remember(idempotency_key, |pass| {
             match &mut call.key_or_operation_id {
-                // The field may hold an operation ID instead of a key. With `--key Authorization`, tasks are named by
-                // that header, so the whole name is a credential.
+                // The field may hold an operation ID instead of a key. With `--key Authorization`, that header is the
+                // task field, so the whole operation ID is a credential.
                 Some(key) if call.key_kind == ShownKeyKind::SecretOperationId => pass.mask_whole(key),
                 Some(key) => pass.mask_idempotency_key(key),
                 None => {}

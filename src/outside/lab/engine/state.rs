@@ -128,7 +128,8 @@ impl EngineState {
         let Some(upstream) = &self.upstream else { return simulator };
         let is_deprecated_mode = self.ledger_state.is_none();
         if is_deprecated_mode {
-            return super::deprecated::with_heuristics(simulator, upstream.counting == Counting::Total);
+            let has_count = upstream.counting == Counting::Total;
+            return super::deprecated::with_heuristics(simulator, has_count);
         }
         simulator.with_upstream()
     }
@@ -166,8 +167,8 @@ impl EngineState {
         }
     }
 
-    /// A charge as the mock returns it to its client. The simulator's copy is masked, but the client must get its own
-    /// values back.
+    /// A charge as the mock returns it to its client. The simulator's copy has its secrets masked, but the client must
+    /// get its own values back.
     pub(super) fn unmasked_charge(&self, id: ChargeId) -> Option<Charge> {
         self.simulator.charge(id).map(|charge| self.current_run.secrets.unmask_charge(charge))
     }

@@ -61,6 +61,7 @@ impl Engine {
             longest_effect_lag: Duration::ZERO,
         });
         state.ledger_state = Some(LedgerState::new(Ledger::new(counting)));
+        // Start a new run with the same setup.
         let new_setup = None;
         state.reset(new_setup);
         receiver
@@ -91,7 +92,7 @@ impl Engine {
             state.current_run.deliveries[delivery].responded_at = Some(Instant::now());
             let Some(ledger) = state.ledger() else { return };
             let effects = ledger.finish_delivery(delivery, response, count);
-            let outcome_if_whole = outcome_in_trace(&response, delivery, &effects, ledger);
+            let outcome_unless_broken = outcome_in_trace(&response, delivery, &effects, ledger);
 
             // For example, an MCP tool asks "Confirm?" before it acts.
             let service_needs_more_input = response.outcome == Outcome::Interim;
@@ -101,7 +102,7 @@ impl Engine {
             }
 
             state.add_effects_to_trace(&effects);
-            let reaches_client = state.pass_response_to_simulator(dispatch, &response, outcome_if_whole);
+            let reaches_client = state.pass_response_to_simulator(dispatch, &response, outcome_unless_broken);
             if reaches_client {
                 send_to_client();
             }
@@ -129,8 +130,8 @@ impl Engine {
         });
     }
 
-    /// Call this if the lab's own counting held up a response for `delay`. If no fault hit the call, and its client
-    /// still gave up or resent it, this records that the lab has interfered with the test.
+    /// Records that the lab interfered with the test, if a client gave up or resent a call that no fault had hit.
+    /// `delay` is how long the lab's own counting held up the response to that call.
     pub(crate) fn record_slow_count(&self, Dispatch { run, call, .. }: Dispatch, delay: Duration) {
         self.update_if_current_run(run, |state| {
             let is_abandoned = state.current_run.abandoned_calls.contains(&call);
@@ -152,14 +153,14 @@ impl EngineState {
         &mut self,
         dispatch: Dispatch,
         response: &Response,
-        outcome_if_whole: UpstreamOutcome,
+        outcome_unless_broken: UpstreamOutcome,
     ) -> bool {
         if response.is_broken {
             // The real client gets the part that arrived, while the trace shows only a broken connection.
             self.record_broken_upstream_response(dispatch.call);
             break_off_upstream(&mut self.simulator, dispatch.request)
         } else {
-            self.simulator.respond_upstream(dispatch.request, outcome_if_whole)
+            self.simulator.respond_upstream(dispatch.request, outcome_unless_broken)
         }
     }
 

@@ -106,8 +106,7 @@ impl AnyPathMock {
     /// The report may warn about requests that were not treated as writes.
     fn record_non_write(&self, head: &Parts) {
         if !self.engine.options().has_any_path_with_match() && matches!(head.method, Method::PUT | Method::DELETE) {
-            // A PUT or DELETE changes data but is not tested by default, so it gets a warning of its own. A PATCH never
-            // gets here, because this mock treats it as a write by default.
+            // A PUT or DELETE changes data but is not tested by default, so it gets a warning of its own.
             self.engine.record_unmatched_put_patch_or_delete();
         }
         self.engine.record_unmatched();

@@ -4,7 +4,7 @@
 //! file only collects the clues, in an [`Identity`]. The strongest clue comes first:
 //!
 //! 1. The operation ID, if the user has named a task field, as with `--key order_id`.
-//! 2. The customer's stable name, such as an email address.
+//! 2. The customer's *stable name*, which stays the same on a retry, such as an email address.
 //! 3. The idempotency key and the arguments.
 //!
 //! A request can come through either of the mock's two APIs: the lab's own, or the *Stripe mock*, which imitates
@@ -20,6 +20,9 @@ use crate::lab::engine::call::Call;
 
 /// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
+/// [`Identity`] takes a field with this name for a single-use value, which a retry may replace. Requests that differ
+/// only in that value are one task if they have the same idempotency key, and otherwise two.
+const SINGLE_USE_FIELD: &str = "card_token";
 
 /// The call to submit to the engine for a charge.
 pub(super) fn charge_call(
@@ -75,11 +78,10 @@ fn comparable_payload(args: &Args, payer: &Payer) -> Value {
     // A payment intent is Stripe's object for one checkout. A retry may create a new one, so its ID is never compared.
     payload.remove("payment_intent");
 
-    // A retry may change the payer's ID, as from `cus_1` to `cus_2`. Those two charges should be one task if they have
-    // the same idempotency key, and otherwise two. `Identity` has exactly that rule for single-use tokens, which it
-    // recognises by their field names. So store the ID under such a name, even if it is not a card's.
+    // A payer without a stable name may get a new ID on a retry. For example, the client creates a customer without an
+    // email address again, or makes a new token for the same card. So treat that ID as a single-use value.
     let payer_id = take_payer_id(&mut payload, payer);
-    payload.insert("card_token".to_owned(), payer_id);
+    payload.insert(SINGLE_USE_FIELD.to_owned(), payer_id);
     payload.into()
 }
 

@@ -113,6 +113,7 @@ impl Interceptor {
 
         let run_number = self.engine.run_number();
         let result = tokio::select! {
+            // Poll `submit` first, so that a result that is ready wins over a cancellation.
             biased;
             result = self.engine.submit(call, hooks) => result,
             () = tracked.cancelled() => return Interception::Abandoned,
@@ -196,7 +197,7 @@ impl Interceptor {
         let Some(call) = call.and_then(|call| call.upgrade()) else { return };
         // The call may still be unsent, because the meter counts the effects first. The server cannot cancel a call
         // that it has not received.
-        call.cancel_once_sent().await;
+        call.cancel_and_wait_until_sent().await;
     }
 
     /// The JSON-RPC response that reports an error in the style of `--errors`.

@@ -217,7 +217,7 @@ impl LabResult {
 }
 
 /// The number of tasks to report. Only the assessment is trusted to show several tasks, because the simulator may take
-/// a reworded retry for a second task.
+/// a reworded retry for a second task. If the assessment shows at most one, the simulator decides between 0 and 1.
 fn task_count(simulator: &Live, judgement: Option<&Judgement>) -> usize {
     let charges_per_task = simulator.charged_each();
     let Some(Judgement { assessment, .. }) = judgement else { return charges_per_task.len() };

@@ -1,16 +1,21 @@
 //! Decides which failed write a request retries, and records that retry.
 //!
-//! Suppose that `{"to": "ann", "note": "hi"}` has failed, and there is neither a key nor `--expect`:
+//! A request with the idempotency key of a failed write is compared only with the writes that had that key. Any other
+//! request is compared with all failed writes. Suppose that `{"to": "ann", "note": "hi"}` has failed:
 //!
-//! | The later request | Its [`RetryComparison`] | It is recorded as |
+//! | The later request | What differs | Its [`RetryComparison`] |
 //! |---|---|---|
-//! | `{"to": "ann", "note": "hi"}` | `Same` | A *complete* retry, because it lacks nothing |
-//! | `{"to": "ann", "note": "hello"}` | `Changed` | A complete retry |
-//! | `{"to": "bob", "note": "hi"}` | `Unrelated` | Nothing |
-//! | `{"to": "ann"}` | `Incomplete`, `AlmostCertain` | A *suspicion* of a defective retry |
-//! | `{"to": "bob"}` | `Incomplete`, `Possible` | A suspicion too, because a missing field is noticed before a change |
+//! | `{"to": "ann", "note": "hi"}` | Nothing | `Same` |
+//! | `{"to": "ann", "note": "hello"}` | Only free text, which a retry may reword | `Changed` |
+//! | `{"to": "bob", "note": "hi"}` | A value that tells tasks apart | `Unrelated` |
+//! | `{"to": "ann"}` | A field is missing | `Incomplete` |
 //!
-//! Requests are passed as indices into `entries`: `first` is a failed write, and `later` its possible retry.
+//! `Same` and `Changed` are *complete* retries, because they lack nothing. An `Incomplete` request is either a
+//! defective retry or another task, so the lab records a *suspicion*. A suspicion says how certain it is that the
+//! request is a retry: `Possible`, `Likely`, `AlmostCertain` or `Certain`.
+//!
+//! Requests are passed as indices into `entries`: `first` is a failed write, and `later` its possible retry. `hints`
+//! has the user's options that help to tell tasks apart, such as `--key`.
 
 use super::entry::{AttemptEnding, AttemptEntry, KEPT_REQUESTS_MAX};
 use super::suspicions::DefectSuspicion;
@@ -18,7 +23,10 @@ use super::{RecentAttempts, RetryDifference};
 use crate::lab::engine::retry::{DefectKind, RetryCertainty, RetryComparison, RetryDefect, TaskHints};
 
 impl RecentAttempts {
-    /// Runs when `later` arrives, and again if an earlier write fails after that.
+    /// Compares `later` with the `failed` writes, and records which of them it retries.
+    ///
+    /// This can run several times for one request. When the request arrives, `failed` has every write that awaits a
+    /// retry. If another earlier write fails after that, this runs again with only that write in `failed`.
     pub(super) fn record_if_retry(&mut self, later: usize, failed: &[usize], hints: &TaskHints<'_>) {
         let retry = &self.entries[later].request;
         let with_same_key: Vec<usize> =
@@ -38,13 +46,12 @@ impl RecentAttempts {
 
     fn match_by_content(&mut self, later: usize, failed: &[usize], hints: &TaskHints<'_>) {
         let mut comparisons: Vec<_> = failed.iter().map(|&first| (first, self.compare(first, later, hints))).collect();
-        if comparisons.iter().any(|(_, comparison)| comparison.is_complete_retry()) {
-            self.entries[later].is_known_retry = true;
-        }
+        let has_complete_match = comparisons.iter().any(|(_, comparison)| comparison.is_complete_retry());
+        let was_matched_before = self.entries[later].is_known_retry;
 
-        // A known retry of order A is not suspected for lacking the fields of order B. The flag is stored, because B
-        // may fail only after the match with A was found.
-        if self.entries[later].is_known_retry {
+        // A retry of order A must not be suspected for lacking the fields of order B.
+        if has_complete_match || was_matched_before {
+            self.entries[later].is_known_retry = true;
             comparisons.retain(|(_, comparison)| comparison.is_complete_retry());
         }
         for (first, comparison) in comparisons {
@@ -100,8 +107,8 @@ impl RecentAttempts {
         if retry_ending == Some(AttemptEnding::Succeeded) {
             first.is_resolved = true;
         }
-        // The real retry has arrived, so the earlier suspects were probably other tasks. Even an `AlmostCertain`
-        // suspicion is cleared. Only a `Certain` one stays, as of a request with the failed write's idempotency key.
+
+        // The real retry has arrived, so the requests that were suspected before it were probably other tasks.
         self.suspicions.clear_unless_certain(first.id);
     }
 
@@ -124,8 +131,8 @@ impl RecentAttempts {
             has_blank_body: retry.request.has_blank_body(),
             lacks_credentials: first.has_credentials() && !retry.has_credentials(),
         });
-        // If `first` failed late, the suspect already has its response, and no later event would apply that to this new
-        // suspicion.
+        // A response can change a suspicion: a 400, for example, can make it more certain. If the suspected request
+        // already has its response, apply that now.
         if let Some(ending) = retry.ending {
             self.suspicions.revise_after_response(retry.id, ending);
         }

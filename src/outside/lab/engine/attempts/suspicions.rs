@@ -2,11 +2,22 @@
 //!
 //! Suppose that the order `{item, address}` gets a 503, and the next request has only `{item}`. That request may be a
 //! retry with a *defect*, a lost field. It may also be a correct request for another task. So the lab only records a
-//! *suspicion*, with the certainty that the request is a retry: `Possible`, `Likely`, `AlmostCertain` or `Certain`.
+//! *suspicion*, with the certainty that the request is a retry:
 //!
-//! Two events can then change the suspicion: the suspected request gets its response, or the client resends the order
-//! in full. A remaining suspicion is *strong* if it is at least `AlmostCertain`, and then it always fails the run. A
-//! *weak* suspicion fails the run only if the effects fit the defect, as a duplicate fits a lost key.
+//! | Certainty | Example | The suspicion is |
+//! |---|---|---|
+//! | `Possible` | The request has another item. | Weak |
+//! | `Likely` | It has the same item, but the client is known to have several tasks. | Weak |
+//! | `AlmostCertain` | It has the same item, and the number of tasks is unknown. | Strong |
+//! | `Certain` | It has the order's idempotency key. | Strong |
+//!
+//! Two events can then change the suspicion:
+//!
+//! - The client resends the order in full. This *real retry* clears the suspicion, unless that is `Certain`.
+//! - The suspected request gets its response, which can raise or lower the certainty, or remove the suspicion.
+//!
+//! At the end, a strong suspicion always fails the run. A weak one fails it only if the defect seems to have done harm,
+//! as when a request lost its key and the run has a duplicate.
 
 use std::collections::HashSet;
 
@@ -46,19 +57,9 @@ impl DefectSuspicions {
     }
 
     /// Revises the suspicions about a request by the response that it got.
-    ///
-    /// Some clients send a request without credentials, and often without a body, only to get an authentication
-    /// *challenge* (401 or 407). Their real retry comes afterwards.
-    ///
-    /// | The suspected request | Its response | So it is | The suspicion |
-    /// |---|---|---|---|
-    /// | Has a blank body | A challenge | Not the real retry | Is removed |
-    /// | Any | A challenge | Perhaps not the real retry | Falls from `Certain` to `AlmostCertain` |
-    /// | Lacks credentials | No success | Perhaps not the real retry | Falls from `Certain` to `AlmostCertain` |
-    /// | Any | A refusal | Hardly a correct request for another task | Rises from `Likely` to `AlmostCertain` |
-    ///
-    /// `AlmostCertain` still fails the run. The fall matters because it lets the real retry clear the suspicion.
     pub(super) fn revise_after_response(&mut self, request_id: u64, ending: AttemptEnding) {
+        // Some clients first send a request without credentials, only to get an authentication *challenge* (401 or
+        // 407). If such a request has a blank body, it is not a retry at all.
         let got_challenge = ending == AttemptEnding::NeedsCredentials;
         self.0.retain(|suspicion| {
             let is_cleared = suspicion.retry_request_id == request_id && got_challenge && suspicion.has_blank_body;
@@ -69,16 +70,17 @@ impl DefectSuspicions {
             let failed_without_credentials = suspicion.lacks_credentials && ending != AttemptEnding::Succeeded;
             let may_precede_real_retry = got_challenge || failed_without_credentials;
             suspicion.certainty = match suspicion.certainty {
+                // The client may yet log in and resend in full. Lower the certainty, so that this real retry can clear
+                // the suspicion.
                 RetryCertainty::Certain if may_precede_real_retry => RetryCertainty::AlmostCertain,
+                // A correct request for another task would hardly be refused with a status such as 400 or 422.
                 RetryCertainty::Likely if ending == AttemptEnding::Refused => RetryCertainty::AlmostCertain,
                 unchanged => unchanged,
             };
         }
     }
 
-    /// Call this when a failed request has been resent in full. That was the real retry, so the
-    /// suspected requests were probably for other tasks. A `Certain` suspicion stays, because it has stronger evidence,
-    /// such as the failed request's idempotency key.
+    /// Call this when the real retry of a failed request has arrived.
     pub(super) fn clear_unless_certain(&mut self, failed_request_id: u64) {
         self.0.retain(|suspicion| {
             let is_cleared =
@@ -94,7 +96,7 @@ impl DefectSuspicions {
     }
 }
 
-/// What took effect in a run.
+/// The facts about a run that show whether a suspected defect did harm.
 #[derive(Clone, Copy)]
 pub(in crate::lab::engine) struct RunEffects<'a> {
     /// The verdict by the number of effects alone. `ExactlyOnce` means that there are as many as expected.
@@ -131,7 +133,8 @@ impl DefectSuspicion {
         if self.is_strong() {
             return true;
         }
-        // A weak suspicion needs effects that fit the defect.
+
+        // A weak suspicion fails the run only if the defect seems to have done harm.
         match effects.verdict {
             // The count can be right although the write is lost: the request with the 503 stored nothing, and its retry
             // stored an order without an address.
@@ -143,8 +146,8 @@ impl DefectSuspicion {
         }
     }
 
-    /// Guesses whether the failed request had no effect. Effects are recorded by call, and the suspicion has only the
-    /// ID of the failed request. So the guess rests on the run as a whole.
+    /// Guesses, from the run as a whole, whether the failed request had no effect. That request's call index is not
+    /// stored here, so its effects cannot be looked up.
     fn run_suggests_lost_write(&self, effects: RunEffects<'_>) -> bool {
         // The lab injected no fault, so the failure came from the service itself. Assume that the service stored
         // nothing.

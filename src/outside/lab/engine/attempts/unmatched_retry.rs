@@ -1,8 +1,15 @@
 //! Has the client retried a write on a route that the lab does not test?
 //!
 //! Suppose that `--match` selects only `POST /orders`. That request fails, and the client falls back to
-//! `POST /v2/orders`. This *unmatched retry* could cause a duplicate that the lab does not see, so the ledger records a
-//! doubt. If the request also has the order's idempotency key, the report warns about a *path change* as well.
+//! `POST /v2/orders`. The lab records such a request in up to two ways:
+//!
+//! - It is an *unmatched retry* if it looks like the order, for example because both paths end in `orders`. It could
+//!   cause a duplicate that the lab does not see, so it raises a doubt unless the lab has a count.
+//! - It is also a *path change* if there is stronger evidence, such as the order's idempotency key. The report then
+//!   warns that the client retried on another path.
+//!
+//! A lookup such as `POST /search/orders` can look like the order too. So if the order had a key and the later request
+//! has none, that request is marked `may_be_lookup`. It then raises the doubt only if some task never succeeded.
 //!
 //! The proxy passes unmatched requests on without reading their bodies. So only the `head` is known: the method, URL
 //! and headers.
@@ -29,12 +36,16 @@ impl Engine {
     /// Checks a request that `--match` does not select. Returns `None` if it does not look like a retry.
     pub(crate) fn record_if_unmatched_retry(&self, head: &Parts) -> Option<PendingRetry> {
         let run_number = self.run_number();
-        let retry = self.update_attempts(run_number, |attempts, hints| {
+        // `attempts` has the run's recent requests, and `hints` has options such as `--key`. The first `?` returns if
+        // another run has started.
+        let possible_retry = self.update_attempts(run_number, |attempts, hints| {
             if attempts.path_change.is_none() {
                 attempts.path_change = attempts.find_path_change(head, hints);
             }
             attempts.find_unmatched_retry(head, hints)
-        })??;
+        })?;
+        let retry = possible_retry?;
+
         self.update_ledger_of_run(run_number, |ledger| ledger.add_unmatched_retry(retry.clone()));
         Some(PendingRetry { retry, run_number })
     }
@@ -79,11 +90,12 @@ impl RecentAttempts {
             .iter()
             .filter(|entry| entry.awaits_retry() || (entry.is_write && entry.awaits_response()))
             .filter_map(|entry| as_retry_of(&entry.request, head, hints))
-            // If several writes fit, prefer a match for which `may_be_lookup` is false.
+            // If several writes fit, prefer the match that raises the stronger doubt. `false` sorts before `true`.
             .min_by_key(|retry| retry.may_be_lookup)
     }
 }
 
+/// Describes the request in `head` as a retry of `write`. Returns `None` if the two do not look alike.
 fn as_retry_of(write: &SentRequest, head: &Parts, hints: &TaskHints<'_>) -> Option<UnmatchedRetry> {
     if write.method() != head.method || !has_same_length(write, head) {
         return None;
@@ -97,13 +109,12 @@ fn as_retry_of(write: &SentRequest, head: &Parts, hints: &TaskHints<'_>) -> Opti
         return None;
     }
 
-    // If the client puts a key on its writes, a request without one may only read, as `POST /search/orders` does.
     let may_be_lookup = has_key_header(write) && !has_key_header(&later);
     Some(UnmatchedRetry { route: later.masked_route(), may_be_lookup })
 }
 
-/// Even the same key does not prove a retry, because a client may use one key for `POST /orders` and then for
-/// `POST /payments`. But those two bodies would rarely be equally long.
+/// Compares the lengths of the bodies, since their contents are not available. This tells a retry from the client's
+/// next step: `POST /orders` and `POST /payments` may share a key, but their bodies are rarely equally long.
 fn has_same_length(write: &SentRequest, head: &Parts) -> bool {
     write.headers().get(CONTENT_LENGTH) == head.headers.get(CONTENT_LENGTH)
 }

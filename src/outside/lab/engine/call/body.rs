@@ -16,8 +16,8 @@ use crate::http::multipart::Multipart;
 use crate::http::{encoding, form};
 use crate::lab::engine::key::KeySources;
 
-/// Reads a multipart body, JSON or a form. Of XML, it reads only the element that `--key` names (`key_name`).
-pub(super) fn read_payload(body: &Bytes, headers: &HeaderMap, key_name: Option<&str>) -> Value {
+/// Reads a multipart body, JSON or a form. Of XML, it reads only the element that `--key` names (`task_field`).
+pub(super) fn read_payload(body: &Bytes, headers: &HeaderMap, task_field: Option<&str>) -> Value {
     let decompressed = encoding::decode(headers, body);
     let body: &[u8] = decompressed.as_ref().unwrap_or(body);
     if body.is_empty() {
@@ -35,10 +35,10 @@ pub(super) fn read_payload(body: &Bytes, headers: &HeaderMap, key_name: Option<&
     if !is_xml {
         return read_form(text).unwrap_or_else(|| digest(body));
     }
-    if let Some(name) = key_name
-        && let Some(key) = xml_element(text, name)
+    if let Some(name) = task_field
+        && let Some(operation_id) = xml_element(text, name)
     {
-        return serde_json::json!({ name: key, "xml": digest(body) });
+        return serde_json::json!({ name: operation_id, "xml": digest(body) });
     }
     digest(body)
 }
@@ -61,13 +61,16 @@ fn read_form(text: &str) -> Option<Value> {
         return None;
     }
 
-    // A repeated name gets a list of all its values: `item=a&item=c` becomes `{"item": ["a", "c"]}`. `form::read` has
-    // kept only the last value, which would make that form equal to `item=b&item=c`.
+    Some(restore_repeated_values(Value::Object(form), text))
+}
+
+/// Gives a repeated name a list of all its values: `item=a&item=c` becomes `{"item": ["a", "c"]}`. `form::read` keeps
+/// only the last value, which would make that form equal to `item=b&item=c`.
+fn restore_repeated_values(mut form: Value, text: &str) -> Value {
     let mut values_by_name: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (name, value) in form_urlencoded::parse(text.as_bytes()).into_owned() {
         values_by_name.entry(name).or_default().push(value);
     }
-    let mut form = Value::Object(form);
     for (name, values) in values_by_name {
         // `cart[item]` is the field `item` of `cart`.
         let mut path = name.split('[').map(|step| step.trim_end_matches(']'));
@@ -77,7 +80,7 @@ fn read_form(text: &str) -> Option<Value> {
             *field = values.into();
         }
     }
-    Some(form)
+    form
 }
 
 /// The parts of a multipart body by name. The boundary is left out, because each attempt may have a new one.

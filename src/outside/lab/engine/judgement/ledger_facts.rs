@@ -98,17 +98,17 @@ impl LedgerState {
 
         // A run without a fault is not meant to test any task, so none is listed as untested.
         let has_fault = !setup.scenario.fault.plan.is_empty() || simulator.faulted_calls().next().is_some();
-        let mut untested = if has_fault { assessment.untested.clone() } else { Vec::new() };
+        let mut untested_calls = if has_fault { assessment.untested.clone() } else { Vec::new() };
         // The assessment lists each task by its first call. A retry that was mistaken for a new task would be listed as
         // untested, because the fault hit only the attempt before it. So remove those retries.
-        untested.retain(|index| !repeats.calls.contains(index) && !defective_retries.contains(index));
-        let untested_tasks = describe_calls(simulator, &untested);
+        untested_calls.retain(|index| !repeats.calls.contains(index) && !defective_retries.contains(index));
+        let untested_tasks = describe_calls(simulator, &untested_calls);
 
         // A call that is untested or defective needs no second warning that it was not counted.
-        let already_reported: HashSet<&usize> = untested.iter().chain(&defective_retries).collect();
-        let mut uncounted = assessment.uncounted_first_calls.clone();
-        uncounted.retain(|index| !already_reported.contains(index));
-        let uncounted_tasks = describe_calls(simulator, &uncounted);
+        let already_reported: HashSet<&usize> = untested_calls.iter().chain(&defective_retries).collect();
+        let mut uncounted_calls = assessment.uncounted_first_calls.clone();
+        uncounted_calls.retain(|index| !already_reported.contains(index));
+        let uncounted_tasks = describe_calls(simulator, &uncounted_calls);
 
         LedgerFacts {
             warnings: ledger_warnings(&assessment, &untested_tasks, &uncounted_tasks, simulator, setup, options),

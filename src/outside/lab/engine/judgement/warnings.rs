@@ -3,11 +3,15 @@
 //! They are made in two steps. [`ledger_warnings`] uses the findings of the lab's `Ledger`, which groups the requests
 //! into tasks and counts their effects. `update_warnings` then adds what the lab saw of the client's behaviour.
 //!
-//! The ledger can mistake two kinds of retry for another task. Either sets `has_unrecognised_retry`, so that no warning
-//! claims that the client never retried. After `POST /orders` with `{item, address}`:
+//! No warning may claim that the client never retried if the ledger has only overlooked the retry. Suppose that
+//! `POST /orders` with `{item, address}` has failed. The ledger can overlook a retry in two ways:
 //!
-//! - A retry with a *path change* goes to `/v2/orders`.
-//! - A *defective* retry sends only `{item}`.
+//! - An *unrecognised* retry looks like another task. Either it is *defective*, and sends only `{item}`, or it has a
+//!   *path change*, and sends the order's key to `/v2/orders`.
+//! - An *uncounted* retry is not among the requests that the user selected with `--match`. If the lab has no count, it
+//!   cannot see the effect of that retry.
+//!
+//! A *shortfall* is a reason why the run tested too little, such as a fault that only hit a login.
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::model::contract::Retention;
@@ -38,7 +42,7 @@ pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The la
 impl EngineState {
     /// Removes a warning of the ledger that the lab knows to be wrong, and appends the lab's own warnings.
     pub(super) fn update_warnings(&self, judgement: &mut Judgement, options: &Options) {
-        // A retry on another path may look like a second task, which no fault touched. So remove that warning.
+        // The ledger may take a retry on another path for a second task, and warn "No fault touched 1 task".
         let path_change = self.current_run.http_requests.path_change.as_ref();
         if path_change.is_some() {
             // Warnings are plain strings, so build the same text again in order to find it.
@@ -61,7 +65,6 @@ impl EngineState {
         let mut warnings = Vec::new();
         warnings.extend(self.unmatched_writes_warning());
         warnings.extend(self.latency_warning());
-        // A shortfall is a reason why the run tested too little, such as a fault that only hit a login.
         if let Some(shortfall) = judgement.shortfall {
             warnings.push(format!("{}.", capital(&shortfall.reason())));
         }
@@ -73,13 +76,12 @@ impl EngineState {
             warnings.push(format!("Counting delayed a response by {delay}, and the client stopped waiting for it."));
         }
 
-        // Without a count, the lab infers effects only from the responses to requests that fit `--match`. So it would
-        // miss the effect of a retry on another route, such as `POST /backup/orders`.
         let uncounted_retry = self.ledger_state.as_ref().and_then(|state| state.ledger.uncounted_retry());
         if let Some(retry) = uncounted_retry {
             warnings.push(format!("{} is outside --match, and may have been a retry.", retry.route));
-        } else {
-            // Both of these warnings assume that the client never retried.
+        }
+        let may_have_overlooked_retry = uncounted_retry.is_some() || judgement.has_unrecognised_retry;
+        if !may_have_overlooked_retry {
             if self.should_suggest_reset(judgement) {
                 warnings.push(TRY_RESET.to_owned());
             }
@@ -87,6 +89,8 @@ impl EngineState {
                 warnings.push(NEVER_RETRIED.to_owned());
             }
         }
+
+        // For example, the lab took both `POST /login` and `POST /orders` for writes.
         if judgement.has_several_request_kinds {
             warnings.push(several_kinds_warning(options));
         }
@@ -99,7 +103,8 @@ impl EngineState {
         // `key_places` lists the headers and fields in which the client sent idempotency keys.
         warnings.extend(judgement.key_places.misplacement_warning(judgement.protocol));
         warnings.extend(self.unused_key_option_warning(options));
-        // This mock only guesses where the real API reads keys, so a pass that relies on a replay may not carry over.
+        // With `--any-path`, the mock stands in for any API, and only guesses where that API reads keys. So a client
+        // that passes thanks to a replay may still fail against the real API.
         let mock_accepts_any_path = options.any_path.is_some();
         if mock_accepts_any_path && self.simulator.replays() > 0 {
             let places = judgement.key_places.describe(Protocol::Http).join(" and ");
@@ -112,17 +117,12 @@ impl EngineState {
 
     /// A client that does not resend after a timeout may still resend after a connection reset.
     fn should_suggest_reset(&self, judgement: &Judgement) -> bool {
-        let has_retried = judgement.has_resent_task || judgement.has_unrecognised_retry;
-        // A run with a shortfall has its own warning, and may never have given the client a reason to resend its write.
-        self.ended_in_timeout() && !has_retried && judgement.shortfall.is_none()
+        // Suggest this further test only if the present test had no shortfall of any kind.
+        self.ended_in_timeout() && !judgement.has_resent_task && judgement.shortfall.is_none()
     }
 
     /// A client that never retries against the lab's `http://` URL may have retries configured for `https://` only.
     fn may_retry_only_over_https(&self, judgement: &Judgement) -> bool {
-        // The client did retry, although the retry looked like a different request.
-        if judgement.has_unrecognised_retry {
-            return false;
-        }
         // If the fault missed the write, the run does not show whether the client would retry that write.
         if judgement.shortfall.is_some_and(TestShortfall::may_leave_write_untested) {
             return false;

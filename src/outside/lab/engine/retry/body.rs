@@ -87,6 +87,7 @@ fn whole_body_defect(
         .is_some_and(|multipart| multipart.is_complete)
         && Multipart::read(retry.headers(), retry_decoded).is_some_and(|multipart| !multipart.is_complete);
     if retry_decoded != first_decoded {
+        // If the bytes differ and the closing boundary is gone, the body was cut short.
         return has_lost_closing_boundary.then_some(lost_body);
     }
 

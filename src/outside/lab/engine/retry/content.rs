@@ -111,10 +111,10 @@ impl ContentNode {
         let mut pairs = Vec::new();
         for part in &multipart.parts {
             let content = body.slice_ref(part.content);
-            // The parts of `multipart/related` have no names.
             let node = match part.name {
-                Some(_) if !part.is_file() => Self::Text(content),
-                Some(_) => Self::File(content),
+                Some(_) if part.is_file() => Self::File(content),
+                Some(_) => Self::Text(content),
+                // The parts of `multipart/related` have no names.
                 None => Self::of_json(&content).unwrap_or(Self::File(content)),
             };
             let name = part.name.as_deref().unwrap_or("part");

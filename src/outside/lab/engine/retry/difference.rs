@@ -17,7 +17,7 @@ use crate::evidence::fields;
 
 /// The name of the root of a tree.
 pub(super) const WHOLE_BODY: &str = "";
-/// How many fields of each sort are named.
+/// The most names in a list of missing or changed fields.
 pub(super) const NAMES_MAX: usize = 3;
 /// A shorter text may be a piece of another by chance, as `try1` is of `try10`.
 const CUT_TEXT_BYTES_MIN: usize = 8;

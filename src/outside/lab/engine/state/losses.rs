@@ -8,7 +8,7 @@
 //!
 //! 1. The simulator loses a "201 Created". The waiter keeps that response as `SendUntilCut`.
 //! 2. The simulated connection is reset. That ends the call, and the lab's HTTP server gets the kept response.
-//! 3. The server sends the headers, and stops in the middle of the body.
+//! 3. The server sends the headers, and a *cutter* stops it in the middle of the body.
 
 use hyper::StatusCode;
 use retryscope_core::internal::live::{fail_at_gateway, lost_response};

@@ -31,7 +31,7 @@ impl EngineState {
                 // The response to a lookup, such as `GET /charges`.
                 Outgoing::Found { lookup, found, .. } => {
                     let Some(client) = self.current_run.lookup_responders.remove(&lookup) else { continue };
-                    // `found` is `None` if the mock answered with an error.
+                    // `found` has the matching charges, or is `None` if the mock answered with an error.
                     let response = found.map(|matches| {
                         // The simulator holds the arguments with secrets masked, but the client needs the real values.
                         let first_page = matches.first.into_iter().filter_map(|id| self.unmasked_charge(id)).collect();
@@ -70,14 +70,15 @@ impl EngineState {
         let Some(waiter) = self.current_run.waiters.remove(&call) else { return };
         self.record_seen_by_client(call, simulated, waiter.sent_at);
 
+        // `Broken` means that the simulated connection broke. The waiter says how to show that to the real client.
         let response = match simulated {
             Response::Broken { .. } => match waiter.on_connection_break {
                 // Dropping the waiter without a response resets the client's connection.
                 OnConnectionBreak::Reset => return,
-                // Under the fault `broken-response`, the HTTP server gets the whole response, and cuts its body short.
+                // Under the fault `broken-response`, the lab's HTTP server takes the whole response, and sends a part.
                 OnConnectionBreak::SendUntilCut(whole_response) => whole_response,
-                // A real service accepted the connection, and then broke off its own response. `Broken` makes the proxy
-                // relay the part that arrived.
+                // A real service broke off its own response, and the proxy relays the part that arrived. `refused` is
+                // false because the service did accept the connection.
                 OnConnectionBreak::RelayUpstreamBytes => Response::Broken { refused: false },
             },
             intact => intact,
@@ -106,6 +107,7 @@ impl EngineState {
         if matches!(simulated, Response::Refused(_)) {
             ledger.reject_call(call_index(call));
         } else {
+            // If `succeeded` is false, as after a 500, the effect is unknown.
             ledger.end_call(call_index(call), succeeded);
         }
     }
@@ -113,9 +115,9 @@ impl EngineState {
     /// Records that a response has reached a client that was still connected.
     fn record_seen_by_client(&mut self, call: u32, simulated: Response, sent_at: Time) {
         match simulated {
-            // By default, the fault hits the client's first POST, which may be only a login. After a success, the
-            // client has got past that login, so `fault_aim` may choose the order that follows for the fault.
-            Response::Success { .. } => self.current_run.fault_aim.record_success(),
+            // The lab can inject its fault again if the first injection only hit a login. A success tells it that the
+            // client has got past that login, so that the next request may be the write to test.
+            Response::Success { .. } => self.current_run.fault_aim.record_client_saw_success(),
             // A refused idempotency key may explain a failed run.
             Response::Refused(
                 refusal @ (Refusal::KeyMissing | Refusal::KeyReused | Refusal::KeyNotTaken | Refusal::AlreadyUsed),

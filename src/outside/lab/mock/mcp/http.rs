@@ -98,6 +98,8 @@ fn parse_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Sess
     Ok((session, message))
 }
 
+/// Returns the session that handles a message, or rejects the message.
+///
 /// A stateless JSON-RPC request must declare its revision both in its body and in the version header. A JSON-RPC
 /// notification may use either. The first matching row applies:
 ///

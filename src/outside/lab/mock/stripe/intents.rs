@@ -20,7 +20,8 @@ pub(super) struct Intent {
     pub(super) id: String,
     pub(super) params: Params,
     pub(super) created_unix_s: u64,
-    /// For sorting: an intent that is created while the ledger ends at `ch_2` has `ch_3` here.
+    /// Sorts this intent among those that were paid on creation, which are ordered by their charges.
+    /// An intent that is created while the ledger ends at `ch_2` has `ch_3` here.
     pub(super) next_charge_id_at_creation: ChargeId,
     /// The latest decline, or `Null`.
     pub(super) last_error: Value,

@@ -6,8 +6,17 @@
 //! 2. The call is sent, and the server responds.
 //! 3. The meter counts again, and passes the response on.
 //!
-//! The client may cancel during step 1. Its cancellation would then overtake the call, and name a request that the
-//! server does not know yet. So a cancellation waits until the call is sent.
+//! A client cancels a call by naming its request id. Servers confuse requests that share an id, so at most one delivery
+//! keeps the client's id, and only that delivery is *cancellable*:
+//!
+//! | The delivery | Its request id |
+//! |---|---|
+//! | The first, if the client has not cancelled yet | The client's |
+//! | The first, if a fault delayed it until after the cancellation, which came too early to stop it | A fresh one |
+//! | Any further copy | A fresh one |
+//!
+//! A cancellation must also stay in order. If the client cancels during step 1, its cancellation could reach the server
+//! before the call does. So it waits until every delivery that has begun, cancellable or not, has been sent.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -32,6 +41,22 @@ const CANCELLED_GRACE: Duration = Duration::from_secs(1);
 /// The longest that a cancellation waits for the call to be sent.
 const UNSENT_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Lets a cancellation wait for the deliveries that are still in step 1. Each of them holds a read lock, so the write
+/// lock becomes available once they have all been sent.
+#[derive(Debug, Default)]
+struct UnsentDeliveries(Arc<RwLock<()>>);
+
+impl UnsentDeliveries {
+    /// Holds back a cancellation until the guard is dropped. Returns `None` if a cancellation is already waiting.
+    fn hold_back_cancellation(&self) -> Option<OwnedRwLockReadGuard<()>> {
+        Arc::clone(&self.0).try_read_owned().ok()
+    }
+
+    async fn wait_until_all_sent(&self) {
+        _ = timeout(UNSENT_TIMEOUT, self.0.write()).await;
+    }
+}
+
 /// The state that a call's deliveries and its cancellation share.
 #[derive(Debug)]
 pub(super) struct TrackedCall {
@@ -41,8 +66,7 @@ pub(super) struct TrackedCall {
     pub(super) ticket_slot: Arc<OnceLock<Ticket>>,
     is_cancelled: watch::Sender<bool>,
     was_delivered: AtomicBool,
-    /// Read-locked by each delivery until it is sent. A cancellation waits for them all by taking the write lock.
-    unsent_deliveries: Arc<RwLock<()>>,
+    unsent_deliveries: UnsentDeliveries,
 }
 
 impl TrackedCall {
@@ -53,17 +77,17 @@ impl TrackedCall {
             ticket_slot: Arc::default(),
             is_cancelled: watch::Sender::default(),
             was_delivered: AtomicBool::default(),
-            unsent_deliveries: Arc::default(),
+            unsent_deliveries: UnsentDeliveries::default(),
         }
     }
 
     /// Records the client's cancellation, and waits until it may be forwarded to the server.
-    pub(super) async fn cancel_once_sent(&self) {
+    pub(super) async fn cancel_and_wait_until_sent(&self) {
         if let Some(id) = self.ticket_slot.get() {
             self.engine.cancel(*id);
         }
         self.is_cancelled.send_replace(true);
-        _ = timeout(UNSENT_TIMEOUT, self.unsent_deliveries.write()).await;
+        self.unsent_deliveries.wait_until_all_sent().await;
     }
 
     pub(super) async fn cancelled(&self) {
@@ -83,11 +107,8 @@ impl TrackedCall {
 
 pub(super) struct Delivery {
     call: Arc<TrackedCall>,
-    /// Whether a cancellation applies to this delivery. It applies only to the first, and only if that began before the
-    /// client cancelled.
     is_cancellable: bool,
-    /// Holds back a cancellation until this delivery is sent. `None` if a cancellation was already waiting for the
-    /// lock.
+    /// Holds back a cancellation until this delivery is sent.
     unsent_guard: Option<OwnedRwLockReadGuard<()>>,
 }
 
@@ -95,12 +116,10 @@ impl Delivery {
     pub(super) fn new(call: Arc<TrackedCall>) -> Self {
         let is_first = !call.was_delivered.swap(true, Ordering::Relaxed);
         let is_cancellable = is_first && !*call.is_cancelled.borrow();
-        let unsent_guard = Arc::clone(&call.unsent_deliveries).try_read_owned().ok();
+        let unsent_guard = call.unsent_deliveries.hold_back_cancellation();
         Self { call, is_cancellable, unsent_guard }
     }
 
-    /// A cancellation names the client's id, so the cancellable delivery keeps that id. Any other gets a fresh one,
-    /// because servers confuse requests that share an id.
     pub(super) fn request_id(&self) -> Value {
         if self.is_cancellable { self.call.client_request_id.clone() } else { pending::fresh_id() }
     }
@@ -133,14 +152,15 @@ impl Delivery {
     }
 }
 
-/// What a delivery hands to the code that replies to the client.
+/// What step 3 passes to the code that replies to the client. If a fault replaces the response, nothing is passed.
 pub(super) enum ServerResponse<R> {
     Usable(R),
     /// The server gave no usable response, for example because the call timed out.
     Missing,
 }
 
-/// `R` is the transport's type for a response.
+/// The result of step 2, with one part for the meter and one for the client. `R` is the type of a response, which
+/// differs between HTTP and stdio.
 pub(super) struct DeliveryResult<R> {
     /// What the response shows about the effect. After a timeout, for example, the outcome is ambiguous.
     pub(super) evidence: evidence::Response,

@@ -112,6 +112,7 @@ fn without_call_headers(call: &Parts) -> Parts {
         }
     }
     remove_body_headers(&mut head.headers);
+    // Ask for an uncompressed response, because the lab has to read it.
     head.headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("identity"));
     head
 }
@@ -148,11 +149,14 @@ impl ServerChannel<'_> {
             Transport::Legacy { stream } => self.open_legacy_stream(stream).await?,
             Transport::WithSessions => {}
         }
+
+        // Every transport but the stateless one needs the handshake.
         let version = self.head.headers.get(VERSION_HEADER).and_then(|version| version.to_str().ok());
         let version = version.unwrap_or(FALLBACK_VERSION).to_owned();
         initialize(self, &version).await
     }
 
+    /// Opens the stream, and waits for its `endpoint` event, which names the URL to post to.
     async fn open_legacy_stream(&mut self, uri: Uri) -> Result<(), BoxError> {
         let mut head = self.head.clone();
         head.method = Method::GET;

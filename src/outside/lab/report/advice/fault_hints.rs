@@ -78,14 +78,14 @@ impl AdviceContext<'_> {
         let limit = SimDuration::ms(limit_ms).human();
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
-        // `--time-scale` lengthens every fault under test, and not only this delay. At 1, an outage lasts so long that
-        // most clients give up. Giving up passes only under `--at-most-once`. Without that option, suggest raising the
-        // scale only as far as this delay needs.
+        // `--time-scale 0.1` makes every fault a tenth as long.
         let are_faults_shortened = self.time_scale < 1.0;
         let is_undone_task_allowed = self.options.at_most_once;
         if are_faults_shortened && is_undone_task_allowed {
+            // The client may give up and still pass, so faults of full length do no harm.
             format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
         } else {
+            // Suggest no more than this delay needs, because longer faults can make the client give up.
             format!("Raise --time-scale until the delay is longer than the client waits. Or {shorten}.")
         }
     }

@@ -1,7 +1,14 @@
 //! Hints for a failed run of the lab, on where to find the client's operation IDs and idempotency keys.
 //!
-//! The option `--key` serves for both. `--key order_id` names the task field, and so tells tasks apart. If the name
-//! suggests an idempotency key, as in `--key idempotency_key`, the lab may also read the key from there.
+//! The hints depend on the [`ServiceKind`] that answered the client:
+//!
+//! - `PaymentMock` is the lab's default, a mock payment API.
+//! - `AnyPath` is the mock that `--any-path` selects. It accepts any request, and so stands in for the user's real API.
+//! - `Upstream` is the user's real service.
+//!
+//! They suggest two options. `--key NAME` names a *place*: a header or field that holds the operation ID or the
+//! idempotency key. Adding `--contract keyed` makes the `AnyPath` mock deduplicate by that place, whatever its name.
+//! `has_default_contract` means that the user has not chosen a contract yet.
 //!
 //! A hint that does not apply is empty or `None`, and is left out of the advice.
 
@@ -28,8 +35,7 @@ impl AdviceContext<'_> {
         }
     }
 
-    /// For a duplicate that the real API might have prevented, by recognising the operation ID. With
-    /// `--contract keyed`, the mock of `--any-path` does so too.
+    /// For a duplicate that the real API might have prevented, by recognising the operation ID.
     pub(super) const fn deduplicate_by_operation_id_hint(&self) -> &'static str {
         if matches!(self.service, ServiceKind::AnyPath) && self.options.has_default_contract {
             "If the real API does deduplicate by that field, pass --contract keyed."
@@ -92,7 +98,7 @@ impl AdviceContext<'_> {
         match problem {
             // The lab saw no idempotency key. At most it saw an operation ID such as `order_id`, which is not a key.
             Problem::NoKey | Problem::SameOperationId | Problem::NewOperationId => true,
-            // If the user passed no `--contract`, the lab has only assumed that the real API has no keys.
+            // The mock supported no keys. Unless the user chose that contract, the real API may still support them.
             Problem::KeylessApi => self.options.has_default_contract,
             _ => false,
         }

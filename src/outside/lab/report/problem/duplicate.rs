@@ -4,9 +4,10 @@
 //! example, the keys `a` and `b` give `NewKey`, and the key `a` both times gives `KeyIgnored`. If the lab knows only
 //! the total, such as 3 effects instead of 2, it looks for a cause that fits the whole run.
 //!
+//! The second request is either a *resend* by the client, or a *copy* that the network made of the first.
+//!
 //! Three findings take precedence over the keys: the lab may have counted something that is not an effect, the client
-//! may have put its key in the wrong place, or its retry may have had other credentials. Requests without keys are
-//! compared by their operation IDs, if they have any.
+//! may have put its key in the wrong place, or its retry may have had other credentials.
 
 use std::collections::BTreeMap;
 
@@ -51,32 +52,39 @@ impl Problem {
         simulator: &Live,
         options: &Options,
     ) -> Self {
-        // The `key` of a request without an idempotency key holds its operation ID, if it has one.
-        let have_same_key_or_id = pair.first.key.is_some() && pair.first.key == pair.second.key;
+        // The simulator stores a request's idempotency key, or its operation ID if it has no key.
+        let [first_key_or_id, second_key_or_id] = [pair.first.key, pair.second.key];
+        let have_same_key_or_id = first_key_or_id.is_some() && first_key_or_id == second_key_or_id;
         // A real service may keep separate keys for each caller, and so miss a retry that has other credentials.
         if !is_mock(simulator) && have_same_key_or_id && !pair.has_same_caller {
             return Self::CallerChanged;
         }
 
-        // Operation IDs are compared only if both requests have one, and neither has an idempotency key.
-        match pair.operation_id_comparison {
-            // A new operation ID looks like a new task. But if the run may contain a retry, such as a request after a
-            // timeout, the client may have given that retry a new ID.
-            Some(Different) if judgement.has_possible_retry => Self::NewOperationId,
-            Some(Different) => Self::UnexplainedEffects,
-            // A real service may deduplicate by the operation ID, but fail to do so for copies that arrive together.
-            Some(Same) if are_simultaneous_copies(pair, simulator) && !is_mock(simulator) => Self::KeyNotLocked,
-            Some(Same) => Self::SameOperationId,
-            None if have_same_key_or_id => Self::of_repeated_key(pair, simulator, options),
-            None => Self::of_missing_or_new_key(pair, simulator),
+        // This comparison exists only if both requests have an operation ID, and neither has an idempotency key.
+        if let Some(comparison) = pair.operation_id_comparison {
+            return match comparison {
+                // A new operation ID looks like a new task. But if the run may contain a retry, such as a request after
+                // a timeout, the client may have given that retry a new ID.
+                Different if judgement.has_possible_retry => Self::NewOperationId,
+                Different => Self::UnexplainedEffects,
+                // A real service may deduplicate by the operation ID, but miss copies that arrive together.
+                Same if are_simultaneous_copies(pair, simulator) && !is_mock(simulator) => Self::KeyNotLocked,
+                Same => Self::SameOperationId,
+            };
+        }
+
+        // Two operation IDs were handled above, so equal values here are idempotency keys.
+        if have_same_key_or_id {
+            Self::of_repeated_key(pair, simulator, options)
+        } else {
+            Self::of_missing_or_new_key(pair, simulator)
         }
     }
 
     /// Both requests had the same key, so the service could have recognised the second one.
     fn of_repeated_key(pair: &RepeatedEffect, simulator: &Live, options: &Options) -> Self {
         if is_keyless_mock(simulator) {
-            // The mock ignored the key only because the user passed `--at-most-once`, which tests an API without keys,
-            // and did not choose a `--contract`.
+            // With `--at-most-once` and no `--contract`, the lab itself turns off the mock's support for keys.
             if options.at_most_once && options.has_default_contract {
                 return Self::KeysTurnedOff;
             }
@@ -86,6 +94,7 @@ impl Problem {
         let has_service_failed =
             fault_of(simulator, pair.first.call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
         if are_simultaneous_copies(pair, simulator) {
+            // Both copies probably passed the check for the key before either had stored it.
             Self::KeyNotLocked
         } else if is_mock(simulator) && has_service_failed {
             // A fault made the first request fail after its effect, and the mock did not keep the key.
@@ -97,12 +106,12 @@ impl Problem {
 
     /// Without a repeated key, no service could have recognised the second request.
     fn of_missing_or_new_key(pair: &RepeatedEffect, simulator: &Live) -> Self {
-        // The client resent its request, which no key would have made safe with this API. A copy by the network is no
-        // resend, so it gets `CopiedWithoutKey` below, whatever the API.
+        // If the API supports no keys, no key would have made a resend safe.
         if is_keyless_mock(simulator) && !are_copies(pair) {
             return Self::KeylessApi;
         }
         match (pair.first.key, pair.second.key) {
+            // The advice for this problem covers APIs both with and without keys.
             (None, None) if are_copies(pair) => Self::CopiedWithoutKey,
             (None, _) | (_, None) => Self::NoKey,
             (Some(_), Some(_)) => Self::NewKey,
@@ -129,13 +138,13 @@ impl Problem {
             simulator.charges().iter().map(|entry| (entry.call, entry.key)).collect();
         let are_all_effects_keyed = keys_of_calls_with_effect.values().all(Option::is_some);
         let distinct_keys_in_run = simulator.keys();
-        let keyed_calls_in_run = simulator.calls_keyed();
+        let is_no_key_repeated = distinct_keys_in_run == simulator.calls_keyed();
         if keys_of_calls_with_effect.len() < 2 {
             // There is no second call whose key could be compared.
             Self::UnexplainedEffects
         } else if keys_of_calls_with_effect.values().all(Option::is_none) {
             Self::NoKey
-        } else if are_all_effects_keyed && distinct_keys_in_run == keyed_calls_in_run {
+        } else if are_all_effects_keyed && is_no_key_repeated {
             Self::NewKey
         } else if are_all_effects_keyed && distinct_keys_in_run == 1 {
             Self::KeyIgnored

@@ -25,8 +25,10 @@ impl Problem {
         } else if result.refused.requests > 0 {
             Self::RefusedByLab
         } else if judgement.has_reused_completed_key {
+            // The client finished one operation, and then used its key for a new one.
             Self::ReusedCompletedKey
         } else if judgement.has_success_for_every_task {
+            // Either the service dropped a write, or the client sent fewer writes than expected.
             if has_request_without_effect(simulator) { Self::SuccessWithoutEffect } else { Self::TooFewWrites }
         } else if result.outcome == Some(OutcomeKind::FalseSuccess) {
             Self::ErrorIgnored

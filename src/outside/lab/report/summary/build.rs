@@ -30,8 +30,8 @@ impl RunSummary {
                 summary.advice = problem.map(|problem| problem.advice(&context));
             }
 
-            // A broken client that reports "unknown" on every run would pass `--at-most-once`. So a pass is provisional
-            // until the client has completed in a *baseline*, which is a run without a fault.
+            // `--at-most-once` lets a client give up and report "unknown", so even a broken client would pass.
+            // Such a pass is provisional until the client has completed a *baseline*, a run without a fault.
             if judgement.has_client_failed_without_baseline {
                 summary.mark_pass_as_provisional(engine, &context);
             }
@@ -85,14 +85,16 @@ impl RunSummary {
     fn needs_advice(&self) -> bool {
         // An error in the lab or the real service has its own message.
         let has_lab_error = self.result.trouble.is_some();
-        // Every other failure gets advice. Even a duplicate that the scenario file expects needs advice, because it
-        // still fails under `--faults`, which does not use that expectation.
+        // A scenario file can expect a duplicate, so that the run passes. But `--faults`, which tries several faults in
+        // turn, ignores that expectation and fails the run. So prepare the advice anyway.
         !has_lab_error && self.failure_ignoring_scenario_expect().is_some()
     }
 }
 
-/// The client's report as an enum, because `result` has only its text. Returns `None` if `result` has no report, even
-/// if the client has reported since.
+/// The client's report as an enum, because `result` has only its text.
+///
+/// `result` is an earlier snapshot of the run, and the summary must agree with it. So if the client reported only after
+/// that snapshot, this returns `None`.
 fn typed_client_report(engine: &Engine, result: &LabResult) -> Option<Report> {
     let (_time, report) = engine.inspect(|simulator, _now| simulator.report_so_far())?;
     result.report.is_some().then_some(report)
@@ -121,7 +123,8 @@ impl Engine {
 
 impl From<LabResult> for RunSummary {
     fn from(result: LabResult) -> Self {
-        // There is no engine to ask for the report, so read it from its text, without any reason after a colon.
+        // There is no engine to ask for the report, so read it from its text.
+        // Of "failed: REASON", only "failed" counts.
         let report = result.report.as_deref().and_then(|text| Report::named(text.split(':').next()?));
         Self::without_evidence(result, report)
     }

@@ -8,9 +8,11 @@
 //! - `--strict` also fails some doubtful runs, such as one with a task that no fault touched.
 //! - A scenario file can expect another outcome, even a duplicate. The parameter `scenario_expect` holds that outcome.
 //!
-//! A *shortfall* is a reason why the run tested too little, as when the fault only hit a login. The mildest is a delay
-//! that reached the write, but was too short to provoke a retry. That passes by default, and fails under `--strict` or
-//! `--at-most-once`.
+//! A *shortfall* is a reason why the run tested too little. There are two kinds:
+//!
+//! - The write may not have been tested at all, as when the fault only hit a login. That always fails the run.
+//! - The write was delayed, but too briefly to provoke a retry. That sets `delay_too_short`, and fails the run only
+//!   under `--strict` or `--at-most-once`.
 
 use retryscope_core::model::number::counted;
 use retryscope_core::model::scenario::Expect;
@@ -24,8 +26,7 @@ impl RunSummary {
     /// Sets `passes_at_most_once`, which stays `None` without that option. Call this after adding all other evidence.
     ///
     /// The run passes if no task took effect twice, and nothing else is wrong. In particular, it must have no
-    /// *violation* of the option's own rules. Examples are a report of "failed" despite an effect, and a delay that was
-    /// too short to provoke a retry.
+    /// *violation* of the option's own rules, such as a report of "failed" despite an effect.
     pub(super) const fn decide_at_most_once(&mut self, options: &Options) {
         if !options.at_most_once {
             return;
@@ -56,19 +57,19 @@ impl RunSummary {
 
     /// Why this one run fails. If there are several reasons, the first one below is returned.
     pub(in crate::lab::report) fn failure_ignoring_suite(&self, scenario_expect: Option<&Expect>) -> Option<String> {
-        self.retry_failure(scenario_expect)
+        self.defective_retry_failure(scenario_expect)
             .or_else(|| self.at_most_once_failure())
             .or_else(|| self.outcome_failure(scenario_expect))
             .or_else(|| self.untested_write_failure())
             .or_else(|| self.strict_failure(scenario_expect))
     }
 
-    fn retry_failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
+    fn defective_retry_failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
         let defect = self.request_facts.retry_defect()?;
-        // If the run also has an unexpected duplicate, let `outcome_failure` report that, because it is worse.
-        // With `scenario_expect`, the duplicate might pass there, so the defect must fail the run here.
-        let is_unexpected_duplicate = self.is_duplicate() && scenario_expect.is_none();
-        if is_unexpected_duplicate { None } else { Some(defect.reason()) }
+        // A duplicate is worse than a defect, so prefer to report the duplicate. `outcome_failure` is sure to do that
+        // only if no scenario file sets the expected outcome.
+        let is_duplicate_sure_to_be_reported = self.is_duplicate() && scenario_expect.is_none();
+        if is_duplicate_sure_to_be_reported { None } else { Some(defect.reason()) }
     }
 
     fn at_most_once_failure(&self) -> Option<String> {
@@ -82,7 +83,6 @@ impl RunSummary {
         if is_missing_effect_excused { None } else { self.result.failure(scenario_expect) }
     }
 
-    /// Every shortfall fails here, except a delay that was too short.
     fn untested_write_failure(&self) -> Option<String> {
         let shortfall = self.shortfall?;
         shortfall.may_leave_write_untested().then(|| shortfall.reason())
@@ -99,7 +99,6 @@ impl RunSummary {
         } else if !self.untested_tasks.is_empty() {
             Some(format!("--strict: no fault touched {}", counted(self.untested_tasks.len(), "task")))
         } else if self.delay_too_short {
-            // This is the one shortfall that `untested_write_failure` lets pass.
             Some("--strict: the delay was too short to provoke a retry".to_owned())
         } else if self.result.outcome == Some(OutcomeKind::FalseFailure) && scenario_expect.is_none() {
             Some("--strict: the task took effect, but the client reported a failure".to_owned())

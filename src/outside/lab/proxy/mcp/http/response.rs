@@ -89,8 +89,10 @@ fn parse_body(mut response: Response<Bytes>, client_id: &Value) -> DeliveryResul
     if let Some(message) = message {
         let text = message.with_id(client_id);
         result_event = sse::encode("message", &text);
+        // A null id marks an error about no particular request, so the body keeps it.
         let has_fresh_id = message.id() != client_id && !message.id().is_null();
         if has_fresh_id {
+            // The body changes, so headers such as its length no longer apply.
             remove_body_headers(response.headers_mut());
             *response.body_mut() =
                 if sse::is_event_stream(response.headers()) { result_event.clone() } else { text.into() };
