@@ -88,8 +88,10 @@ pub struct Analysis {
     pub summary: Summary,
     /// Parts of the logs that were ignored. Safe to print.
     pub warnings: Vec<Text>,
-    /// The task of each finding. Without findings, the task with the highest [`notability`].
-    pub(super) tasks: Vec<Task>,
+    /// The task of each finding, in the same order.
+    finding_tasks: Vec<Task>,
+    /// The task with the highest [`notability`]. It is kept only if there are no findings.
+    fallback_task: Option<Box<Task>>,
     /// Whether secrets have been hidden.
     pub(super) is_masked: bool,
     files: Vec<SourceFile>,
@@ -114,7 +116,7 @@ impl Analysis {
     ///
     /// If there are no findings, index 0 gives the task with the most calls, preferring tasks that call a tool.
     pub fn run(&self, index: usize) -> Option<ImportedRun> {
-        let task = self.tasks.get(index)?;
+        let task = self.shown_task(index)?;
         let file = &self.files[task.file_index];
         let proposal = propose::propose(task, file.saved_run.as_ref().map(Trace::scenario));
 
@@ -129,6 +131,14 @@ impl Analysis {
             trace.set_strategy(proposal.scenario.strategy.clone());
         }
         Some(ImportedRun { trace, task_trace, proposal, is_timed: task.has_timestamps })
+    }
+
+    /// The task of the finding at `index`. If there are no findings, index 0 gives the fallback task.
+    pub(super) fn shown_task(&self, index: usize) -> Option<&Task> {
+        match &self.fallback_task {
+            Some(task) if index == 0 => Some(task),
+            _ => self.finding_tasks.get(index),
+        }
     }
 
     /// Whether any task is a duplicate or a possible duplicate.
@@ -196,16 +206,14 @@ impl AnalysisBuilder {
     pub(super) fn finish(mut self, mut files: Vec<SourceFile>, options: &Options) -> Analysis {
         self.flagged_tasks.sort_by_key(|(kind, task)| (Reverse(*kind), Reverse(task.effect_count()), task.file_index));
         self.drop_unlisted_findings(memory::FINDINGS_BYTES_MAX);
-        let (kinds, mut tasks): (Vec<FindingKind>, Vec<Task>) = self.flagged_tasks.into_iter().unzip();
-        if tasks.is_empty() {
-            tasks.extend(self.most_notable);
-        }
-        tasks.iter_mut().for_each(prepare::for_display);
+        let (kinds, mut finding_tasks): (Vec<FindingKind>, Vec<Task>) = self.flagged_tasks.into_iter().unzip();
+        let mut fallback_task = if finding_tasks.is_empty() { self.most_notable } else { None };
+        finding_tasks.iter_mut().chain(&mut fallback_task).for_each(prepare::for_display);
 
         self.summary.limits_reached = self.limit_hits.len();
         self.warnings.extend(limit::warnings(&self.limit_hits, &files));
         if !options.show_secrets {
-            tasks.iter_mut().for_each(secrets::mask_task);
+            finding_tasks.iter_mut().chain(&mut fallback_task).for_each(secrets::mask_task);
             for warning in &mut self.warnings {
                 *warning = secrets::mask_text(warning);
             }
@@ -214,16 +222,18 @@ impl AnalysisBuilder {
             }
         }
 
-        // Without findings, `kinds` is empty, so the most notable task does not become one.
-        let findings =
-            kinds.into_iter().zip(&tasks).map(|(kind, task)| Finding::new(kind, task, &files[task.file_index].name));
+        let findings = kinds
+            .into_iter()
+            .zip(&finding_tasks)
+            .map(|(kind, task)| Finding::new(kind, task, &files[task.file_index].name));
         let findings = findings.collect();
         let warnings = self.warnings.iter().map(|warning| Text::new(warning)).collect();
         Analysis {
             findings,
             summary: Summary { files: files.len(), ..self.summary },
             warnings,
-            tasks,
+            finding_tasks,
+            fallback_task: fallback_task.map(Box::new),
             is_masked: !options.show_secrets,
             files,
         }

@@ -36,6 +36,7 @@ impl LogCoverage {
 /// Counts a task's effects, and returns true. If the task only reads, leaves it alone and returns false.
 pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: LogCoverage) -> bool {
     let shows_writes = coverage.shows_every_effect || task.deliveries().any(Delivery::are_writes_logged);
+    // This becomes the task's source below, unless the log has only the client's side.
     let source = if shows_writes { Source::Observed } else { Source::Inferred };
     if only_reads(task, source) {
         return false;
@@ -84,8 +85,9 @@ fn only_reads(task: &Task, source: Source) -> bool {
     }
 }
 
-/// GraphQL sends both queries and mutations with `POST`. The request is taken for a query if each delivery read from
-/// the database, and no effect was inferred from a call that it made to another service.
+/// GraphQL sends both queries and mutations with `POST`. This is called only if the log shows no write. The request is
+/// then taken for a query if each delivery read from the database, and no effect was inferred from a call that it made
+/// to another service.
 fn is_graphql_query(task: &Task) -> bool {
     task.operation.ends_with("graphql")
         && task.deliveries().next().is_some()

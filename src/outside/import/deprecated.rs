@@ -40,8 +40,7 @@ fn importer(selection: &Asked) -> Importer {
 
 /// The task of the worst finding, or else the one with the most calls.
 fn most_notable_task(analysis: &Analysis) -> Result<Task, String> {
-    // `analysis.tasks` already has that task first.
-    let mut task = Task::from(analysis.tasks.first().ok_or(NO_CALL_ERROR)?);
+    let mut task = Task::from(analysis.shown_task(0).ok_or(NO_CALL_ERROR)?);
     task.notes.extend(analysis.warnings.iter().map(ToString::to_string));
     if analysis.summary.tasks > 1 {
         task.notes.push(format!("The file holds {} tasks; this is the most notable.", analysis.summary.tasks));

@@ -34,7 +34,7 @@ pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
     for call in &task.calls {
         let contribution = match known_contribution(call, source) {
             Some(known) => known,
-            // Such a task is presumed to have only one effect, even if that effect was counted for a later call.
+            // A task that is safe to repeat is presumed to have one effect, even if it was counted for a later call.
             None if is_safe_to_repeat && task_has_effect => Contribution::SharesEffect,
             None => guessed_contribution(call),
         };
@@ -53,11 +53,11 @@ fn known_contribution(call: &Call, source: Source) -> Option<Contribution> {
         return Some(Contribution::SharesEffect);
     }
 
-    // No delivery has a counted effect, so only an uncertain one is possible. Without deliveries, the payment service
-    // may just have no log, so only a rejection rules out a charge.
     let surely_had_no_effect = if call.deliveries.is_empty() {
+        // The payment service may just have no log, so only a rejection rules out a charge.
         call.client_view().outcome == Outcome::Rejected
     } else {
+        // No delivery has a counted effect, but one may have an uncertain effect.
         call.deliveries.iter().all(|delivery| delivery.uncertain_effects == 0)
     };
     surely_had_no_effect.then_some(Contribution::Nothing)

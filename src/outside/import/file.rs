@@ -157,7 +157,8 @@ impl FileContents {
         self.span_count > 0 || self.events.len() > 0 || self.transcripts.understood_any_record
     }
 
-    /// An unread call can be noticed in two ways. One call may be noticed in both, so this takes the larger count.
+    /// The number of tool calls that no reader understands. They are noticed in two ways. One call may be noticed in
+    /// both, so this takes the larger count.
     fn unread_call_count(&self) -> usize {
         // An object looks like a call, as `{"tool": "pay", "args": {}}` does.
         let noticed_directly = self.transcripts.unread_call_count();

@@ -93,7 +93,7 @@ impl TrackedOptions {
 
     /// Whether `matches` holds for any pattern of `--match`. The matching patterns are remembered, because the import
     /// warns about a pattern that never matched.
-    pub(super) fn try_match_patterns_and_record(&self, matches: impl Fn(&Pattern) -> bool) -> bool {
+    pub(super) fn matches_any_pattern_and_record(&self, matches: impl Fn(&Pattern) -> bool) -> bool {
         self.matched.matches_any_and_record(OptionValue::Match, &self.given.selection.calls, matches)
     }
 
@@ -107,7 +107,7 @@ impl TrackedOptions {
             return false;
         }
         let arguments: Vec<Value> = task.calls.iter().map(|call| call.argument_map().into()).collect();
-        self.try_match_patterns_and_record(|pattern| {
+        self.matches_any_pattern_and_record(|pattern| {
             arguments.iter().any(|arguments| pattern.matches_task(&task.operation, arguments))
         })
     }

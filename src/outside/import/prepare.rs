@@ -36,8 +36,8 @@ pub(super) fn for_display(task: &mut Task) {
 fn merge_redirects(task: &mut Task) {
     let mut followed = 0;
     // Suppose that `POST /a` is redirected to `POST /b`. Some clients log that as one call, which then has two
-    // deliveries. Remove the deliveries that only redirected, but keep the last, because the log does not show the
-    // client following that one.
+    // deliveries. Remove the deliveries that only redirected. The last delivery stays even if it is a redirect,
+    // because the log does not show the client following it.
     for call in &mut task.calls {
         let last = call.deliveries.pop();
         followed +=

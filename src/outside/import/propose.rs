@@ -205,8 +205,10 @@ impl Proposal {
         let Some(last_arrival) = task.deliveries().map(|delivery| delivery.arrived_at).max() else { return };
         let Some(last_end) = task.calls.iter().filter_map(Call::ended_at).max() else { return };
         let lateness = rounded_duration(last_arrival.saturating_sub(last_end));
-        if lateness >= self.scenario.horizon && lateness > SimDuration::ZERO {
-            self.scenario.horizon = (lateness + SimDuration::hours(1)).min(SimDuration::MAX);
+        let arrived_after_last_call = lateness > SimDuration::ZERO;
+        if arrived_after_last_call && lateness >= self.scenario.horizon {
+            let margin_for_processing = SimDuration::hours(1);
+            self.scenario.horizon = (lateness + margin_for_processing).min(SimDuration::MAX);
         }
     }
 }

@@ -54,7 +54,6 @@ fn write_by_verb(phrase: &[String]) -> Option<Access> {
 /// A word such as `refund` counts as a verb that writes, unless it is the thing being read. `None` if no such
 /// word makes the phrase a write.
 fn write_by_noun_used_as_verb(phrase: &[String]) -> Option<Access> {
-    /// Nobody refunds a lookup, so `refund_lookup` looks up a refund. But `email_list` may well email a list.
     const READ_VERBS_AFTER_OBJECT: &str = "get read search fetch lookup describe retrieve";
 
     let noun_index = phrase.iter().position(|word| {
@@ -72,6 +71,8 @@ fn write_by_noun_used_as_verb(phrase: &[String]) -> Option<Access> {
     if words::list_contains_any(CHANGE_NOUNS_OR_VERBS, phrase) {
         return Some(Access::MayWrite);
     }
+    // Nobody refunds a lookup, so `refund_lookup` looks up a refund. `list` is not among these verbs, because
+    // `email_list` may well email a list.
     if ends_with_any(READ_VERBS_AFTER_OBJECT, phrase) {
         return None;
     }
@@ -94,7 +95,7 @@ fn hints_at_side_effect(phrase: &[String]) -> bool {
         unsubscribe give forward boost launch generate activate deactivate mint settle";
     const NOUNS: &str = "reset sync import move copy archive lock claim mark credit debit grant push drop close fix \
         trigger rollback void share sign vote";
-    /// `get_credit_score` credits nothing. But `view_count_reset` does reset, so this list lacks `view`.
+    /// `get_credit_score` credits nothing. This list lacks `view`, which is a noun in `view_count_reset`.
     const READ_VERBS_BEFORE_OBJECT: &str = "get list read describe show retrieve fetch lookup check";
 
     if words::list_contains_any(VERBS, phrase) {

@@ -27,9 +27,9 @@ enum AssumedEffect {
     NoEffect,
     Effect,
     Uncertain,
-    /// It repeated a request that is safe to repeat, such as a `PUT`.
+    /// It repeated a request that is safe to repeat, such as a `PUT`. It counts as a replay, without a note.
     IdempotentRepeat,
-    /// The service seems to have deduplicated it. The user is told of this assumption.
+    /// The service seems to have deduplicated it. It counts as a replay, with a note on this assumption.
     PresumedReplay,
 }
 

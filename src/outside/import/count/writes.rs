@@ -11,19 +11,32 @@
 //! | Inserts a row | Inserts a row, but marks its response as a replay | No effect |
 //! | Inserts three rows | Inserts one row | An uncertain effect |
 //! | Overwrites a row | Overwrites a row | An uncertain effect, or none if the request is idempotent |
+//!
+//! A delivery lists its certain effects in `effect_times`. It counts those that are only possible in
+//! `uncertain_effects`.
 
 use crate::import::access::Access;
 use crate::import::task::{Delivery, Task};
 use crate::import::write_kind::WriteKind;
 
+/// What becomes of an effect that is removed from a delivery's certain effects.
+#[derive(Clone, Copy)]
+enum Removal {
+    /// It becomes an uncertain effect.
+    AsUncertain,
+    /// It is dropped. If the delivery has no certain effect left, it is marked as a replay.
+    AsReplay,
+}
+
 /// Revises the effects of each delivery.
 pub(super) fn discount_writes_of_replays(task: &mut Task) {
-    // Writes are ordered by how strongly they suggest an effect: overwrite < increment < insert.
+    // Rows 2 and 3 of the table. Writes are ordered by how strongly they suggest an effect:
+    // overwrite < increment < insert.
     let strongest_write = task.deliveries().filter_map(|delivery| delivery.write_kind).max();
     clear_effects_of_replays(task, strongest_write);
 
-    // The remaining rules are less sure, so an effect that they remove normally stays possible. The exception is an
-    // idempotent request such as `PUT`, which is meant to overwrite the same row again.
+    // Rows 4 and 5 only make an effect uncertain. The exception is an idempotent request such as `PUT`, which is meant
+    // to overwrite the same row again.
     let only_overwrites = strongest_write == Some(WriteKind::Overwrite);
     let removal =
         if only_overwrites && task.access == Access::Idempotent { Removal::AsReplay } else { Removal::AsUncertain };
@@ -70,13 +83,16 @@ fn has_trusted_replay_mark(delivery: &Delivery) -> bool {
     if delivery.has_explicit_effects {
         return false;
     }
-    // The mark is trusted only for a request, and not for a message that a consumer took from a queue.
-    if delivery.consumer.is_some() {
+    // The mark is a response header, and a queue's consumer sends no response. So it says nothing of a consumer's work.
+    let is_message_from_queue = delivery.consumer.is_some();
+    if is_message_from_queue {
         return false;
     }
 
-    // The mark outweighs an effect that was only guessed. The guess comes from a database write, or from a successful
-    // downstream call, such as a shop's call to its payment service.
+    // The mark outweighs an effect that was only guessed. Suppose that a shop marks its response as a replay:
+    // - The shop wrote to its database. That may be an audit entry, so the mark is trusted.
+    // - The shop's call to its payment service succeeded. That may be a replay too, so the mark is trusted.
+    // - The payment service's own log shows a new charge. That is no guess, so the charge counts.
     delivery.write_kind.is_some() || delivery.is_inferred_from_downstream_call()
 }
 
@@ -92,6 +108,7 @@ fn remove_effects_with_fewer_writes(task: &mut Task, removal: Removal) {
     }
 }
 
+/// Keeps the task's first effect, and removes all others.
 fn remove_effects_after_first(task: &mut Task, removal: Removal) {
     let mut deliveries = deliveries_with_effects(task);
     if let Some(first) = deliveries.next() {
@@ -106,20 +123,12 @@ fn deliveries_with_effects(task: &mut Task) -> impl Iterator<Item = &mut Deliver
     task.deliveries_mut().filter(|delivery| !delivery.effect_times.is_empty())
 }
 
-/// How to account for the effects that are removed from a delivery.
-#[derive(Clone, Copy)]
-enum Removal {
-    /// They may still have happened.
-    AsUncertain,
-    /// They changed nothing, so a delivery that has no effect left is a replay.
-    AsReplay,
-}
-
 /// Keeps the delivery's first `kept_count` effects, and removes the others.
 fn truncate_effects(delivery: &mut Delivery, kept_count: usize, removal: Removal) {
     match removal {
         Removal::AsUncertain => delivery.uncertain_effects += delivery.effect_times.len() - kept_count,
-        Removal::AsReplay => delivery.is_replay |= kept_count == 0,
+        Removal::AsReplay if kept_count == 0 => delivery.is_replay = true,
+        Removal::AsReplay => {}
     }
     delivery.effect_times.truncate(kept_count);
 }

@@ -2,6 +2,8 @@
 //!
 //! A *record* is a span, a HAR entry, an event, a chat message, or a step from a tracing tool such as Langfuse. For
 //! example, `{"spanID": "a1", ...}` goes to the Jaeger reader, and the span is added to the [`FileContents`].
+//!
+//! Memory is measured in units of *weight*. An ordinary span or event weighs 1, and every 512 `text_bytes` add 1 more.
 
 use std::ops::Range;
 
@@ -105,7 +107,6 @@ impl RecordSink for FileSink<'_> {
             }
             RecordKind::Event => {
                 let text_bytes = self.contents.events.add(record, line, self.options)?;
-                // Memory is measured by weight, and an ordinary span or event weighs 1.
                 self.memory.add(MemoryUsage { base_weight: 1, text_bytes })
             }
             RecordKind::Message => {
@@ -149,6 +150,7 @@ impl RecordSink for FileSink<'_> {
                         |placeholder| if placeholder.is_empty() { name.as_deref() } else { None },
                     );
                 }
+                // This arm keeps a `resource` without spans from being read as a session id below.
                 "resource" => {}
                 // Jaeger has a table from process ids to services.
                 "processes" => self.name_services(first_span, |process| value[process]["serviceName"].as_str()),
@@ -177,8 +179,7 @@ impl RecordSink for FileSink<'_> {
     }
 }
 
-/// These tests check how much a file counts towards the memory limit. Memory is measured in units of *weight*. An
-/// ordinary span weighs 1, and every 512 `text_bytes` add 1 more. The limit on the total is 1,200,000.
+/// These tests check how much a file counts towards the memory limit, which is a total weight of 1,200,000.
 #[cfg(test)]
 mod tests {
     use serde_json::json;

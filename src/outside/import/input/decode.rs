@@ -73,26 +73,29 @@ fn rejoin(head: Vec<u8>, rest: impl Read) -> impl Read {
 /// Refuses text that does not start like JSON. A banner or a damaged first line is allowed, if the text mentions tool
 /// calls and a later line starts like JSON.
 fn require_json(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, DecodeError> {
-    if let Some(format) = unsupported::by_first_bytes(&head) {
-        // The text does not start like JSON.
-        if !format.may_be_preamble() {
-            return Err(DecodeError::Unsupported(format));
-        }
-        rest.by_ref().take(unsupported::SEARCHED_BYTES).read_to_end(&mut head)?;
-        if !unsupported::mentions_calls(&head) {
-            return Err(DecodeError::Unsupported(format));
-        }
-        let has_json_line = head.windows(2).any(|pair| matches!(pair, [b'\n' | b'\r', b'{' | b'[']));
-        if !has_json_line {
-            // The text names tool calls, but no line of it is JSON.
-            return Err(DecodeError::Unsupported(UnsupportedFormat::UNREAD_CALLS));
-        }
+    let Some(format) = unsupported::by_first_bytes(&head) else {
+        // The text starts like JSON.
+        return Ok(Box::new(rejoin(head, rest)));
+    };
+
+    if !format.may_be_preamble() {
+        return Err(DecodeError::Unsupported(format));
+    }
+    rest.by_ref().take(unsupported::SEARCHED_BYTES).read_to_end(&mut head)?;
+    if !unsupported::mentions_calls(&head) {
+        return Err(DecodeError::Unsupported(format));
+    }
+    let has_json_line = head.windows(2).any(|pair| matches!(pair, [b'\n' | b'\r', b'{' | b'[']));
+    if !has_json_line {
+        // The text names tool calls, but no line of it is JSON.
+        return Err(DecodeError::Unsupported(UnsupportedFormat::UNREAD_CALLS));
     }
     Ok(Box::new(rejoin(head, rest)))
 }
 
 /// Returns a reader of `head` and then `rest`. If the lines in `head` end with a bare CR, every CR is read as an LF.
 pub(in crate::import) fn rejoin_with_line_feeds<'a>(head: &'a [u8], rest: Reader<'a>) -> Reader<'a> {
+    // A final LF does not count, because the lines before it may still end with CR.
     let lines = head.trim_ascii_end();
     let text = head.chain(rest);
     if !lines.contains(&b'\n') && lines.contains(&b'\r') { Box::new(CrToLf(text)) } else { Box::new(text) }

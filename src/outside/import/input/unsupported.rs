@@ -17,7 +17,7 @@ const RECORD_SEPARATOR: u8 = 0x1e;
 /// How much of a file is searched for [mentions of calls](mentions_calls).
 pub(in crate::import) const SEARCHED_BYTES: u64 = 1 << 20;
 
-/// A format that `import` cannot read. It becomes an [`ImportError::Unsupported`], which omits the category.
+/// A format that `import` cannot read. It becomes an [`ImportError::Unsupported`].
 #[derive(Clone, Copy, Debug)]
 pub(in crate::import) struct UnsupportedFormat {
     category: Category,

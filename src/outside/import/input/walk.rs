@@ -48,7 +48,7 @@ pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl RecordSink) -> 
     };
     match walker.read_documents() {
         Ok(()) => Ok(walker.format_problems),
-        // A fatal error from `read_documents` needs no further location.
+        // `read_documents` has already added the location, if the error has one.
         Err(StreamError::Fatal(error)) => Err(error),
         Err(error) => Err(walker.with_location(error)),
     }
@@ -67,12 +67,13 @@ pub(in crate::import) struct FormatProblems {
 
 #[derive(Clone, Copy, Default)]
 struct Container {
+    /// Tells the sink which records belong together, such as the messages of one conversation.
     id: usize,
     /// How much of the walker's `path` names this container. In `[3].messages[0]`, that is the length of `[3]`.
     path_length: usize,
 }
 
-/// What holds a value.
+/// What directly holds a value.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Parent {
     /// The file itself, for a top-level value.
@@ -97,6 +98,7 @@ struct Walker<'a, R, S> {
     /// The path of the current value, such as `[3].messages[0]`. After an error, it still names the faulty value.
     path: String,
     depth: usize,
+    /// The innermost container around the current value.
     container: Container,
     container_count: usize,
     record_count: usize,
@@ -109,7 +111,7 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
     ///
     /// | Place | Expected | An object is | A string or number is |
     /// |---|---|---|---|
-    /// | At the top level | `Document` | Judged by its keys | An error |
+    /// | At the top level, or in a top-level array | `Document` | Judged by its keys | An error |
     /// | Under a common key, such as `data`, `log` or `messages` | `MaybeRecords` | Judged by its keys | Skipped |
     /// | Under OTLP's `resourceSpans` | `SpanGroups` | A container | An error |
     /// | Under `spans`, or HAR's `log.entries` | `Records` | A record | An error |
@@ -121,6 +123,7 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
                 format!("found more than {DEPTH_MAX} levels of nesting"),
             ));
         }
+        // A key such as `spans` shows that this file is a log, and not unrelated JSON such as `package.json`.
         if expected.implies_log() {
             self.sink.mark_file_as_log();
         }
@@ -174,9 +177,10 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
     /// An object's keys show whether it is a record, in any order. For example, `role` with `content` makes a message,
     /// but `{"role": "user", "messages": [...]}` is a container.
     fn read_record_or_container(&mut self, expected: ExpectedContent, parent: Parent) -> Result<(), StreamError> {
-        // Peek at the object's keys without consuming it. A member that holds records, such as `messages`, may fill
-        // most of the file, so the peek may stop there. Only the keys up to that member are then used.
-        // Known limit: a message whose `role` follows an `input` of over 1 MiB can be taken for a container.
+        // Peek at the object's keys without consuming it. This normally gives all the keys. But a member that can hold
+        // records, such as `messages` or `input`, may fill most of the file. If the object's first MiB ends inside such
+        // a member, the peek stops there.
+        // Known limit: `{"input": <2 MiB>, "role": ...}` is taken for a container, because its `role` is not seen.
         let may_stop_at = |key: &str| ExpectedContent::under_known_key(key).is_some();
         let keys = self.stream.peek_keys(may_stop_at)?;
         if let Some(kind) = record_kind(&keys, expected) {
@@ -232,11 +236,11 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
     fn member_role(
         &mut self,
         key: &str,
-        container: ExpectedContent,
-        parent: Parent,
+        expected_of_container: ExpectedContent,
+        parent_of_container: Parent,
     ) -> Result<MemberRole, StreamError> {
         // Only `log.entries` holds HAR entries. Reading any other `entries` as HAR would fail on its missing fields.
-        if key == "entries" && parent != Parent::LogMember {
+        if key == "entries" && parent_of_container != Parent::LogMember {
             return Ok(MemberRole::Skipped);
         }
         if let Some(expected) = ExpectedContent::under_known_key(key) {
@@ -244,10 +248,11 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
         }
 
         // A program may keep its messages under any name, so the other arrays of a document are searched too.
-        // That finds the messages in `{"run": [...]}`, but not in `{"run": {"messages": [...]}}`.
-        let may_hold_messages = container == ExpectedContent::Document
-            && !OTLP_NON_SPAN_KEYS.contains(&key)
-            && self.stream.peek_required()? == b'[';
+        // That finds the messages in `{"run": [...]}` and `[{"run": [...]}]`, but not in
+        // `{"run": {"messages": [...]}}`.
+        let is_document_or_its_element = expected_of_container == ExpectedContent::Document;
+        let may_hold_messages =
+            is_document_or_its_element && !OTLP_NON_SPAN_KEYS.contains(&key) && self.stream.peek_required()? == b'[';
         if may_hold_messages {
             return Ok(MemberRole::Searched(ExpectedContent::MaybeRecords));
         }
@@ -267,6 +272,7 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
         let position = self.stream.position();
         // Spans have their own parser only for speed.
         let value = if kind == RecordKind::Span { self.stream.read_span()? } else { self.stream.read_value()? };
+        // The value began with `{`, so it is always an object.
         let Value::Object(record) = value else { return Ok(()) };
         self.record_count += 1;
         let container_path = &self.path[..self.container.path_length];
@@ -279,6 +285,7 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
         })
     }
 
+    /// Adds an object that held no records to `format_problems`, unless there is a harmless explanation.
     fn note_object_without_records(&mut self, keys: &[String], position: Position, expected: ExpectedContent) {
         // A collector may write metrics and spans to one file, so metrics are a problem only if it has no records.
         if keys.iter().any(|key| OTLP_NON_SPAN_KEYS.contains(&key.as_str())) {
@@ -296,8 +303,8 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
         }
 
         // A nested object without records is ordinary data, as in `{"result": {"ok": true}}`.
-        let is_top_level = expected == ExpectedContent::Document;
-        if is_top_level && self.format_problems.unknown_object_error.is_none() {
+        let is_document_or_its_element = expected == ExpectedContent::Document;
+        if is_document_or_its_element && self.format_problems.unknown_object_error.is_none() {
             let keys = fit(&Text::new(&keys.join(", ")), 80, "...");
             let message = format!(
                 "found an object in no known format, with the keys {keys}; allowed: an agent transcript, OTLP, Jaeger \

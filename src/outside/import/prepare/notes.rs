@@ -9,11 +9,14 @@ use crate::import::task::{Call, CallOutcome, EffectVisibility, Found, LoggedKey,
 
 /// Tells the user how the effects were counted. In these notes, a "write" is a database write, such as an `INSERT`.
 ///
-/// The best source for a count is the database writes that the service logged. Without them, the effects are `Inferred`
-/// from successful responses. If those prove too little as well, the task has no `effect_source`.
+/// | The log has | `effect_source` |
+/// |---|---|
+/// | The service's writes | `Observed`, which needs no note |
+/// | The service's responses, but no writes | `Inferred` |
+/// | Only the client's side | `None` |
 pub(super) fn note_effects(task: &mut Task) {
-    // If the client's responses name two different charges, the import makes up a *synthetic* delivery for each.
-    // Such a task already has a note on how it was counted.
+    // As an exception, the client's side alone can prove effects, as when its responses name two different charges.
+    // The import has then made up a *synthetic* delivery for each, and has added a note of its own.
     let is_already_noted = task.deliveries().any(|delivery| delivery.is_synthetic);
     match task.effect_source {
         None => task.add_note("The log has only the client's side, so the effects are unknown."),
@@ -23,6 +26,8 @@ pub(super) fn note_effects(task: &mut Task) {
         ),
         Some(_) => {}
     }
+
+    // For example, one request inserted an order and its three items, which is four writes but one effect.
     let has_merged_database_writes = task.deliveries().any(|delivery| {
         delivery.database_write_count > 1 && delivery.database_write_count > delivery.effect_times.len()
     });
@@ -52,11 +57,11 @@ pub(super) fn note_gaps(task: &mut Task) {
         task.add_note("The log has no usable timestamps. Events are shown in order, all at time 0.");
     }
 
-    let service_only = task.calls.iter().filter(|call| !call.is_logged_by_client && call.end.is_none()).count();
-    if service_only == task.calls.len() {
+    let service_only_calls = task.calls.iter().filter(|call| !call.is_logged_by_client && call.end.is_none()).count();
+    if service_only_calls == task.calls.len() {
         task.add_note("The log has only the service's side. What the client saw is unknown.");
-    } else if service_only > 0 {
-        task.add_note(format!("The log lacks the client's side of {}.", counted(service_only, "request")));
+    } else if service_only_calls > 0 {
+        task.add_note(format!("The log lacks the client's side of {}.", counted(service_only_calls, "request")));
     }
 
     note_calls(task, "The log lacks the sending time of", |call| !call.is_logged_by_client && call.end.is_some());
@@ -66,10 +71,11 @@ pub(super) fn note_gaps(task: &mut Task) {
     });
     note_calls(task, "The log hides or lacks the idempotency key of", |call| call.key == LoggedKey::Unknown);
 
-    // A missing delivery is noted only if the service's log shows whether the task had any effect. A log with a single
-    // status 500 does not.
+    // Suppose that the client sent two calls, and the service logged only the second, with its charge. The first call
+    // then seems to have been lost. If the log does not show whether anything was charged, this detail is left out.
     let has_service_log = task.deliveries().any(|delivery| !delivery.is_synthetic);
-    if has_service_log && task.effect_visibility != EffectVisibility::Unknown {
+    let shows_whether_task_took_effect = task.effect_visibility != EffectVisibility::Unknown;
+    if has_service_log && shows_whether_task_took_effect {
         note_calls(task, "The service has no record of", |call| {
             call.deliveries.is_empty() && call.outcome() != Some(CallOutcome::NotSent)
         });
@@ -80,11 +86,13 @@ pub(super) fn note_gaps(task: &mut Task) {
     if are_statuses_made_up && task.calls.iter().any(|call| matches!(call.status(), Some(400..))) {
         task.add_note("A tool's error is shown as the nearest HTTP status.");
     }
-    let lookups = task.lookups.iter().filter(|lookup| lookup.found == Found::Unknown).count();
-    if lookups > 0 {
+
+    // If the log does not show what a read found, the import can only guess that it was a lookup.
+    let reads_with_unknown_result = task.lookups.iter().filter(|lookup| lookup.found == Found::Unknown).count();
+    if reads_with_unknown_result > 0 {
         task.add_note(format!(
             "The client made {} during the task, perhaps to check on a call.",
-            counted(lookups, "read")
+            counted(reads_with_unknown_result, "read")
         ));
     }
 }

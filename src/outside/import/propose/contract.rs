@@ -1,5 +1,8 @@
 //! Infers the service's idempotency contract.
 //!
+//! A [`Proposal`] holds a scenario that should reproduce an imported task. This file fills in that scenario's contract.
+//! Each call of `explain` tells the user a setting's name, its value, how certain that value is, and why.
+//!
 //! The evidence is what the service did with each delivery. For example, a key that took effect twice within seconds
 //! was ignored, and one that took effect again after two days had expired.
 
@@ -23,7 +26,9 @@ impl Proposal {
         let processing = normal_processing_time(task);
         self.infer_key_handling(task, &by_key, processing);
 
-        if by_key.iter().any(|deliveries| conflicts_after_effect(deliveries).next().is_some()) {
+        // Some services answer a repeat with HTTP 409, instead of replaying their first response.
+        let rejects_repeats = by_key.iter().any(|deliveries| conflicts_after_effect(deliveries).next().is_some());
+        if rejects_repeats {
             self.mark_contract_inferred();
             self.scenario.contract.repeat = Repeat::Conflict;
             let reason = "a key that had taken effect got HTTP 409";
@@ -42,8 +47,10 @@ impl Proposal {
         if let Some((keys, reason)) = key_requirement(task) {
             self.mark_contract_inferred();
             self.scenario.contract.keys = keys;
-            self.explain("contract.keys", unquoted_text(&json!(keys)), Certainty::Inferred, reason);
+            let name_in_scenario_file = unquoted_text(&json!(keys));
+            self.explain("contract.keys", name_in_scenario_file, Certainty::Inferred, reason);
         } else if let Some(second_effect) = by_key.iter().find_map(|deliveries| SecondEffect::find(deliveries)) {
+            // One key took effect twice: two requests raced, or the key was ignored or had expired.
             self.mark_contract_inferred();
             self.infer_from_second_effect(second_effect, processing);
         } else if task.deliveries().any(|delivery| delivery.is_replay) {
@@ -99,12 +106,7 @@ fn deliveries_by_key(task: &Task) -> Vec<Vec<Delivery>> {
     for call in &task.calls {
         let Some(key) = call.key.text() else { continue };
         for delivery in &call.deliveries {
-            // If an event log omits the arrival, `arrived_at` is the time of the effect. The request may really have
-            // been in progress since it was sent.
-            let lacks_arrival = task.format == LogFormat::EventLog
-                && call.deliveries.len() == 1
-                && delivery.effect_times.contains(&delivery.arrived_at);
-            let arrived_at = if lacks_arrival { call.sent_at } else { delivery.arrived_at };
+            let arrived_at = earliest_possible_arrival(delivery, call, task.format);
             by_key.entry(key).or_default().push(Delivery { arrived_at, ..delivery.clone() });
         }
     }
@@ -112,6 +114,17 @@ fn deliveries_by_key(task: &Task) -> Vec<Vec<Delivery>> {
         deliveries.sort_by_key(|delivery| delivery.arrived_at);
     }
     by_key.into_values().collect()
+}
+
+/// The time at which a request arrived, or the time at which it was sent if the log omits its arrival.
+///
+/// In an event log, the `received` event is optional. If a call has only `sent` at 0 s and `effect` at 9 s, the parser
+/// makes up an arrival at 9 s. That would hide a race with another request that took effect at 5 s, so this gives 0 s.
+fn earliest_possible_arrival(delivery: &Delivery, call: &Call, format: LogFormat) -> u64 {
+    // Only a `received` event can give a call a second delivery, so such a call's log does have arrivals.
+    let may_omit_arrivals = format == LogFormat::EventLog && call.deliveries.len() == 1;
+    let is_arrival_made_up = may_omit_arrivals && delivery.effect_times.contains(&delivery.arrived_at);
+    if is_arrival_made_up { call.sent_at } else { delivery.arrived_at }
 }
 
 /// The deliveries of one key that got HTTP 409 after that key had taken effect. An earlier 409 may only mean that the

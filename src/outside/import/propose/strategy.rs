@@ -181,9 +181,9 @@ impl Proposal {
         // No refusal was retried. If one ended the task, the client's report shows what it took that refusal for.
         let Some(status) = refusal_status(last) else { return };
         let reaction = match task.reported_status() {
-            // The client got a 409, say, looked the order up, and reported success. Because `verify` is set, a
-            // simulated `Retry` does the same: it resends only if its lookup finds no order. `Completed` would take
-            // the 409 itself for a success.
+            // Here, `Retry` means "look up first, and resend only if nothing is found", because `verify` is set. That
+            // fits a client that got a 409, found the order, and reported success. `Completed` would take the 409
+            // itself for a success.
             Some(Report::Completed) if was_satisfied_by_lookup(task) => Reaction::Retry,
             Some(Report::Completed) => Reaction::Completed,
             Some(Report::UnknownEscalate) => Reaction::Escalate,
@@ -255,6 +255,7 @@ fn key_policy(task: &Task) -> (KeyPolicy, Certainty, &'static str) {
 
 /// The nanoseconds from the start of each attempt to the `end` of its last call, if the log has both.
 fn attempt_durations(attempts: &[&[Call]], end: fn(&Call) -> Option<u64>) -> Vec<u64> {
+    // A server's log does not show how long the client waited.
     let timed = attempts.iter().filter(|attempt| attempt[0].is_logged_by_client);
     timed.filter_map(|attempt| Some(end(attempt.last()?)?.saturating_sub(attempt[0].sent_at))).collect()
 }

@@ -29,13 +29,14 @@ pub(super) fn is_clearly_query(text: &str) -> bool {
     let lowercase = text.to_lowercase();
     let Some((_, after_select)) = lowercase.split_once("select ") else { return false };
     let Some((_, after_from)) = after_select.split_once("from") else { return false };
-    // "select red from stock please" has no star or condition, and "stock please" does not start like SQL.
+    // "select red from stock please" is not a query. It has no star or condition, and "stock please" does not start
+    // like SQL.
     selects_star(after_select)
         || is_table_with_equality(after_from)
         || (starts_like_sql(after_select) && starts_like_sql(after_from))
 }
 
-/// True for the columns `*`, `distinct *`, `orders.*, id` and `count(*)`, but not for "a *plan*".
+/// True for the columns `*`, `distinct *`, `orders.*, id` and `count(*)`, but not for "a *plan*" or "*this.*".
 fn selects_star(columns: &str) -> bool {
     let first = columns.split_whitespace().find(|term| *term != "distinct").unwrap_or_default().trim_end_matches(',');
     first == "*" || (first.ends_with(".*") && !is_emphasised(first)) || columns.contains("(*)")

@@ -109,7 +109,7 @@ impl EventLog {
         self.events.sort_by_key(|event| (event.at, event.kind));
 
         // Tasks keep the order of their first events.
-        let mut tasks: Vec<(TaskName<'_>, Vec<&Event>)> = Vec::new();
+        let mut events_by_task: Vec<(TaskName<'_>, Vec<&Event>)> = Vec::new();
         let mut positions = HashMap::new();
         let mut ambiguous_reports = 0_usize;
         for (event, assignment) in self.events.iter().zip(task_names::assign(&self.events)) {
@@ -121,14 +121,14 @@ impl EventLog {
                 continue;
             }
             let position = *positions.entry(name).or_insert_with(|| {
-                tasks.push((name, Vec::new()));
-                tasks.len() - 1
+                events_by_task.push((name, Vec::new()));
+                events_by_task.len() - 1
             });
-            let (_, task_events) = &mut tasks[position];
+            let (_, task_events) = &mut events_by_task[position];
             task_events.push(event);
         }
 
-        for (name, events) in tasks {
+        for (name, events) in events_by_task {
             tasks::build(name, events, emit);
         }
         if ambiguous_reports > 0 {
@@ -145,13 +145,15 @@ impl EventLog {
             return Vec::new();
         }
 
-        let mut known_calls: HashSet<&str> =
+        let known_calls: HashSet<&str> =
             self.events.iter().filter(|event| event.describes_call()).map(|event| &*event.call_id).collect();
+        let mut missing_calls: HashSet<&str> = HashSet::new();
         let mut lines = Vec::new();
         for event in &self.events {
             let is_result = matches!(event.kind, EventKind::TimedOut | EventKind::Broke | EventKind::Answered);
-            // Inserting the call makes it count once, even if it has several results.
-            if is_result && known_calls.insert(&event.call_id) {
+            let is_orphan = is_result && !known_calls.contains(&*event.call_id);
+            // A missing call counts once, even if it has several results.
+            if is_orphan && missing_calls.insert(&event.call_id) {
                 lines.push(event.line);
             }
         }

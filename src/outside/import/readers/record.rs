@@ -32,10 +32,12 @@ pub(in crate::import) fn tasks(run: &Trace, options: &TrackedOptions) -> Vec<Tas
     if run.verdict() == Verdict::Duplicate {
         // For example, two agents each charged the same invoice once.
         let hides_duplicate = tasks.iter().all(|task| task.effect_count() <= 1);
+        // If the user selected one agent, the second effect may be another agent's, so nothing is merged.
         if hides_duplicate && selected_agent.is_none() {
             tasks = Vec::from_iter(merged(one_task_per_agent));
         }
     } else if is_real_client {
+        // For example, the client placed two equal orders, and the user expected both.
         tasks = tasks.into_iter().flat_map(split_between_effects).collect();
     }
 
@@ -51,6 +53,7 @@ fn agent_number(agent: AgentId) -> String {
 
 fn split_by_operation(run: &Trace, mut agent_task: Task) -> Vec<Task> {
     let calls = std::mem::take(&mut agent_task.calls);
+    // A task's `operation` field only names what was called, such as `create_charge`.
     let route = Fingerprint::of(&agent_task.operation);
     // The lab knows the contract only of its own mock service.
     let used_mock_service = run.knows_contract();

@@ -114,7 +114,7 @@ impl Finder {
         if let Some((file, contents)) = command.written_file() {
             self.written_files.insert(scripts::base_name(file).to_owned(), contents);
         }
-        // These write to no other system either, so there is nothing to search.
+        // A command such as `echo` is assumed neither to fail nor to write to another system.
         if words::list_contains(INFALLIBLE, program) {
             return;
         }

@@ -12,9 +12,9 @@ const OUTPUT_BYTES_MAX: usize = 4_000;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::import) struct Preconditions {
-    /// A constant that the shell prints before the command.
+    /// The last constant text that the shell prints before the command.
     marker: Option<Arc<str>>,
-    /// A directory that the shell must enter before the command.
+    /// The last directory that the shell must enter before the command.
     directory: Option<Arc<str>>,
 }
 
@@ -51,16 +51,13 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
     for (index, command) in commands.iter().enumerate() {
         // Phase 1: record this command's preconditions, which come from earlier commands.
 
-        // A command inside `$(...)` is not treated as part of the chain, and its output is not printed.
+        // In `cd app && make; echo $(curl ...)`, curl is listed before its `echo`, so the `;` has not been seen yet.
+        // The chain of a command inside `$(...)` is therefore unknown, and it gets only the line's preconditions.
         if command.is_substituted {
             by_command.push(for_rest_of_line.clone());
             continue;
         }
-        // `SequenceButMayNotRun` is the `; A=$(login) &&` in `make; A=$(login) && curl ...`, where the assignment can
-        // fail. An assignment is not listed as a command, so curl starts the chain.
-        let starts_chain =
-            matches!(command.separator_before, Separator::Sequence | Separator::SequenceButMayNotRun | Separator::Or);
-        if starts_chain {
+        if command.separator_before.starts_chain() {
             for_rest_of_chain = for_rest_of_line.clone();
             chain_follows_or = command.separator_before == Separator::Or;
         }
@@ -72,12 +69,8 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
         if chain_follows_or {
             continue;
         }
-        // A pipe or a redirection may hide the marker.
-        // In a pipeline or after `&`, a failed `cd` need not stop the chain.
         let next = commands[index + 1..].iter().find(|next| !next.is_substituted);
-        let is_in_pipeline = command.separator_before == Separator::Pipe
-            || next.is_some_and(|next| next.separator_before == Separator::Pipe);
-        if is_in_pipeline || command.is_detached || command.is_redirected {
+        if !is_plain_foreground_command(command, next) {
             continue;
         }
 
@@ -85,15 +78,29 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
             [program, text] if program == "echo" && is_constant(text) => {
                 for_rest_of_chain.marker = Some(text.trim().into());
                 // An `echo` at the start or after `;` always runs, so its marker precedes every later command.
-                if command.separator_before == Separator::Sequence {
+                // In `A=$(login) && echo ok`, the `echo` may not run.
+                let always_runs = command.separator_before == Separator::Sequence;
+                if always_runs {
                     for_rest_of_line.marker.clone_from(&for_rest_of_chain.marker);
                 }
             }
+            // A failed `cd` stops only its own chain. In `cd app; curl ...`, curl runs anyway.
             [program, directory] if program == "cd" => for_rest_of_chain.directory = Some(directory.as_str().into()),
             _ => {}
         }
     }
     by_command
+}
+
+/// Whether a command has no pipe, redirection or `&`. Only such a command is relied on as a precondition.
+fn is_plain_foreground_command(command: &Command, next: Option<&Command>) -> bool {
+    // `echo built | wc` does not print its marker.
+    let is_in_pipeline = command.separator_before == Separator::Pipe
+        || next.is_some_and(|next| next.separator_before == Separator::Pipe);
+    // Nor does `echo built > log`.
+    let may_hide_output = is_in_pipeline || command.is_redirected;
+    // In `echo built & curl ...`, the `echo` is detached, so curl does not wait for it.
+    !may_hide_output && !command.is_detached
 }
 
 /// Whether `echo` prints this text as it is: the shell expands nothing in it, and it is not an option such as `-n`.

@@ -151,6 +151,7 @@ fn runner_write(arguments: &[String]) -> Option<ProgramWrite> {
 
 /// A script writes if its name says so, as `send_mail.py` does, or if its first argument does, as in `cli.py send`.
 fn script_write(path: &str, arguments: &[String]) -> Option<ProgramWrite> {
+    // An *outward* verb, such as `send` or `pay`, reaches outside the machine.
     let has_outward_verb = arguments.first().is_some_and(|word| is_outward_verb(word.trim_start_matches("--")));
     // `cli.py` and `bin/cli` are files, but in `npm run cli`, `path` is only the name of a task.
     let looks_like_file = path.contains(['.', '/']);
@@ -173,7 +174,7 @@ fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramW
     subcommand_write(program, arguments)
 }
 
-/// The statement may be any argument, or the standard input.
+/// The statement may be any argument, or the standard input. `sql::is_write` also knows Redis commands.
 fn database_write(program: &str, arguments: &[String], input: Option<&str>) -> Option<ProgramWrite> {
     let position = arguments.iter().position(|word| sql::is_write(option_value(word)));
     let text = match position {

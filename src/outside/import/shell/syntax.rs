@@ -24,9 +24,8 @@ use crate::import::limit::{Limit, TOKENS_MAX};
 
 /// A space-separated list of the reserved words that give a line nesting.
 const NESTING: &str = "if while until for case function { !";
-/// A space-separated list of the reserved words and built-ins that are dropped from the start of a command.
-///
-/// `done`, `fi` and `esac` are not among them, so `while a; do b; done` gives the commands `a`, `b` and `done`.
+/// A space-separated list of the reserved words and built-ins that can come before a command's program. They are
+/// collected like any other word, and dropped only when the command is finished.
 const PREFIXES: &str = "if then elif else while until do ! { } export local readonly";
 
 /// Parses the lines of one tool call.
@@ -39,7 +38,8 @@ pub(super) struct Parser {
     pub limits_reached: BTreeSet<Limit>,
 }
 
-/// The line as parsed so far.
+/// The line as parsed so far. Words and redirections collect in `current`, until an operator such as `;`, `|` or `)`
+/// moves that command to `finished`.
 #[derive(Default)]
 struct PartialLine {
     finished: Vec<Command>,
@@ -50,14 +50,15 @@ struct PartialLine {
     pipeline_start: usize,
     /// The subshells, loops, branches and braces that have not ended yet. The innermost comes last.
     open_groups: Vec<Group>,
-    /// The group that the latest closing token ended, if it ended one. A redirection may follow, as in `(a; b) > out`.
+    /// The group to which the redirection in `(a; b) > out` applies. `None` if the latest closing token, such as `)`,
+    /// matched no open group.
     last_closed_group: Option<Group>,
 }
 
 /// Groups are tracked because one redirection can apply to a whole group, as in `{ a; b; } > out`.
 struct Group {
-    /// The index of the first command whose output goes into the group's output. That is `a` in both `{ a; b; }` and
-    /// `a | { b; }`.
+    /// The index of the first command whose output goes into the group's output. That is `a` in `{ a; b; }`. It is
+    /// also `a` in `a | { b; }`, because a command in a pipeline is assumed to pass its input on.
     first_command: usize,
     closing_token: &'static str,
 }
@@ -82,6 +83,7 @@ impl Parser {
 
     fn group_into_commands(&mut self, tokens: &[Token<'_>]) -> Vec<Command> {
         let mut line = PartialLine::default();
+        // The first command always runs, like one that follows `;`.
         line.current.separator_before = Separator::Sequence;
         line.current.line_has_nesting = tokens.iter().any(starts_nesting);
 
@@ -148,6 +150,7 @@ impl Parser {
             [keyword, name, _in, values @ ..] if keyword == "for" => {
                 self.variables.insert(name.clone(), format!("${{{}}}", values.join(",")));
             }
+            // This also lists a lone `done`, `fi` or `esac`. That is harmless: the search for writes skips them.
             _ => commands.push(command),
         }
     }
@@ -215,14 +218,14 @@ impl PartialLine {
 
     /// Handles the operator of a redirection, such as `<`. Its file name is still to come.
     fn start_redirection(&mut self, operator: &'static str) {
-        // Two operators in a row occur in `mail < <(render)`, which pipes the output of `render` to `mail`. No file
-        // name follows there: the `(` ends the command, and cancels the pending redirection. So the input is set now.
-        let is_process_substitution = self.pending_redirection == Some("<");
-        if is_process_substitution {
-            // The piped text is unknown, so the operator serves as a stand-in for it.
+        // `mail < <(render)` pipes the output of `render` to `mail`. Its tokens are `mail`, `<`, `<`, `(`, `render` and
+        // `)`. No file name will follow, so the input is set at the second `<`.
+        let follows_input_operator = self.pending_redirection == Some("<");
+        if follows_input_operator {
+            // Piped input is identified by a hash. `render` has not been read yet, so a placeholder is used.
             // Known limit: `< <(render)` and `< <(date)` therefore count as the same input.
-            let unknown_text = Fingerprint::of(operator);
-            self.current.input = Some(StandardInput::Piped(unknown_text));
+            let placeholder = Fingerprint::of(operator);
+            self.current.input = Some(StandardInput::Piped(placeholder));
         }
         self.pending_redirection = Some(operator);
         self.current.is_redirected = true;
@@ -236,6 +239,7 @@ impl PartialLine {
         if redirects_output && !word.starts_with("/dev/std") {
             self.set_final_output_file(&word);
         }
+
         match operator {
             "<<<" => self.current.input = Some(StandardInput::Text(word.into())),
             "<" if word == "/dev/null" => self.current.input = None,
@@ -287,10 +291,9 @@ impl PartialLine {
             return false;
         }
         match self.current.words.first() {
-            // In `{ a; b; }`, the last `;` starts a new command. The `}` closes the group, and is also stored as the
-            // first word of that command.
+            // At the `>` of `{ a; b; } > out`, the only word since the last `;` is `}`.
             Some(word) => matches!(word.as_str(), "}" | "done" | "fi" | "esac"),
-            // In `(a; b)`, the `)` closes the group and starts a new command, which has no words yet.
+            // At the `>` of `(a; b) > out`, there are no words, because `)` is an operator that finishes a command.
             None => true,
         }
     }

@@ -235,7 +235,7 @@ fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interne
     }
 
     // A span that `--match` names is a request, whatever it looks like.
-    if options.try_match_patterns_and_record(matches) {
+    if options.matches_any_pattern_and_record(matches) {
         return as_request(record, Inclusion::Matched, options, strings);
     }
     if let Some(database) = database {

@@ -99,8 +99,11 @@ fn resolve_parents(spans: &[Span]) -> Vec<Option<SpanIndex>> {
     // which becomes a child of the client's.
     let mut clients_and_servers = Vec::new();
     for (index, span) in spans.iter().enumerate() {
-        // This is `index` itself, unless an earlier span has the same id.
         let first_with_id = *index_by_id.entry(span.id).or_insert(index);
+        let is_new_id = first_with_id == index;
+        if is_new_id {
+            continue;
+        }
         let (client, server) = match (spans[first_with_id].kind, span.kind) {
             (SpanKind::Client, SpanKind::Server) => (first_with_id, index),
             (SpanKind::Server, SpanKind::Client) => (index, first_with_id),
@@ -129,9 +132,7 @@ fn order_and_break_cycles(parents: &mut [Option<SpanIndex>]) -> Vec<SpanIndex> {
         let mut next = Some(start);
         while let Some(index) = next.filter(|index| !is_ordered[*index]) {
             if is_on_path[index] {
-                // The climb has come back to a span on its own path. The lowest index is the earliest span.
-                let cycle = path.iter().copied().skip_while(|member| *member != index);
-                parents[cycle.min().unwrap_or(index)] = None;
+                cut_cycle(parents, &path, index);
                 path.drain(..).for_each(|member| is_on_path[member] = false);
                 next = Some(start);
             } else {
@@ -146,4 +147,12 @@ fn order_and_break_cycles(parents: &mut [Option<SpanIndex>]) -> Vec<SpanIndex> {
         }
     }
     order
+}
+
+/// A climb along `path` has come back to the span `revisited`. This makes the earliest span of that cycle a root.
+fn cut_cycle(parents: &mut [Option<SpanIndex>], path: &[SpanIndex], revisited: SpanIndex) {
+    let cycle = path.iter().copied().skip_while(|member| *member != revisited);
+    // Spans are sorted by their start, so the lowest index is the earliest.
+    let earliest = cycle.min().unwrap_or(revisited);
+    parents[earliest] = None;
 }

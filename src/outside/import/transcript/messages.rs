@@ -95,7 +95,9 @@ fn parse_message(message: &Value) -> Option<ParsedRecord> {
     let mut parsed = ParsedRecord { format: None, entries: Vec::new() };
 
     // A `type` alone makes no message: `{"type": "function", ...}` may be the definition of a tool.
-    if content.is_null() && !["role", "tool_calls", "toolCalls"].iter().any(|name| message.get(*name).is_some()) {
+    let is_message =
+        !content.is_null() || ["role", "tool_calls", "toolCalls"].iter().any(|name| message.get(*name).is_some());
+    if !is_message {
         return None;
     }
 
@@ -156,6 +158,7 @@ fn add_openai_calls(message: &Value, parsed: &mut ParsedRecord) {
         let input = ["arguments", "args", "input"].iter().find_map(|name| function.get(*name));
         let id = call.get("id").unwrap_or(&function["name"]);
         parsed.entries.push(Entry::call(id, &function["name"], input.unwrap_or(&Value::Null)));
+        // If a content block has already shown the format, that format stays.
         parsed.format.get_or_insert(LogFormat::OpenAiChat);
     }
 }

@@ -67,6 +67,7 @@ impl Proposal {
             SecondEffect::Repeated { after, recognised_for, follows_error } => {
                 // A service that offers lookups by key must store keys, even if it never recognised this one.
                 let stores_keys = recognised_for.is_some() || self.scenario.strategy.verify == Verify::ByKey;
+                // After a day, an expired key is likelier than a service that ignores keys.
                 if stores_keys || after >= TYPICAL_RETENTION {
                     self.infer_retention(after, recognised_for);
                 } else {
@@ -88,7 +89,8 @@ impl Proposal {
         self.explain("contract.inProgress", "both-run", Certainty::Inferred, reason);
     }
 
-    /// The key expired between its last recognition and its second effect.
+    /// The key expired between its last recognition and its second effect. The guess is the typical 24 hours if that
+    /// fits, and otherwise the midpoint.
     fn infer_retention(&mut self, repeated_after: SimDuration, recognised_for: Option<SimDuration>) {
         let kept_at_least = recognised_for.unwrap_or(SimDuration::ZERO);
         let fits_typical_retention = kept_at_least < TYPICAL_RETENTION && TYPICAL_RETENTION <= repeated_after;

@@ -4,6 +4,9 @@
 //!
 //! Events refer to a call in three ways. A timeout names its *attempt*, which may have several calls. A request has the
 //! call's *number*, which the network's copies share. An effect names the *message* of one such copy.
+//!
+//! `Sent` and `Arrived` occur for messages in both directions. In a response or a lookup's result, `to` names the
+//! message that it answers.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -27,6 +30,7 @@ pub(super) fn read_as_one_task(trace: &Trace, agent: AgentId) -> Option<Task> {
     let mut reader = Reader {
         trace,
         task,
+        attempt_of_latest_call: None,
         last_call_by_attempt: HashMap::new(),
         call_by_number: HashMap::new(),
         delivery_by_request: BTreeMap::new(),
@@ -48,6 +52,7 @@ struct DeliveryIndex {
 struct Reader<'a> {
     trace: &'a Trace,
     task: Task,
+    attempt_of_latest_call: Option<u32>,
     last_call_by_attempt: HashMap<u32, usize>,
     call_by_number: HashMap<u32, usize>,
     delivery_by_request: BTreeMap<MessageId, DeliveryIndex>,
@@ -70,26 +75,9 @@ impl Reader<'_> {
                 self.end_attempt(attempt, TimedOutcome { at, outcome: CallOutcome::TimedOut });
             }
             EventKind::Reported(status) => self.task.report = Some(TimedReport { at, status }),
-            // A response arrived after the client had stopped waiting.
-            EventKind::ArrivedToNobody(id) => {
-                if let Payload::Response { to, answer, .. } = self.trace.message(id).payload
-                    && let Some(index) = self.delivery_by_request.get(&to)
-                    && let call = &mut self.task.calls[index.call]
-                    && call.timed_out_at().is_some()
-                {
-                    call.late_response =
-                        answer.status().map(|status| TimedOutcome { at, outcome: CallOutcome::Status(status) });
-                }
-            }
+            EventKind::ArrivedToNobody(id) => self.read_unawaited_response(at, id),
             EventKind::ReadFailed { lookup } => self.end_lookup(lookup, Found::Failed),
-            // The service was down, so the message did not reach it after all.
-            EventKind::Unheard { message } => {
-                self.end_lookup(message, Found::Lost);
-                if let Some(index) = self.delivery_by_request.remove(&message) {
-                    // `Unheard` normally follows its `Arrived` directly, so the call's latest delivery is taken back.
-                    self.task.calls[index.call].deliveries.pop();
-                }
-            }
+            EventKind::Unheard { message } => self.read_dropped_by_service(message),
             // These events add nothing to the calls. `agent_event!` matches events such as the agent's pauses and
             // crashes, and `any_event!` matches the listed kinds, whatever their fields.
             agent_event!()
@@ -107,6 +95,7 @@ impl Reader<'_> {
         self.task.calls[index.call].deliveries.get_mut(index.delivery)
     }
 
+    /// Stores the result of a lookup. Does nothing if the message is not a known lookup.
     fn end_lookup(&mut self, lookup: MessageId, found: Found) {
         if let Some(index) = self.lookup_by_message.get(&lookup) {
             self.task.lookups[*index].found = found;
@@ -125,8 +114,12 @@ impl Reader<'_> {
         match message.payload {
             // Each request is a new call, unless it is a copy that the network made.
             Payload::Request { copy_of: None, attempt, call: number, key, args } => {
+                // Two calls in a row within one attempt mean that the transport sent the request again.
+                let is_transport_retry = self.attempt_of_latest_call == Some(attempt);
+                self.attempt_of_latest_call = Some(attempt);
+
                 let index = self.task.calls.len();
-                let previous = self.last_call_by_attempt.insert(attempt, index);
+                self.last_call_by_attempt.insert(attempt, index);
                 let arguments = self.trace.args(args).map();
                 self.call_by_number.insert(number, index);
                 self.task.calls.push(Call {
@@ -134,10 +127,9 @@ impl Reader<'_> {
                     is_logged_by_client: true,
                     key: key.map_or(LoggedKey::Absent, |key| LoggedKey::Known(self.trace.key_text(key).into())),
                     arguments: (!arguments.is_empty()).then(|| Arc::new(Arguments::from_payload(arguments.clone()))),
-                    // Two calls in a row within one attempt mean that the HTTP library sent the request again.
-                    is_transport_retry: previous.is_some_and(|previous| previous + 1 == index),
-                    // All calls of a simulated agent belong together, so link them as if they shared an operation ID.
-                    // A real client's calls get their true reasons later, when they are split into tasks.
+                    is_transport_retry,
+                    // Each call after the first says why it belongs to the task. A simulated agent has one operation.
+                    // A real client may have several, so the caller regroups its calls and replaces this reason.
                     link_reason: (index > 0).then_some(LinkReason::SameOperationId),
                     ..Call::default()
                 });
@@ -175,6 +167,29 @@ impl Reader<'_> {
             }
             Payload::Finding { to, found: Some(_), .. } => self.end_lookup(to, Found::Something),
             _ => {}
+        }
+    }
+
+    /// Reads a response for which the client was not waiting. It is kept only if its call timed out. Otherwise it may
+    /// be the second response to a redelivered request, which must not replace the response that the client acted on.
+    fn read_unawaited_response(&mut self, at: u64, id: MessageId) {
+        let Payload::Response { to, answer, .. } = self.trace.message(id).payload else { return };
+        let Some(index) = self.delivery_by_request.get(&to) else { return };
+        let call = &mut self.task.calls[index.call];
+        if call.timed_out_at().is_some() {
+            call.late_response =
+                answer.status().map(|status| TimedOutcome { at, outcome: CallOutcome::Status(status) });
+        }
+    }
+
+    /// The service was down, and dropped a message that had arrived. That message is a lookup or a request.
+    fn read_dropped_by_service(&mut self, message: MessageId) {
+        // If it is a lookup, it counts as lost.
+        self.end_lookup(message, Found::Lost);
+        // If it is a request, take back the delivery that its `Arrived` event added. This assumes that no copy of the
+        // request has arrived since then.
+        if let Some(index) = self.delivery_by_request.remove(&message) {
+            self.task.calls[index.call].deliveries.pop();
         }
     }
 }

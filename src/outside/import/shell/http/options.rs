@@ -5,8 +5,7 @@
 
 use crate::evidence::words;
 
-/// PowerShell's HTTP commands and their aliases. PowerShell ignores case, so `Curl` and `WGET` are taken for its
-/// aliases. In lower case, `curl` and `wget` are taken for the real programs.
+/// PowerShell's HTTP commands and their aliases.
 const POWERSHELL_CLIENTS: &str = "curl wget invoke-restmethod invoke-webrequest irm iwr";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -27,6 +26,7 @@ impl HttpClient {
             "wget" => Some(Self::Wget),
             "gh" | "glab" if arguments.first().is_some_and(|word| word == "api") => Some(Self::GhOrGlabApi),
             "http" | "https" | "xh" => Some(Self::Httpie),
+            // PowerShell ignores case, so `Curl` and `WGET` are taken for its aliases.
             _ if words::list_contains(POWERSHELL_CLIENTS, &program.to_lowercase()) => Some(Self::PowerShell),
             _ => None,
         }
@@ -115,7 +115,7 @@ impl RequestPart {
 /// | `-XPOST` | `-X` | `POST` |
 /// | `-sSd` | `-d` | None |
 /// | PowerShell's `-Method` | `-Method` | None |
-/// | PowerShell's `-ContentType`, which is not listed | `-C`, which is ignored | `ontentType` |
+/// | PowerShell's `-ContentType`, which is not listed | `-C`, a harmless misreading, because `-C` is ignored | `ontentType` |
 pub(super) fn split_option(word: &str, client: HttpClient) -> (String, Option<&str>) {
     // PowerShell's `-Method` has one dash, like a cluster. So first check whether the whole word is a known option.
     let is_single_option = word.starts_with("--") || RequestPart::set_by(word, client).is_some();

@@ -14,6 +14,7 @@ pub(in crate::import::shell) struct Command {
     pub line_has_nesting: bool,
     /// Whether it is inside `$(...)`, so that its output becomes part of another command.
     pub is_substituted: bool,
+    /// Whether any of its streams is redirected, as by `< in`, `> out` or `2>&1`.
     pub is_redirected: bool,
     /// The program and its arguments, without quotes and redirections.
     pub words: Vec<String>,
@@ -63,8 +64,8 @@ pub(in crate::import::shell) enum Separator {
     #[default]
     Or,
     Pipe,
-    /// The `; A=1 &&` in `make; A=1 && curl`. It counts as one separator, because an assignment is not a command.
-    /// curl runs whether or not make succeeds, but only if the assignment does.
+    /// The `; A=$(login) &&` in `make; A=$(login) && curl`. It counts as one separator, because an assignment is not a
+    /// command. curl runs whether or not make succeeds, but only if the assignment does.
     SequenceButMayNotRun,
 }
 
@@ -76,6 +77,11 @@ impl Separator {
             "|" | "|&" => Self::Pipe,
             _ => Self::Or,
         }
+    }
+
+    /// Whether the next command starts a new *chain*: a series of commands that are joined by `&&` or by pipes.
+    pub(in crate::import::shell) const fn starts_chain(self) -> bool {
+        matches!(self, Self::Sequence | Self::SequenceButMayNotRun | Self::Or)
     }
 }
 

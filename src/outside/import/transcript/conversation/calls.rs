@@ -140,7 +140,7 @@ impl MatchResult {
         // A pattern may name `mcp__shop__pay` in full, or by its base name `pay`.
         let names = [tool, access::base_name(tool)];
         let is_matched = options
-            .try_match_patterns_and_record(|pattern| names.iter().any(|name| pattern.matches_tool(name, &arguments)));
+            .matches_any_pattern_and_record(|pattern| names.iter().any(|name| pattern.matches_tool(name, &arguments)));
         if is_matched { Self::Matched } else { Self::Excluded }
     }
 }

@@ -63,7 +63,7 @@ impl StepKind {
         // With `--match NAME`, the user says that a step is a tool. No arguments are passed, so only names match.
         // The match is recorded, because the import warns about a pattern that never matched.
         if let Some(name) = record["name"].as_str()
-            && options.try_match_patterns_and_record(|pattern| pattern.matches_tool(name, &Value::Null))
+            && options.matches_any_pattern_and_record(|pattern| pattern.matches_tool(name, &Value::Null))
         {
             return Self::MarkedTool;
         }
