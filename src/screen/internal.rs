@@ -164,7 +164,7 @@ pub fn is_quiz_finished(quiz: &LessonState) -> bool {
 
 /// Opens the lesson's next page, at the end of its playback. Returns `false` on a last page.
 pub fn turn_page(app: &mut App) -> bool {
-    app.show_next_page()
+    app.load_next_page()
 }
 
 /// The playback of a lesson's open page, which shows these runs.

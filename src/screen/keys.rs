@@ -71,6 +71,11 @@ impl Binding {
         self.keys.split(' ').skip(1).chain(global_alias(self.main_key()))
     }
 
+    /// Whether the key is in the shared group `Clock`, which a row of the key table always lists first.
+    pub(crate) const fn is_clock_key(&self) -> bool {
+        matches!(self.contexts, [Context::Clock, ..])
+    }
+
     fn has_key(&self, name: &str) -> bool {
         self.keys.split(' ').any(|key| key == name)
     }

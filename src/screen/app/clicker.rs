@@ -1,10 +1,14 @@
 //! Lets a speaker return to the lesson with a *clicker*, a remote control for presentations.
 //!
-//! A clicker may have only `PgDn` and `PgUp`, or only two arrows. So those keys lead back to the lesson's page from:
+//! A clicker may have only the *page keys*, `PgDn` and `PgUp`, or only two arrows. So those keys must lead back from
+//! the screens that a speaker opens over a lesson page. One of those is the page's run: Esc opens that run if there is
+//! no earlier screen to go back to, which can happen by accident.
 //!
-//! - a popup over the page, such as the help;
-//! - the page's run, which Esc opens, perhaps by accident;
-//! - a *side screen*, such as "Why", that was opened from the page.
+//! | Open over the page | Keys that lead back |
+//! |---|---|
+//! | A popup, such as the help | `PgUp`, at the start of the popup |
+//! | The page's run, opened by Esc | The page keys. In the middle of a talk, also `→` at the end of the run. |
+//! | A *side screen*, such as "Why" | The page keys, and an arrow for which the screen has no use |
 
 use crossterm::event::KeyCode;
 use retryscope_core::model::Time;
@@ -18,27 +22,33 @@ use crate::screens::why::state::Why;
 impl App {
     /// The command that leads back to the page. `None` if the key keeps its usual `action`.
     pub(super) fn clicker_command(&self, key: KeyCode, action: Option<Action>) -> Option<Command> {
-        // PgUp turns back within a popup. On the popup's first page, it closes the popup instead.
+        // PgUp turns back within a popup. At the popup's start, it closes the popup instead.
         if self.has_popup() {
-            let closes = key == KeyCode::PageUp && self.is_on_lesson_page() && self.is_popup_on_first_page();
+            let closes = key == KeyCode::PageUp && self.is_on_lesson_page() && self.is_popup_at_start();
             return closes.then_some(Command::InPopup(Action::Close));
         }
 
         let is_page_key = matches!(key, KeyCode::PageDown | KeyCode::PageUp);
         let is_run_opened_by_esc = self.place.origin.is_escape_from_page();
         let leads_back = if is_run_opened_by_esc {
-            // A step past the end of a run usually opens the summary, which would give the ending away if the talk is
-            // between its first and its last page. In that case, the step returns to the page instead.
-            let steps_past_end =
-                action == Some(Action::StepClock(StepDirection::Forward)) && self.clock_time() >= self.end_of_run();
-            is_page_key || (steps_past_end && self.is_mid_talk())
+            is_page_key || self.would_open_summary_mid_talk(action)
+        } else if self.is_side_screen_of_page() {
+            is_page_key || self.is_arrow_unused(key)
         } else {
-            self.is_side_screen_of_page() && (is_page_key || self.is_arrow_unused(key))
+            false
         };
         leads_back.then_some(Command::ReturnToLesson)
     }
 
-    fn is_popup_on_first_page(&self) -> bool {
+    /// A step past the end of a run usually opens the summary. In the middle of a talk, the summary would give the
+    /// ending away.
+    fn would_open_summary_mid_talk(&self, action: Option<Action>) -> bool {
+        let steps_forward = action == Some(Action::StepClock(StepDirection::Forward));
+        let steps_past_end = steps_forward && self.clock_time() >= self.end_of_run();
+        steps_past_end && self.is_mid_talk()
+    }
+
+    fn is_popup_at_start(&self) -> bool {
         match self.top_layer() {
             Layer::Help { page: 0 } | Layer::Details { first_paragraph: 0 } => true,
             // The menu lists the screens first, and then the chapters.
@@ -47,8 +57,8 @@ impl App {
         }
     }
 
-    /// Esc on a lesson page opens its run. In case that was an accident, `PgDn` and `PgUp` lead back to the page.
-    /// A speaker who starts exploring the run has pressed Esc on purpose, so `PgDn` and `PgUp` stop leading back.
+    /// Forgets that Esc opened the run, once the speaker explores it, for example by picking a fault. That Esc was no
+    /// accident, so the page keys stop leading back.
     pub(super) fn forget_way_back_if_run_is_used(&mut self, action: Action) {
         // An arrow steps the run's clock, but in the middle of a talk the speaker probably meant to turn the page.
         let may_mean_page_turn = matches!(action, Action::StepClock(_)) && self.is_mid_talk();
@@ -64,13 +74,16 @@ impl App {
 
         let is_side_screen = |view: &PlaceView| matches!(view, WhatIf | Why | Search | Advice | Incidents | Levels);
         let below_side_screens = self.places().map(Place::view).rfind(|view| !is_side_screen(view));
-        self.modal.is_none() && self.active_view() != LessonPage && below_side_screens == Some(LessonPage)
+        // The key bar calls this too, even while a list such as the menu covers the screen and takes its keys.
+        let is_covered_by_list = self.modal.is_some();
+        !is_covered_by_list && self.active_view() != LessonPage && below_side_screens == Some(LessonPage)
     }
 
-    /// Whether the key is `←` or `→`, and the side screen can spare it now.
+    /// Whether the key is `←` or `→`, and the side screen has no use for it now.
     fn is_arrow_unused(&self, key: KeyCode) -> bool {
         let why = self.analysis.why.as_ref();
         match (self.active_view(), key) {
+            // On "What if", the arrows step the clock until it reaches either end.
             (PlaceView::WhatIf, KeyCode::Left) => self.clock_time() == Time::ZERO,
             (PlaceView::WhatIf, KeyCode::Right) => self.clock_time() >= self.end_of_visible_runs(),
             // The "Why" screen explains one duplicate at a time, and the arrows choose which. `←` stops at the first.

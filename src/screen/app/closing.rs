@@ -34,6 +34,7 @@ impl App {
             Command::OpenTarget(NavigationTarget::AllPreparedAnswers) => {
                 self.top_depth_after_opening_chapter(self.main_lesson().advanced_chapters().start)
             }
+            // This stops at the nearest page, even a quiz's. `Action::Lesson` would close the quiz too.
             Command::ReturnToLesson => self.depth_of_nearest(PlaceView::LessonPage, self.top_depth()),
             _ => self.top_depth(),
         }
@@ -58,7 +59,7 @@ impl App {
 
             // Only one quiz can be open at a time: the menu's, or a workshop's quiz before or after the talk.
             Action::Quiz | Action::QuizBefore | Action::QuizAfter => top_without_quiz,
-            // Going to the levels closes a workshop's quiz.
+            // Going to the levels closes a workshop's quiz, which keeps its votes. Any other quiz would lose them.
             Action::Challenges if self.lesson_or_quiz.workshop_quiz.is_some() => {
                 self.depth_of_nearest(PlaceView::Levels, top_without_quiz)
             }

@@ -43,7 +43,6 @@ impl App {
         if has_new_progress {
             self.save_request = Some(SaveRequest::Progress);
         }
-        // This is the same time as `end_of_run()`, which differs only while the lab is recording.
         self.set_clock(self.trace().end());
     }
 
@@ -74,6 +73,7 @@ impl App {
     /// | old Run, Why, Editor | new Run, Editor |
     /// | Summary, Compare, Run | Summary, new Run |
     fn rebuild_stack_for_changed_run(&mut self, base_depth: usize, origin: PlaceOrigin) {
+        // The root covers no screens, so none can be out of date.
         if self.place_below().is_none() {
             return;
         }

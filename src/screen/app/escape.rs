@@ -11,6 +11,8 @@
 //! 6. If the run was opened from the list of findings of `retryscope import`, Esc returns to that list.
 //! 7. Otherwise the screen stays open.
 //!
+//! A *popup* is anything that covers the screen: a page such as the help, or a list (a `Modal`) such as the menu.
+//!
 //! A *notice* is a prompt, a message or the presenter's notes. While a notice is shown, Esc usually just dismisses the
 //! notice instead of following these rules. [`App::escape_only_dismisses_notice`] decides that.
 
@@ -20,7 +22,6 @@ use crate::keys::Action;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EscapeEffect {
-    /// A `Modal` is a list to pick from, such as the menu.
     CloseList(Modal),
     UndoJump,
     StopSearch,
@@ -37,8 +38,7 @@ pub(super) enum EscapeEffect {
 impl App {
     /// Whether Esc dismisses a notice, instead of following the numbered rules.
     ///
-    /// A *popup* is anything that covers the screen, such as the help or the menu. Prompts are checked before popups,
-    /// because a prompt can appear while the menu is open.
+    /// Prompts are checked before popups, because a prompt can appear while the menu is open.
     pub(super) fn escape_only_dismisses_notice(&self) -> bool {
         // In a seat, Esc is a button whose label names a destination. The button must go there at the first tap.
         if self.is_seat() {
@@ -86,7 +86,7 @@ impl App {
             (_, Some(below)) => Some(EscapeEffect::Back(below.view())),
 
             (PlaceView::LessonPage, None) => Some(EscapeEffect::ExplorePage),
-            // Rule 4 again: return to the screen that is on the stack.
+            // A caller of the library has opened a screen without adding a place. Return to the place that it covers.
             (_, None) if self.is_screen_outside_stack() => Some(EscapeEffect::Back(self.place.view())),
             (_, None) if self.opener == Opener::Findings => Some(EscapeEffect::BackToFindings),
             (_, None) => None,

@@ -36,13 +36,18 @@ pub(super) enum GateDecision {
 }
 
 impl App {
+    /// `source` is the input that gave the command. For a repeated key, it includes the time since the last press.
     pub(super) fn gate_decision(&self, command: Command, source: CommandSource) -> GateDecision {
         let prompt_for_this_command = self.prompt.filter(|prompt| prompt.command == command);
-        if let Some(prompt) = prompt_for_this_command {
-            if !prompt.is_confirmed_by(source) {
-                return GateDecision::SayTooSoon;
-            }
-        } else if self.rushes_past_question_or_run(command, source) {
+        let is_second_press = prompt_for_this_command.is_some();
+
+        // A held key repeats, and could confirm its own prompt before the user has read it.
+        if prompt_for_this_command.is_some_and(|prompt| prompt.is_too_soon(source)) {
+            return GateDecision::SayTooSoon;
+        }
+        // A held or quickly tapped key stops at a question, or at the end of a run. The second press for a prompt is
+        // exempt, because its timing has just been checked.
+        if !is_second_press && self.rushes_past_question_or_run(command, source) {
             return GateDecision::Ignore;
         }
 
@@ -55,27 +60,27 @@ impl App {
         }
 
         let risk = self.risk_to_confirm(command);
-        let leaves_workshop_quiz = self.is_on_workshop_quiz() && command.action() == Some(Action::Lesson);
-        // F5 and `l` both mean "back to the lesson", but a speaker's remote control also sends F5 from its start
-        // button. That press may be an accident, so if there is something to lose, only `l` works.
-        if source.is_f5() && (risk.is_some() || leaves_workshop_quiz) {
+
+        // F5 and `l` both mean "back to the lesson", but a speaker's remote control can send F5 by accident. So F5 may
+        // neither run a command with a risk, nor interrupt a workshop's quiz.
+        let interrupts_workshop_quiz = self.is_on_workshop_quiz() && command.action() == Some(Action::Lesson);
+        if source.is_f5() && (risk.is_some() || interrupts_workshop_quiz) {
             return GateDecision::Refuse(key_bar_message("Press l to go back to the lesson."));
         }
 
-        let is_confirmed = prompt_for_this_command.is_some();
         match risk {
-            Some(risk) if !is_confirmed => self.ask_for_second_press(command, risk, source),
+            Some(risk) if !is_second_press => self.ask_for_second_press(command, risk, source),
             _ => GateDecision::Run,
         }
     }
 
     fn ask_for_second_press(&self, command: Command, risk: Risk, source: CommandSource) -> GateDecision {
-        let key = match source {
-            // A seat's buttons send keys, whose names a phone does not show.
+        let key_name = match source {
+            // A player in a seat taps buttons, and never sees which keys those send. So name no key there.
             CommandSource::Key { key, .. } if !self.is_seat() => keys::display_name(&key, self.appearance().ascii),
             CommandSource::Key { .. } | CommandSource::Click | CommandSource::Library => None,
         };
-        let again = key.map_or_else(|| "Do it again".to_owned(), |key| format!("Press {key} again"));
+        let again = key_name.map_or_else(|| "Do it again".to_owned(), |key| format!("Press {key} again"));
         let prompt = self.prompt_for(command, risk);
         GateDecision::Ask(prompt, key_bar_message(risk.confirmation_prompt(&again)))
     }

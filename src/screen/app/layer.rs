@@ -10,7 +10,7 @@
 //!
 //! A [`Context`] names a set of key bindings. Three methods return one, and they usually agree:
 //!
-//! | Method | Says | Menu | Help over the menu | Title page |
+//! | Method | Says | In the menu | In the help over the menu | On the title page |
 //! |---|---|---|---|---|
 //! | `active_key_context` | What the user is working with | `Menu` | `Menu` | `Lesson` |
 //! | `context_of_listed_keys` | Which keys the key bar and the help list | `Menu` | `Menu` | `FirstPage` |

@@ -64,11 +64,13 @@ impl App {
     /// Whether the page is a question, and an audience or the user of a quiz is about to answer it.
     pub(super) fn awaits_votes_or_quiz_answer(&self) -> bool {
         self.lesson_on_screen().is_some_and(|lesson| {
-            lesson.has_open_question() && (self.has_voting_audience() || lesson.is_quiz_hiding_answers())
+            let is_taking_quiz = lesson.is_quiz_hiding_answers();
+            lesson.has_open_question() && (self.has_voting_audience() || is_taking_quiz)
         })
     }
 
-    /// Whether the page has a run that can play. A *slide*, such as a checklist, takes the place of the run.
+    /// Whether the page has a run that can play. A *slide*, such as a checklist, takes the place of the run. A
+    /// comparison on a page is a still picture.
     pub(super) fn can_page_play(&self) -> bool {
         self.slide().is_none() && !self.is_on_text_only_page() && !self.shows_comparison()
     }

@@ -3,7 +3,8 @@
 //! An *observed* run comes from a real client, and is not simulated. It is *live* while the lab still adds events.
 //! To *arm* a fault is to have the lab inject it into the next call.
 //!
-//! The grid keeps the observed run in `seen`, beside the simulated runs. `shows_seen` says whether it is open.
+//! The grid keeps the observed run beside the simulated runs, and calls it `seen` or the *recorded* run. `shows_seen`
+//! says whether it is open.
 //!
 //! A live run has two times: the lab's present, `live.now`, and the time on the screen's clock. `live.follows_traffic`
 //! decides whether the clock keeps up with the present:

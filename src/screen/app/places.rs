@@ -166,6 +166,7 @@ impl App {
 
     /// The root is at depth 0, and the top place is at [`Self::top_depth`].
     pub(super) fn place_at(&self, depth: usize) -> &Place {
+        // The top place is not in `stack`, so its depth is just past the end.
         self.stack.0.get(depth).map_or(&self.place, |entry| &entry.place)
     }
 
@@ -202,8 +203,8 @@ impl App {
     }
 
     /// Drops the oldest place that is not the root, a page, the list of challenges or a challenge. Those are the user's
-    /// way back to the talk or the game. Dropping also skips the cleanup in [`Self::replace_top`], which restores a
-    /// suspended lesson and keeps a challenge's draft.
+    /// way back to the talk or the game. They may also need the cleanup in [`Self::replace_top`], which dropping would
+    /// skip.
     fn drop_oldest_expendable_place(&mut self) {
         let is_kept = |depth| {
             matches!(

@@ -28,14 +28,15 @@ impl App {
             // The action stays inside a popup, such as the help, so the rules of the covered screen do not apply.
             // A seat's limits still do. For example, a player in a seat may not save a file.
             Command::InPopup(action) => self.refusal_of_seat(action).map(key_bar_message),
-            Command::RestartLesson | Command::Perform(FirstPage) if self.is_on_unsaved_workshop_quiz() => {
-                // Pressing Home twice restarts a quiz, which erases its answers. They must be saved first, because the
-                // audience cannot retake the first quiz once it has seen the lesson.
+            // A first press of Home is `FirstPage`, and a second is `RestartLesson`, which erases a quiz's answers.
+            // Those may be irreplaceable: an audience that has heard the talk cannot retake the quiz that preceded it.
+            Command::Perform(FirstPage) | Command::RestartLesson if self.is_on_unsaved_workshop_quiz() => {
                 Some(key_bar_message("To start this quiz again, first save it with Ctrl-S."))
             }
             // A player in a seat who is watching a replay cannot click through to another run.
             Command::OpenRun(_) if self.is_watching_replay() => Some(key_bar_message("This run can only be played.")),
             _ => {
+                // A command without an action, such as dismissing a message, is never refused here.
                 let action = command.action()?;
                 match self.refusal_reason(action) {
                     Some(reason) => Some(self.message_for_refusal(action, reason)),
@@ -45,17 +46,16 @@ impl App {
         }
     }
 
-    /// The reason usually replaces the run's caption. In three cases, it goes in the key bar instead.
+    /// Puts the reason in place of either the run's caption or the key bar, the bottom line of the screen.
     fn message_for_refusal(&self, action: Action, reason: &'static str) -> StatusMessage {
-        let is_forbidden_in_seat = self.refusal_of_seat(action).is_some();
-        if self.is_on_lesson_page() || self.has_popup() || is_forbidden_in_seat {
-            key_bar_message(reason)
-        } else {
-            caption_message(reason)
-        }
+        // A lesson page needs the caption's space for its own text, and a popup covers that space.
+        let is_caption_taken = self.is_on_lesson_page() || self.has_popup();
+        // A seat's limits do not depend on the run, and always appear in the key bar, as they do in a popup.
+        let is_limit_of_seat = self.refusal_of_seat(action).is_some();
+        if is_caption_taken || is_limit_of_seat { key_bar_message(reason) } else { caption_message(reason) }
     }
 
-    /// A digit must name an item: `5` is refused if there are four strategies.
+    /// A digit must name an item: `5`, which is `Nth(4)`, is refused if there are four strategies.
     fn refusal_of_digit(&self, action: Action) -> Option<StatusMessage> {
         let Nth(index) = action else { return None };
         let count = self.selectable_count();

@@ -38,12 +38,14 @@ enum ConfirmationTiming {
 }
 
 impl Prompt {
-    pub(super) fn is_confirmed_by(self, source: CommandSource) -> bool {
-        match self.confirmation {
+    /// Whether a second press came too soon to confirm this prompt.
+    pub(super) fn is_too_soon(self, source: CommandSource) -> bool {
+        let confirms = match self.confirmation {
             ConfirmationTiming::AnyPress => true,
             ConfirmationTiming::DoublePressOrPause => source.looks_like_double_press() || source.follows_pause(),
             ConfirmationTiming::AfterPause => source.follows_pause(),
-        }
+        };
+        !confirms
     }
 }
 
@@ -73,7 +75,7 @@ impl App {
     }
 
     /// Responds to a second press that has failed to confirm the open prompt.
-    pub(in crate::app) fn say_too_soon_and_require_pause(&mut self) {
+    pub(in crate::app) fn reject_early_second_press(&mut self) {
         let Some(prompt) = &mut self.prompt else { return };
         if prompt.has_shown_reminder {
             return;

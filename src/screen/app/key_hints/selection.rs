@@ -18,7 +18,8 @@ const KEYS_ON_RUN_MAX: usize = 9;
 /// The key table lists all the digits under this one action.
 const ANY_DIGIT: Action = Action::Nth(0);
 
-/// A key is useful if it works, and is worth its space.
+/// A key is useful if it works, and is worth its space. On the title page, `context` is `Lesson`, as on any ordinary
+/// page.
 pub(super) fn is_useful_now(app: &App, context: Context, action: Action) -> bool {
     // While the user types, letters are text. That leaves Enter and Esc.
     if context == Context::Typing {
@@ -26,7 +27,7 @@ pub(super) fn is_useful_now(app: &App, context: Context, action: Action) -> bool
     }
 
     // In a lesson, the key that shows the code is offered only with the recipe, and only if the keyboard is unlocked.
-    if action == Action::Code && is_page(context) {
+    if action == Action::Code && is_lesson_page(context) {
         return app.is_on_recipe() && !app.is_locked();
     }
     // On the run screen, the key that opens the lesson is offered only as a way back.
@@ -38,41 +39,44 @@ pub(super) fn is_useful_now(app: &App, context: Context, action: Action) -> bool
 }
 
 fn is_worth_showing(app: &App, context: Context, action: Action) -> bool {
-    let is_page = is_page(context);
+    let is_lesson_page = is_lesson_page(context);
     let is_summary = context == Context::Summary;
     // The speaker's prepared answers to the audience's questions are a list to pick from, like the menu.
     let is_choosing_destination = matches!(context, Context::Menu | Context::PreparedAnswers);
 
     match action {
-        // These three actions open the screen of the same name. That needs no hint if the screen is already open, or if
-        // the user is picking a destination from a list.
+        // The key that opens a screen needs no hint in a list of destinations, or on that screen itself.
         Action::Lesson | Action::Summary => !is_choosing_destination && !app.is_on_screen_of(action),
+        // A user who already has a list of destinations does not need the menu.
         Action::Menu => !is_choosing_destination,
         // The Why screen would give away the answer to a question.
         Action::Why => context != Context::Question,
 
-        // A question page may play a run before it shows its question. Until then, hide the keys for answering. Hide
-        // `q quit` too, or it would fill their space in the bar, and vanish when they appear.
+        // A question page may withhold its text until its run has ended. The keys for answering wait for that text.
+        // So does `q quit`, or it would take their space at first, and then vanish.
         Action::Nth(_) | Action::HandsOrVotes | Action::Quit if context == Context::Question => {
             !app.is_page_text_withheld()
         }
+        // Other pages offer `q quit` only before the talk starts, and once it is over.
         Action::Quit if context == Context::Lesson => {
-            let is_last_page = app.lesson_on_screen().is_some_and(LessonState::is_at_end);
-            app.is_on_title_page_with_run() || is_last_page
+            let is_before_talk = app.is_on_title_page_with_run();
+            let is_talk_over = app.lesson_on_screen().is_some_and(LessonState::is_at_end);
+            is_before_talk || is_talk_over
         }
 
         // Stepping is for a run that is paused.
-        Action::StepClock(_) if is_page => !app.player.playing && app.can_page_play(),
+        Action::StepClock(_) if is_lesson_page => !app.player.playing && app.can_page_play(),
         Action::StepClock(_) if is_summary => !app.player.playing && app.has_more_to_play(),
 
-        // On a lesson page and on the summary, the bar offers "play" or "replay", but never both.
-        Action::Play if is_page || is_summary => offers_play(app),
+        // On a lesson page and on the summary, the bar offers "play" or "replay", but never both. No other screen
+        // has a hint for "replay".
+        Action::Play if is_lesson_page || is_summary => offers_play(app),
         Action::Replay => !offers_play(app),
         _ => true,
     }
 }
 
-const fn is_page(context: Context) -> bool {
+const fn is_lesson_page(context: Context) -> bool {
     matches!(context, Context::Lesson | Context::Question)
 }
 
@@ -88,7 +92,8 @@ fn works_now(app: &App, action: Action) -> bool {
     !is_refused && !is_locked_out
 }
 
-/// At a planned stop, a page has paused its run for the speaker. The bar then offers `→ play on` instead of `space`.
+/// Whether the bar offers `space play`. At a *planned stop*, where a page has paused its run for the speaker, it offers
+/// `→ play on` instead.
 fn offers_play(app: &App) -> bool {
     app.has_more_to_play() && !app.is_at_planned_stop()
 }
@@ -114,7 +119,7 @@ fn shortlist(app: &App) -> Option<&'static [Action]> {
 
     // `LockKeyboard` comes first, but has a hint only while the keyboard is locked.
     let wanted: &[Action] = match app.context_of_listed_keys() {
-        // The title page, if it has a run and the keyboard is unlocked.
+        // `context_of_listed_keys` tells the title page from other `Lesson` pages, because it has extra keys.
         Context::FirstPage => &[PageForward, ANY_DIGIT, Summary, Menu, Help, Quit],
         // A lesson page with the summary, until its runs have played to the end.
         Context::Summary if app.is_page_unfinished() => &[LockKeyboard, PageForward, Play, Help],

@@ -28,7 +28,7 @@ impl App {
                 self.switch_run_and_rewind(Cell { strategy, ..self.grid().chosen });
                 self.start_or_resume_playback();
             }
-            // A question may withhold its options until its run has ended. `2` then skips to that end, and a second
+            // A question may withhold its text until its run has ended. `2` then skips to that end, and a second
             // `2` picks option 2.
             Action::Nth(_) if is_page_text_withheld => self.seek_in_lesson(self.page_end_time()),
             Action::Nth(n) if lesson.page().kind == PageKind::Question => lesson.pick(n),
@@ -50,6 +50,7 @@ impl App {
                 if lesson.leads_to_advanced_chapters() && self.medium == Medium::Terminal =>
             {
                 self.open_modal(Modal::PreparedAnswers { selected: 0 });
+                // No page has turned, so there is no prepared answer to close below.
                 return true;
             }
             Action::End => self.jump_with(LessonState::go_to_closing_page),
@@ -101,7 +102,7 @@ impl App {
         // The server for the phones keeps its own copy of the votes.
         self.forget_votes();
         // Reset the talk timer, unless only a quiz within the talk is restarting.
-        if !self.quiz_covers_lesson() {
+        if !self.is_quiz_open_over_lesson() {
             self.talk.elapsed = Duration::ZERO;
         }
         self.load_page_at_end();

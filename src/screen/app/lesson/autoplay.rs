@@ -53,7 +53,7 @@ impl App {
             self.load_page_at_end();
             self.play_page();
         } else {
-            self.page_forward();
+            self.turn_page_and_play();
         }
     }
 

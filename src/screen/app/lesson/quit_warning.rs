@@ -9,8 +9,8 @@
 //! |---|---|
 //! | A workshop's quiz has unsaved results. | The quiz is not saved. |
 //! | A workshop's quiz has been saved. | The results are saved. |
-//! | A results file lacks the latest answers. | The latest answers are not saved. |
-//! | A results file is current. | The results are saved. (Only if someone has joined.) |
+//! | Any other results file lacks the latest answers. | The latest answers are not saved. |
+//! | Any other results file is current. | The results are saved. (Only if someone has joined.) |
 //! | A workshop has answers, or is in the middle of its talk. | Quitting closes the room. |
 //! | There are answers worth keeping. | Quitting discards them. |
 //! | Someone has joined. | Quitting closes the room. |

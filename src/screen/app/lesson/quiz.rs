@@ -37,7 +37,7 @@ impl App {
         self.suspended_lesson().unwrap_or(&self.lesson_or_quiz)
     }
 
-    pub(crate) fn quiz_covers_lesson(&self) -> bool {
+    pub(crate) fn is_quiz_open_over_lesson(&self) -> bool {
         self.suspended_lesson().is_some()
     }
 }

@@ -23,8 +23,8 @@ impl App {
         self.sync_phones();
     }
 
-    /// Shows the join screen with the computer's current address. A computer can have several addresses, so if the
-    /// screen is already shown, this moves on to the next address, unless refreshing the addresses finds a change.
+    /// Shows the join screen with the computer's current address. A computer can have several addresses, so a second
+    /// call moves on to the next one. If the addresses have changed meanwhile, that call only refreshes them.
     pub(in crate::app) fn show_join_screen(&mut self) {
         let was_shown = self.overlay == Some(Overlay::Join);
         self.open_overlay(Overlay::Join);

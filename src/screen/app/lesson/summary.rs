@@ -3,8 +3,7 @@
 //! Two screens show the table with a cursor:
 //!
 //! - The *summary screen*, which `s` opens.
-//! - A *selectable page*, which is the last page of the talk that has the table. The optional chapters after the talk
-//!   can have such a page too.
+//! - A *selectable page*, such as the talk's last page. Earlier pages may show the table too, but without a cursor.
 //!
 //! On a selectable page, the arrows must both move the cursor and turn the page, because some speakers have a remote
 //! control that sends only arrows. An arrow moves the cursor, except in these cases:
@@ -14,7 +13,7 @@
 //! | `→` | forward | not yet moved, or in the last column |
 //! | `←` | back | not yet moved, or in the first column |
 //! | `↓` | forward | in the last row |
-//! | `↑` | back | in a top corner |
+//! | `↑` | back | in the first row, and in the first or last column |
 //!
 //! So a speaker who only presses `→` or `←` passes this page like any other. Once another key, such as a digit, has
 //! moved the cursor, `→` and `←` move it too. If there is no next page, `→` and `↓` only ever move the cursor.
@@ -69,42 +68,45 @@ impl App {
         }
     }
 
+    /// Most arrows act as `PgUp` or `PgDn`. If the page paused for the speaker while it played, `PgUp` first rewinds
+    /// to that pause. `←` is the key that the key bar labels "back", and it leaves the page in one press.
     fn turn_summary_page(&mut self, arrow: Direction) {
         match arrow {
-            Direction::Left => self.turn_back_without_rewinding(),
-            // This is the ordinary back key. If the page has played past a planned pause, it first rewinds to there.
+            Direction::Left => self.go_straight_to_previous_page(),
             Direction::Up => self.act(Action::PageBack),
             Direction::Right | Direction::Down => self.act(Action::PageForward),
         }
     }
 
-    fn turn_back_without_rewinding(&mut self) {
+    fn go_straight_to_previous_page(&mut self) {
         // `PageBack` rewinds only a page that has played, so forget that this page has played.
         self.place.page_progress = Progress::OpenedAtEnd;
         self.act(Action::PageBack);
     }
 
-    /// Handles an action as the summary screen would. Returns `false` if the table ignores the action.
+    /// Has the app call [`Self::act_on_summary_table`] and carry out its reply. Returns `false` if the table ignores
+    /// the action.
     fn offer_to_summary_table(&mut self, action: Action) -> bool {
         self.offer_to_layer(Layer::Screen(PlaceView::Summary), action)
     }
 
-    /// Applies an action to the table itself, for example by moving its cursor. Both screens use this.
+    /// Applies an action to the table itself, for example by moving its cursor. The reply says what else the app
+    /// should do, such as closing the screen.
     pub(in crate::app) fn act_on_summary_table(&mut self, action: Action) -> ScreenReply {
         let is_summary_screen = !self.is_on_lesson_page();
         if action == Action::Move(Direction::Left) && is_summary_screen && self.left_arrow_leaves_summary() {
             return ScreenReply::Close;
         }
-        let before = self.grid().cursor();
+        let cursor_before = self.grid().cursor();
         let reply = summary::actions::act(&mut self.place.grid, action);
-        self.place.has_moved_summary_cursor |= self.grid().cursor() != before;
+        self.place.has_moved_summary_cursor |= self.grid().cursor() != cursor_before;
         reply
     }
 
     /// Whether `←` turns the page back or closes the summary screen, instead of moving the cursor.
     pub(in crate::app) fn left_arrow_leaves_summary(&self) -> bool {
         let is_unmoved = !self.place.has_moved_summary_cursor;
-        let column = self.grid().cursor().strategy;
+        let Cell { strategy: column, .. } = self.grid().cursor();
         let is_in_first_column = column == 0;
         let can_go_back = self.is_on_lesson_page() || self.can_left_arrow_close_summary_screen();
         can_go_back && (is_unmoved || is_in_first_column)

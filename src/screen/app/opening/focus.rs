@@ -17,6 +17,7 @@ use crate::runs::grid::{Cell, Grid};
 
 impl App {
     pub(in crate::app) fn focused_run(&self) -> &Trace {
+        // `drawn_view` differs from `active_view` only on a lesson page, where it names the page's picture.
         let selected = match self.drawn_view() {
             PlaceView::Game => self.current_game().map(Game::trace),
             PlaceView::Incidents => self.incidents_screen().selected_run(),

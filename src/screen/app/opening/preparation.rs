@@ -51,7 +51,8 @@ impl App {
 
     fn prepare_what_if(&mut self) {
         let task = &self.grid().base.task;
-        // The lesson's reworded retry changes arguments of its own tool, so it cannot be used for another tool.
+        // Reuse the lesson's reworded retry if the user has begun the lesson, and this run calls the same tool.
+        // Another tool would have other arguments.
         let is_lessons_task = self.lesson_or_quiz.begun && task.tool == self.lesson_or_quiz.beat().scenario.task.tool;
         let rewording = self.lesson_or_quiz.rewording().filter(|words| is_lessons_task && words.applies_to(task));
         self.place.what_if_questions = Some(QuestionList::new(self.grid(), rewording.as_ref()));

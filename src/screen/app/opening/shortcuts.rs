@@ -11,13 +11,13 @@ use crate::lesson::workshop::WorkshopQuiz;
 impl App {
     /// Does nothing if the action names no screen.
     pub(in crate::app) fn open_screen(&mut self, action: Action) {
-        const FROM_START: usize = 0;
+        const SCROLLED_TO_TOP: usize = 0;
         match action {
             Action::Menu => self.open_modal(Modal::Menu { selected: self.initial_menu_row() }),
             // This lists the lesson's advanced chapters, which answer questions from the audience.
             Action::PreparedAnswers => self.open_modal(Modal::PreparedAnswers { selected: 0 }),
-            Action::Help => self.open_overlay(Overlay::Help(FROM_START)),
-            Action::Details => self.open_overlay(Overlay::Details(FROM_START)),
+            Action::Help => self.open_overlay(Overlay::Help(SCROLLED_TO_TOP)),
+            Action::Details => self.open_overlay(Overlay::Details(SCROLLED_TO_TOP)),
             Action::Blank => self.open_overlay(Overlay::Blank),
             Action::ShowJoinAddress if self.has_phone_voting() => self.show_join_screen(),
             Action::ShowJoinAddress => self.show_in_caption("No room is open: retryscope --room opens one."),
@@ -55,7 +55,7 @@ impl App {
         match (self.active_view(), action) {
             // A page can be the lesson's own summary, or belong to a quiz instead of the lesson.
             (PlaceView::LessonPage, Action::Summary) => self.lesson_or_quiz.is_on_last_summary_of_main_lesson(),
-            (PlaceView::LessonPage, Action::Lesson) => !self.quiz_covers_lesson(),
+            (PlaceView::LessonPage, Action::Lesson) => !self.is_quiz_open_over_lesson(),
             (view, _) => view_opened_by(action) == Some(view),
         }
     }

@@ -6,7 +6,7 @@
 //!
 //! If the wanted summary is already open lower in the stack, the app goes back to it instead of opening a second one.
 
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 
 use crate::app::{App, Place, PlaceOrigin, PlaceView};
 use crate::runs::grid::{Cell, Grid, Sets};
@@ -24,7 +24,7 @@ impl App {
             self.close_screens_above(depth);
         } else {
             let grid = match &talk_spec {
-                // Build a fresh grid, with the built-in strategies and faults.
+                // Build the talk's 16 runs afresh.
                 Some(spec) => Grid::with_unchanged_presets(spec),
                 None => source_grid.clone(),
             };
@@ -40,13 +40,18 @@ impl App {
 
     /// A copy of the runs of the screen on which `s` was pressed.
     fn grid_of_open_screen(&self) -> Grid {
-        if self.active_view() == PlaceView::Game {
-            // A game's run belongs to no grid. During the game, this gives the grid of the screen below it. Once the
-            // game is over, it gives a new grid around the game's run.
-            self.new_place_for_focused_run(PlaceView::Summary).grid
-        } else {
-            self.grid().clone()
+        if self.active_view() == PlaceView::Game { self.grid_for_game() } else { self.grid().clone() }
+    }
+
+    /// A game's run belongs to no grid, so this builds one around it. But a game in progress has no complete run yet,
+    /// and uses the grid of the previous screen.
+    fn grid_for_game(&self) -> Grid {
+        let is_in_progress = self.current_game().is_some_and(|game| !game.is_over());
+        if is_in_progress {
+            let previous_place = self.place_below().unwrap_or(&self.place);
+            return previous_place.grid.clone();
         }
+        Grid::with_presets_adapted_to(self.focused_run().spec())
     }
 
     /// The spec from which the talk's 16 runs are made, by varying its strategy and its fault. `None` outside a talk,
@@ -57,15 +62,16 @@ impl App {
         if is_talk { self.main_lesson().summary_run() } else { None }
     }
 
-    /// The stack index of the topmost summary that has the wanted runs. In a talk, those are the talk's 16 runs.
-    /// Otherwise, the summary only needs to have the current run of `source_grid`.
+    /// The index in the stack of an open summary to go back to, which is either a summary screen or a lesson page.
     fn depth_of_open_summary(&self, talk_spec: Option<&RunSpec>, source_grid: &Grid) -> Option<usize> {
         for (depth, place) in self.places().enumerate().rev() {
             if place.view() != PlaceView::Summary {
                 continue;
             }
             let has_wanted_runs = match talk_spec {
+                // In a talk, the screen must have exactly the talk's 16 runs.
                 Some(spec) => place.grid.matches_fresh_grid_for(spec),
+                // Otherwise, it only needs the run that the user was looking at.
                 None => place.grid.cell_of(source_grid.current_spec()).is_some(),
             };
             if has_wanted_runs {
@@ -73,12 +79,10 @@ impl App {
             }
         }
 
-        // If the lesson is on its last summary page, go back to that page. It has a cursor, like the summary screen.
-        if self.lesson_or_quiz.is_on_last_summary_of_main_lesson() {
-            self.depth_of(PlaceView::LessonPage)
-        } else {
-            None
-        }
+        // The summary that closes the talk has a cursor, so that page can serve as the summary screen. The summaries on
+        // earlier pages have no cursor.
+        let is_on_closing_summary = self.lesson_or_quiz.is_on_last_summary_of_main_lesson();
+        if is_on_closing_summary { self.depth_of(PlaceView::LessonPage) } else { None }
     }
 
     /// Highlights a cell of the summary on screen, without opening its run.

@@ -62,6 +62,7 @@ impl App {
             }
             None => self.push_place(place),
         }
+        // If the program set no such state, keep any that the uncovered place has brought back.
         if why_from_program.is_some() {
             self.analysis.why = why_from_program;
         }

@@ -33,10 +33,9 @@ impl App {
         }
         let Some(game) = self.current_game() else { return };
         let to = if game.is_over() { game.trace().end() } else { game.now() };
-        self.play_schedule(
-            PlaybackSchedule::new(&[game.trace()], Pace::MOVE, PlaybackRange::between(from, to)),
-            Duration::ZERO,
-        );
+        let schedule = PlaybackSchedule::new(&[game.trace()], Pace::MOVE, PlaybackRange::between(from, to));
+        let already_played = Duration::ZERO;
+        self.play_schedule(schedule, already_played);
     }
 
     /// In some levels, the player fixes a strategy by choosing from a list of settings. Each choice replays the run.

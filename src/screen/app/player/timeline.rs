@@ -3,8 +3,7 @@
 //! Most screens play their visible runs, and keep their time in `place.clock_time`. The *summary*, the table of all
 //! runs, plays its whole grid. Outside a playback, it shows every run at its end, whatever that clock reads.
 //!
-//! A lesson page can show the summary too, and then counts as both. The page is the screen that is open
-//! (`is_on_lesson_page`, `active_view`), and the summary is its picture (`shows_summary`, `drawn_view`).
+//! A lesson page can show the summary as its picture. Then both `is_on_lesson_page` and `shows_summary` are true.
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
@@ -18,12 +17,15 @@ impl App {
     /// Plans a playback of the open screen, from the simulated time `start`.
     pub(super) fn schedule_from(&self, start: Time) -> PlaybackSchedule {
         let runs = self.runs_on_clock();
+        if self.is_on_lesson_page() {
+            return self.lesson_or_quiz.playback_schedule(&runs, start);
+        }
+
         let end = clock::end(&runs);
         // A caller of the library can ask for an earlier end, with `Player::play_until`.
         let requested_end = self.player.animation_end().unwrap_or(end);
         let range = PlaybackRange::between(start, requested_end.min(end));
         match self.active_view() {
-            PlaceView::LessonPage => self.lesson_or_quiz.playback_schedule(&runs, start),
             PlaceView::Summary => PlaybackSchedule::new(&runs, Pace::SUMMARY, range),
             PlaceView::Fix => PlaybackSchedule::new(&runs, Pace::FIX, range),
             _ => PlaybackSchedule::new(&runs, Pace::RUN, range),

@@ -1,8 +1,7 @@
 //! Says whether an action is available right now. For example, `Code` is refused on the summary, which has no code.
 //!
-//! The rules that hold on any screen come first, and those of the open screen last. `active_key_context()` names the
-//! key bindings of the screen, or of an open menu, list or details popup. It ignores the help, the blank screen and the
-//! join screen.
+//! A key press asks this before it acts. The key bar, the help and the menu ask too, in order to offer only the actions
+//! that work. The rules that hold on any screen come first, and those of the open screen last.
 
 use crate::app::{App, PlaceView};
 use crate::keys::Action::{
@@ -38,16 +37,15 @@ impl App {
                 Some("This lesson has no prepared questions.")
             }
             Code if !self.has_code() => Some("This screen has no code to show."),
-            // Phones can vote only on what the room started with, so no further quiz can be opened.
+            // Phones can vote only on what their room started with. `retryscope quiz --room` starts with a single quiz,
+            // so the message points to the whole workshop, which has two.
             Quiz if self.has_phone_voting() => Some("This room has no other quiz. retryscope --room has both quizzes."),
-            // In the menu, Ctrl-S saves the results of a workshop's quizzes, if there are new ones.
+            // In the menu, `Save` writes the results of a workshop's quizzes, if there are new ones.
             Save if self.active_key_context() == Context::Menu => self.reason_not_to_save(),
-            // `Save` would write the page's run as HTML, which a quiz does not offer. No key gets here, because Ctrl-S
-            // on a quiz becomes `Command::SaveResults`. The rule is for other callers, such as the help.
+            // Outside the menu, `Save` writes the run as HTML. This keeps that entry out of a quiz's help.
             Save if self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
 
-            // These popups use the keys themselves, so the key bar and the help must offer them, even if the screen
-            // below would refuse them.
+            // Allow the keys that a popup uses itself, even if the screen below would refuse them.
             PageBack | PageForward if self.active_key_context() == Context::PreparedAnswers => None,
             Move(_) if self.active_key_context() == Context::Details => None,
 

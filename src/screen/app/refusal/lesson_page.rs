@@ -9,24 +9,38 @@ impl App {
     /// The message to show, or `None` if the action may run.
     pub(super) fn refusal_on_page(&self, lesson: &LessonState, action: Action) -> Option<&'static str> {
         match action {
-            // Before they turn a page, `→` finishes the page's run, and `←` may rewind it to a *stop*, a planned pause.
-            // Both are allowed even if there is no page to turn to.
-            PageForward if self.is_page_unfinished() => None,
+            PageForward if self.is_forward_key_at_end(lesson) => Some("This is the last page."),
+            Chapter(StepDirection::Forward) if is_in_last_chapter(lesson) => Some("This is the last chapter."),
+
+            // A page may pause its run for the speaker at a *stop*. `←` can rewind to there, even on the first page.
             PageBack if self.back_key_rewinds_to_stop() => None,
+            PageBack | Chapter(StepDirection::Back) if lesson.is_first_page() => Some("This is the first page."),
 
             Replay if !self.can_page_play() => Some("This page has no run to play."),
             StepClock(_) if self.slide().is_some() => Some("This page has no clock."),
-            // On the last page of a quiz, `→` still works. It goes on to the answers, or to the lesson.
-            PageForward if lesson.next_index().is_none() && !lesson.is_quiz_hiding_answers() => {
-                Some("This is the last page.")
-            }
-            Chapter(StepDirection::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
-                Some("This is the last chapter.")
-            }
-            PageBack | Chapter(StepDirection::Back) if lesson.is_first_page() => Some("This is the first page."),
+
             SwitchVotingRound | CountHand(_) if !self.has_voting_audience() => Some("Press v to start counting hands."),
+            // A digit picks an option of a question. A user who has seen the right answer cannot pick again.
             Nth(_) if lesson.is_answer_final() => Some("Already revealed. Press Home twice to start over."),
             _ => None,
         }
     }
+
+    /// Whether `→` has nothing left to do.
+    fn is_forward_key_at_end(&self, lesson: &LessonState) -> bool {
+        // `→` can still finish the page's run.
+        if self.is_page_unfinished() {
+            return false;
+        }
+        // While a quiz hides its answers, its last page is the score, and `→` leads on from there. It starts the review
+        // of the answers, except in a workshop's first quiz, where it opens the lesson.
+        if lesson.is_quiz_hiding_answers() {
+            return false;
+        }
+        lesson.next_index().is_none()
+    }
+}
+
+fn is_in_last_chapter(state: &LessonState) -> bool {
+    state.beat().chapter + 1 == state.lesson.chapters.len()
 }

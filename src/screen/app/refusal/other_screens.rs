@@ -56,7 +56,8 @@ impl App {
 
     /// The reason if the Why screen cannot play the run with its fix.
     fn reason_not_to_play_fix(&self) -> Option<&'static str> {
-        if self.live.is_some() {
+        let is_showing_lab = self.live.is_some();
+        if is_showing_lab {
             return Some("The lab cannot play another run.");
         }
         why::reason_for_no_fix(self.analysis.why.as_ref()?)
@@ -71,6 +72,7 @@ impl App {
         }
 
         let item_count = match context {
+            // "Why" has two lists: `↑` and `↓` move between causes, and `←` and `→` between duplicates.
             Context::Why => Some(why::selectable_count(self.analysis.why.as_ref()?, action)),
             Context::WhatIf => Some(self.message_faults()?.alternative_count()),
             _ => None,

@@ -6,7 +6,7 @@
 //! | Situation | Refused |
 //! |---|---|
 //! | An unfinished game | Why, What if, Compare, the editor, Search and Map |
-//! | A lesson's open question, or its run before the end | Why, What if, Compare |
+//! | A lesson's unanswered question, also while the user steps through its run | Why, What if, Compare |
 //! | A quiz's question | Most keys that lead to another screen |
 //! | A quiz's results, before the answers are shown | What if |
 
@@ -24,6 +24,8 @@ impl App {
             return Some(message);
         }
 
+        // "What if" stays closed for as long as an answer is hidden, in both a lesson and a quiz. The rule for the
+        // other screens is narrower in a quiz: it covers the questions, but not the results.
         if action == WhatIf {
             self.refusal_of_what_if()
         } else if self.lesson_or_quiz.is_quiz_hiding_answers() {
@@ -40,15 +42,13 @@ impl App {
         is_spoiler.then_some("That screen would show how this game ends. It opens after the game.")
     }
 
-    /// The "What if" screen has one rule for both quizzes and lessons.
     fn refusal_of_what_if(&self) -> Option<&'static str> {
         // If that screen is already showing, its key closes it, which gives nothing away.
-        let is_spoiler = self.drawn_view() != PlaceView::WhatIf && self.is_outcome_secret();
+        let is_spoiler = !self.is_on_screen_of(WhatIf) && self.is_outcome_secret();
         is_spoiler.then_some("What if would give the answer away. It opens after the answer.")
     }
 
     /// A lesson is less strict than a quiz: the speaker may leave a question for other screens, such as the editor.
-    /// If an audience is voting on the page, the module `risk` asks for confirmation first.
     fn refusal_during_lesson(&self, action: Action) -> Option<&'static str> {
         let message = match action {
             Why => "Why would give the answer away. It opens after the answer.",
@@ -74,15 +74,17 @@ impl App {
             "The answers are shown after the last question."
         };
 
-        let has_previous_screen = self.place_below().is_some();
-        let can_undo_page_jump = self.talk.lesson_before_jump.is_some();
         match action {
-            // `Close` is Esc, which may go back. With nowhere to go back to, it would open the question's run.
-            Close if has_previous_screen || can_undo_page_jump => None,
+            // Allow Esc if it goes back, either to the previous screen, or to the page that the user has just jumped
+            // from. Otherwise Esc would open the question's run.
+            Close => {
+                let goes_back = self.place_below().is_some() || self.talk.lesson_before_jump.is_some();
+                if goes_back { None } else { Some(message) }
+            }
             // The host may leave a workshop's quiz at any time, because that quiz keeps its page and its votes.
             Menu | Challenges if is_in_workshop => None,
-            Close | Menu | End | Details | Summary | Incidents | SearchAndMap | SearchAndMapTab(_) | Challenges
-            | Advise | Autoplay | Why | Compare | Edit => Some(message),
+            Menu | End | Details | Summary | Incidents | SearchAndMap | SearchAndMapTab(_) | Challenges | Advise
+            | Autoplay | Why | Compare | Edit => Some(message),
             _ => None,
         }
     }
