@@ -97,7 +97,8 @@ pub(crate) fn column_title(strategies: &[Strategy], column: usize) -> String {
 
     // A key decides the column's outcomes, so mention it if the title of a preset does not.
     let has_unmentioned_key = strategy.key != KeyPolicy::None && !title.contains("key");
-    if has_unmentioned_key && Strategy::known().contains(strategy) { format!("{title} with key") } else { title }
+    let is_preset_with_unmentioned_key = has_unmentioned_key && Strategy::known().contains(strategy);
+    if is_preset_with_unmentioned_key { format!("{title} with key") } else { title }
 }
 
 /// The circumstances that all runs of a grid meet, each as a clause: `the agent restarts`.

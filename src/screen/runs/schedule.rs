@@ -41,7 +41,7 @@ pub const FRAME_INTERVAL: Duration = Duration::from_millis(33);
 pub struct PlaybackRange {
     pub start: Time,
     pub end: Time,
-    /// Whether playback ignores the events that the agent cannot see. If a page hides the ledger, a hold at a charge
+    /// Whether playback holds only at events that the agent can see. If a page hides the ledger, a hold at a charge
     /// would give that charge away.
     pub holds_only_at_agent_events: bool,
     /// A stop outside the range is ignored.
@@ -71,7 +71,7 @@ pub struct PlaybackPosition {
     /// The exact simulated time, which moves arrows and the playhead.
     pub exact_time: Time,
     pub is_fast_forwarding: bool,
-    /// With `None`, the caption describes the time on the clock.
+    /// The time of the event that the caption describes. With `None`, it describes the time on the clock.
     pub caption_event_time: Option<Time>,
     /// The [`SpeakerStop::event_limit`], while the run is at that stop.
     pub event_limit: Option<usize>,
@@ -162,8 +162,8 @@ impl PlaybackSchedule {
         let stop = self.range.stop?;
         // The simulated clock stays at `stop.at` during the hold after the stop. So only the playing time shows whether
         // the speaker has gone on, which reveals the remaining events of that instant.
-        let is_at_stop = stop.at == simulated && played <= self.stop_playing_time?;
-        if is_at_stop { stop.event_limit } else { None }
+        let has_speaker_gone_on = played > self.stop_playing_time?;
+        if stop.at == simulated && !has_speaker_gone_on { stop.event_limit } else { None }
     }
 
     /// The first playing time at which the run has reached `time`.

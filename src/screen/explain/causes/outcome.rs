@@ -1,10 +1,14 @@
 //! Why a run without a duplicate ended as it did.
 //!
-//! The explanation follows one agent. For a pinned key and a lost response, its causes are:
+//! An explanation has a headline, a sentence of detail, and a list of causes. It follows one agent, normally the one
+//! with the worst outcome. For a pinned key and a lost response, the causes are:
 //!
 //! 1. Response 1 was lost. This is an *obstacle*: something went wrong.
 //! 2. The harness resent its pinned key.
 //! 3. The service replayed its first response. This is a *shortcut*: the agent got a result without a new effect.
+//!
+//! If the agent reports "unknown", a person may look in the ledger and decide. That *decision* is a cause too. The list
+//! names only one cause that *settled* the result: the person's decision if there is one, and otherwise the shortcut.
 
 mod attempts;
 
@@ -33,15 +37,15 @@ impl RunHistory<'_> {
             let count = trace.scenario().task.effect().counted(self.snapshot.charged());
             return Explanation::without_causes(format!("The ledger holds {count}, and no report was observed."));
         }
-
-        // Kinds of outcome are ordered from the best to the worst.
-        let worst = trace.agents().zip(trace.kinds()).max_by_key(|(_, kind)| *kind);
-        let Some((worst_agent, kind)) = worst else { return Explanation::without_causes(NOTHING_WRONG.to_owned()) };
         // A caveat is a reason to doubt an outcome that looks right, such as a request that is still in flight.
         if let Some(caveat) = caveat::of_run(trace) {
             let [headline, detail] = caveat.sentences(trace);
             return Explanation { headline, detail, causes: Vec::new() };
         }
+
+        // Kinds of outcome are ordered from the best to the worst.
+        let worst = trace.agents().zip(trace.kinds()).max_by_key(|(_, kind)| *kind);
+        let Some((worst_agent, kind)) = worst else { return Explanation::without_causes(NOTHING_WRONG.to_owned()) };
 
         if kind == OutcomeKind::Right {
             // Prefer an agent with a shortcut: if worker 1 charges normally and worker 2 gets a replay, only worker 2's
@@ -67,7 +71,10 @@ impl RunHistory<'_> {
         let headline = shortcut.sentence.clone();
         // Say what led to the shortcut. For example, a resent key explains a replay.
         causes.extend(self.resent_key_cause(agent));
-        causes.push(person_decision.unwrap_or(shortcut));
+        // Suppose that a person chooses "completed", and the record then answers a repeated call. The headline names
+        // that shortcut. The list names the decision instead, because the record only passed it on.
+        let settling_cause = person_decision.unwrap_or(shortcut);
+        causes.push(settling_cause);
         Explanation { headline, detail: outcome, causes: latest_causes(causes) }
     }
 
@@ -80,18 +87,20 @@ impl RunHistory<'_> {
         let person_decision = self.person_decision_cause(agent);
         let reason_for_report = self.reason_for_report(agent, kind, shortcut.as_ref());
 
-        let main_cause = person_decision.as_ref().or(shortcut.as_ref()).or(obstacles.last());
-        let main_cause = main_cause.map(|cause| cause.sentence.clone()).unwrap_or_default();
         // The outcome "it asks a person" is out of date once the person has decided.
         let is_outcome_outdated = kind == OutcomeKind::HonestUnknown && person_decision.is_some();
+
+        let settling_cause = person_decision.or(shortcut);
+        let main_cause = settling_cause.as_ref().or(obstacles.last());
+        let main_sentence = main_cause.map(|cause| cause.sentence.clone()).unwrap_or_default();
         let (headline, detail) = if is_outcome_outdated {
-            (main_cause, String::new())
+            (main_sentence, String::new())
         } else {
-            (self.outcome_sentence(agent, kind), main_cause)
+            (self.outcome_sentence(agent, kind), main_sentence)
         };
 
         let mut causes = obstacles;
-        causes.extend(person_decision.or(shortcut));
+        causes.extend(settling_cause);
         causes.extend(reason_for_report);
         Explanation { headline, detail, causes: latest_causes(causes) }
     }
@@ -134,8 +143,8 @@ impl RunHistory<'_> {
     fn reason_for_report(self, agent: AgentId, kind: OutcomeKind, shortcut: Option<&Cause>) -> Option<Cause> {
         let name = agent_name(self.trace, agent);
         let (at, report) = self.snapshot.report_of(agent)?;
-        // A shortcut, such as a replay, may have given the agent a successful response. So may another operation
-        // of a real client.
+        // An agent can see a success although its operation has no effect. For example, the service replays another
+        // charge, or a real client performs three operations and two of them succeed.
         let may_have_seen_success = shortcut.is_some() || self.trace.has_more_tasks();
         let clause = match (kind, report) {
             // Give no reason, because "without a successful response" might be untrue.

@@ -28,6 +28,7 @@ impl RunHistory<'_> {
             return Some(Cause::new(step.at, StageAnchor::Step(*step), &clause));
         }
 
+        // The agent's cache answered the call.
         if let Some(event) = self.events_at_report(agent).find(|event| event.what == EventKind::Remembered) {
             let name = agent_name(trace, agent);
             let clause = format!("{name} took its call for a repeat of an earlier success, and sent nothing");
@@ -87,6 +88,7 @@ impl RunHistory<'_> {
 
     /// Whether the agent reported a success at the instant at which the response to a request or lookup reached it.
     fn believed_response_to(self, agent: AgentId, outcome: OutcomeKind, request: MessageId) -> bool {
+        // A quiet duplicate also reports a success, but a shortcut does not explain a duplicate.
         if !matches!(outcome, OutcomeKind::Right | OutcomeKind::FalseSuccess) {
             return false;
         }

@@ -146,6 +146,7 @@ pub(super) fn current_line(trace: &Trace, now: Time) -> Option<ServiceLineId> {
         | EventKind::Failed { replayed: true, .. } => Some(ServiceLineId::Replay),
         EventKind::ServiceCrashed { .. } => {
             let contract = &trace.scenario().contract;
+            // If the service saves the key after the effect, the crash falls between the two. Point at the missed save.
             let saves_key_after_effect = contract.stores_keys() && contract.recorded == KeyRecording::After;
             Some(if saves_key_after_effect { ServiceLineId::Save } else { ServiceLineId::Effect })
         }

@@ -24,7 +24,7 @@ use crate::explain::wording;
 pub(crate) fn phrases(answer: Result<&RunEnding, NoRunReason>, effect: &Effect) -> Vec<String> {
     match answer {
         Ok(ending) => {
-            // With several operations, a phrase such as "1 charge too many, 1 missing" says more than the total.
+            // If one operation has a duplicate and another has no effect, name both: "1 charge too many, 1 missing".
             let has_run_ended = true;
             let uneven = wording::uneven_counts(effect, &ending.counts, has_run_ended);
             uneven.unwrap_or_else(|| ending.phrases(effect).into())

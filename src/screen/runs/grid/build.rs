@@ -7,11 +7,15 @@
 //! *share* three settings of the user's strategy with the presets: its timeout, whether the agent crashes, and whether
 //! the model rewords a retry. If the timeout is shared, all five columns wait 10 s.
 //!
-//! | Constructor | Shares the timeout | Shares the crash and the rewording |
+//! | Constructor | Is used for | Shares |
 //! |---|---|---|
-//! | `with_unchanged_presets` | No | No |
-//! | `around` | Yes | No |
-//! | `with_presets_adapted_to`, `around_edited_spec` | Yes | Yes |
+//! | `with_unchanged_presets` | A lesson's summary | Nothing |
+//! | `around` | The run with which the app starts | The timeout |
+//! | `with_presets_adapted_to` | A run that is opened later | All three settings |
+//! | `around_edited_spec` | A run that the user has edited | All three settings |
+//!
+//! The *chosen* cell holds the run that is open. The summary's *cursor* starts there, and can move to other cells.
+//! Besides its simulated cells, a grid can hold one recording of a real client, in the field `seen`.
 
 use std::sync::{Arc, OnceLock};
 
@@ -41,8 +45,7 @@ impl Grid {
 
     /// The grid for an existing run, either simulated or recorded from a real client. It shares only the timeout.
     ///
-    /// The app starts with this grid. Unless it shows a lesson page or a recording, the app can then share the other
-    /// two settings by calling `with_shared_crash_and_rewording`.
+    /// To share the other two settings as well, call `with_shared_crash_and_rewording` on the result.
     pub fn around(run: Trace) -> Self {
         let spec = run.spec();
         let mut grid = GridBuilder::new(spec).share_timeout(spec).build(spec);
@@ -59,20 +62,21 @@ impl Grid {
     }
 
     /// The grid for `latest`, the scenario that the user has just edited. It shares the timeout, crash and rewording.
-    /// It also keeps the strategy and the fault that the user first opened, if the edited ones have other names.
+    ///
+    /// The scenario that the user first opened stays in the grid for comparison. If they edit "mine" into "mine-2",
+    /// both strategies have a column.
     pub(crate) fn around_edited_spec(&self, latest: &RunSpec) -> Self {
         let mut builder = GridBuilder::new(latest).share_timeout(latest).share_crash_and_rewording(latest);
         let opened = self.user_specs().opened;
         builder.user_specs.opened = replace_parts_with_same_name(&opened, latest);
         builder.build(latest)
     }
-}
 
-// These methods rebuild a grid with one input changed. They do not copy the recording of a real client. The app does
-// that afterwards, with `inherit_recorded_run`.
-impl Grid {
     /// Rebuilds this grid with another contract, or other sets of preset strategies and faults. The cursor stays on the
     /// same strategy and fault if possible.
+    ///
+    /// If this grid has a recording, the caller passes it on with `inherit_recorded_run`. The new grid already keeps
+    /// the flag that says whether the recording is on screen.
     pub(crate) fn with_contract_and_sets(&self, contract: Contract, preset_sets: Sets) -> Self {
         let chosen_run =
             self.spec_without_circumstances(self.chosen).edited(|parts| parts.base_scenario.contract = contract);
@@ -84,10 +88,15 @@ impl Grid {
 
     /// Rebuilds this grid to share the chosen strategy's crash and rewording. `None` if the grid stays as it is.
     pub(crate) fn with_shared_crash_and_rewording(&self) -> Option<Self> {
+        // A recording must stay on screen, but `build` would open a simulated run in its place.
+        if self.has_recorded_run() {
+            return None;
+        }
+
         let chosen_run = self.spec_without_circumstances(self.chosen);
         let is_already_shared = self.circumstances.has_any_from_user_strategy();
         let has_nothing_to_share = crash_and_rewording_of_strategy(chosen_run.base_scenario()).is_empty();
-        if self.has_recorded_run() || is_already_shared || has_nothing_to_share {
+        if is_already_shared || has_nothing_to_share {
             return None;
         }
         Some(self.to_builder().share_crash_and_rewording(&chosen_run).build(&chosen_run))
@@ -159,7 +168,7 @@ impl GridBuilder {
         };
         let cell_count = strategies.len() * faults.len();
 
-        // The fields `own`, `choice` and `seen` cannot be renamed, so their values get clearer names here.
+        // The fields `own`, `choice` and `seen` have released names. These locals say what they hold.
         let user_scenarios = user_specs.scenarios().map(Scenario::clone);
         let cursor = chosen_cell;
         let recorded_run = None;

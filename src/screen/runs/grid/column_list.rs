@@ -5,6 +5,9 @@
 //!
 //! For example, the user's strategy "mine" waits 10 s. The grid then has five columns: the four presets at 10 s, and
 //! "mine". If the user's strategy is just `naive-retry` at 10 s, it equals the first column, so there are only four.
+//!
+//! A column is a `Strategy` together with the way that it makes its key, such as hashing or pinning. Each strategy has
+//! only one column. If two columns have an equal strategy but different keys, the one that is added later wins.
 
 use retryscope_core::internal::spec::Policy;
 use retryscope_core::model::by_name::Preset as _;
@@ -31,34 +34,36 @@ pub(super) fn list_columns(
     let mut user_columns: Vec<&StrategyColumn> = user_columns.iter().collect();
 
     if model_rewords {
-        // Leave out the *ambiguous* columns, whose outcomes would be guesses. Their key is neither hashed nor pinned,
-        // so nothing says whether a reworded retry carries the old key or a new one.
+        // Leave out any column that says only `"key": "per-intent"`. Its reworded retry could carry the old key or a
+        // new hash, so its outcomes would be guesses.
         columns.retain(|column| !column.is_ambiguous_under_rewording());
         user_columns.retain(|column| *column == on_screen || !column.is_ambiguous_under_rewording());
 
         // A rewording breaks a hashed key but not a pinned one. To show that, the grid needs a hashed key.
-        let has_hashed_key =
-            columns.iter().chain(user_columns.iter().copied()).chain([on_screen]).any(StrategyColumn::is_hashed);
+        let has_hashed_key = on_screen.is_hashed()
+            || columns.iter().any(StrategyColumn::is_hashed)
+            || user_columns.iter().any(|column| column.is_hashed());
         if !has_hashed_key {
             columns.push(StrategyColumn::hashed().with_timeout(shared_timeout));
         }
     }
 
     for column in user_columns {
-        // An unchanged preset gets the shared timeout, even if it came from the user's file. For example, the user
-        // opens `naive-retry`, and edits it into "mine" at 10 s. The opened `naive-retry` then waits 10 s too.
-        let takes_shared_timeout = column != on_screen && is_preset_with_default_settings(presets, &column.strategy);
+        // An unchanged preset gets the shared timeout even if it came from the user's file, so that it appears only
+        // once. For example, the user opens `naive-retry` at 30 s, and edits it into "mine" at 10 s. The opened
+        // `naive-retry` gets 10 s too, and so merges with the first column instead of adding a sixth.
+        let takes_shared_timeout = column != on_screen && is_unchanged_preset(presets, &column.strategy);
         let column = if takes_shared_timeout { column.clone().with_timeout(shared_timeout) } else { column.clone() };
         replace_or_push(&mut columns, column);
     }
 
-    // A column replaces an earlier one with an equal strategy. So add the column on screen last, when nothing can
-    // replace it.
+    // Add the column on screen last, so that its key wins. For example, if two versions of "mine" differ only in their
+    // key, the grid keeps the version that is on screen.
     replace_or_push(&mut columns, on_screen.clone());
     columns
 }
 
-/// The columns of `presets.strategies`. If the grid shows every built-in strategy, the remaining ones follow.
+/// The columns of `presets.strategies`. With `every_strategy`, all other built-in strategies follow them.
 fn preset_columns(presets: &Sets, timeout: Option<SimDuration>) -> Vec<StrategyColumn> {
     let extra_presets = if presets.every_strategy { Strategy::known() } else { &[] };
     let mut columns = Vec::new();
@@ -71,7 +76,8 @@ fn preset_columns(presets: &Sets, timeout: Option<SimDuration>) -> Vec<StrategyC
     columns
 }
 
-fn is_preset_with_default_settings(presets: &Sets, strategy: &Strategy) -> bool {
+/// Whether `strategy` is one of `presets.strategies`, and still has all its default settings.
+fn is_unchanged_preset(presets: &Sets, strategy: &Strategy) -> bool {
     presets.strategies.iter().any(|preset| Policy::is_same_strategy(preset, strategy))
 }
 
@@ -83,8 +89,7 @@ fn replace_or_push(columns: &mut Vec<StrategyColumn>, column: StrategyColumn) {
     }
 }
 
-/// Finds the column whose strategy has the same name and settings, including the timeout. A `Strategy` does not say
-/// whether its key is hashed or pinned, so the two columns may differ in that.
+/// Finds the column whose strategy has the same name and settings, including the timeout.
 fn index_of_equal_strategy(column: &StrategyColumn, columns: &[StrategyColumn]) -> Option<usize> {
     if let Some(index) = columns.iter().position(|other| other.strategy == column.strategy) {
         return Some(index);

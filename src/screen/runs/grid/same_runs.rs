@@ -64,10 +64,11 @@ impl Grid {
         cell == *scenario
     }
 
-    /// Whether the user's scenario (`own`) adds a column or a row that a fresh grid for `wanted` would lack.
+    /// Whether the user's scenario adds a column or a row that a fresh grid for `wanted` would lack.
     fn has_custom_cells_besides(&self, wanted: &Scenario) -> bool {
         let presets = &self.sets;
-        self.own.iter().any(|Scenario { strategy, fault, .. }| {
+        let user_scenarios = &self.own;
+        user_scenarios.iter().any(|Scenario { strategy, fault, .. }| {
             let adds_column = *strategy != wanted.strategy && !presets.strategies.contains(strategy);
             let adds_row = *fault != wanted.fault && !presets.faults.contains(fault);
             adds_column || adds_row

@@ -3,6 +3,9 @@
 //! For example, the cell for `hashed-key` under `lost-ack` takes its strategy and its hashed key from the column, and
 //! its fault from the row. Everything else is the same in all cells: the rest of the `base` scenario, the keys of any
 //! other agents, and the circumstances.
+//!
+//! A strategy describes its key only roughly: `strategy.key` is `PerIntent` for both a hashed and a pinned key. A *key
+//! source* says exactly how the key is made, and the grid's `column_keys` supply that for each column.
 
 use retryscope_core::internal::spec::{KeySource, Policy, RunSpec, SpecParts};
 use retryscope_core::model::{Scenario, Strategy};
@@ -11,16 +14,33 @@ use super::circumstances::GridCircumstances;
 use super::column::ColumnKey;
 use super::{Cell, Grid};
 
+/// The spec that each cell starts from. A cell keeps only the keys of any further agents, such as a second worker, and
+/// replaces everything else.
+#[derive(Clone, Debug)]
+pub(super) struct SpecTemplate(RunSpec);
+
+impl SpecTemplate {
+    pub(super) fn of(spec: &RunSpec) -> Self {
+        // Every cell clones the template, so drop the drift, which can hold long arguments.
+        Self(spec.edited(|parts| parts.base_scenario.strategy.drift = None))
+    }
+}
+
 impl Grid {
     pub(crate) fn spec(&self, cell: Cell) -> RunSpec {
-        self.in_circumstances(&self.spec_without_circumstances(cell), cell, &self.circumstances)
+        self.in_circumstances(&self.spec_without_circumstances(cell), cell.strategy, &self.circumstances)
     }
 
     pub(super) fn spec_without_circumstances(&self, cell: Cell) -> RunSpec {
-        self.spec_template.spec_for(self.base_scenario_of(cell), |parts| self.set_key_of_column(cell.strategy, parts))
+        let SpecTemplate(template) = &self.spec_template;
+        template.edited(|parts| {
+            parts.base_scenario = self.base_scenario_of(cell);
+            parts.circumstances.clear();
+            self.set_key_of_column(cell.strategy, parts);
+        })
     }
 
-    /// Sets the first agent's *key source*, which says how its key is made, such as by hashing or pinning.
+    /// Sets the first agent's key source in `parts`, which is a spec that is being edited.
     fn set_key_of_column(&self, column: usize, parts: &mut SpecParts) {
         let strategy = &self.strategies[column];
         match self.column_keys.get(column) {
@@ -55,8 +75,8 @@ impl Grid {
         }
     }
 
-    /// Adds `circumstances` to `spec`. `cell` only says which column the spec belongs to.
-    pub(super) fn in_circumstances(&self, spec: &RunSpec, cell: Cell, circumstances: &GridCircumstances) -> RunSpec {
+    /// Adds `circumstances` to `spec`, which is a run in `column`.
+    pub(super) fn in_circumstances(&self, spec: &RunSpec, column: usize, circumstances: &GridCircumstances) -> RunSpec {
         if circumstances.changes_nothing() {
             return spec.clone();
         }
@@ -64,7 +84,7 @@ impl Grid {
             circumstances.add_to(parts);
             // Pin the key again, because the circumstances can change which arguments are material. For example, an
             // e-mail's `subject` stops being material if the model only rewords it.
-            if self.column_keys.get(cell.strategy) == Some(&ColumnKey::PinnedKeyPreset) {
+            if self.column_keys.get(column) == Some(&ColumnKey::PinnedKeyPreset) {
                 parts.pin_key();
             }
         })
@@ -72,7 +92,7 @@ impl Grid {
 
     /// A column's strategy, and the source of its key.
     pub(crate) fn policy(&self, column: usize) -> Policy {
-        // A spec needs a fault too, so take that of the run that is open.
+        // The key source is read from a cell's spec. Take the cell in the row of the run that is open.
         let cell = Cell { strategy: column, fault: self.chosen.fault };
         self.spec_without_circumstances(cell).policy()
     }
@@ -81,28 +101,6 @@ impl Grid {
     pub(crate) fn cell_of(&self, spec: &RunSpec) -> Option<Cell> {
         let Scenario { fault, .. } = spec.base_scenario();
         self.cells().filter(|cell| self.faults[cell.fault] == *fault).find(|cell| self.spec(*cell) == *spec)
-    }
-}
-
-/// The spec that each cell copies and fills in. It supplies the keys of the agents after the first, because the core
-/// crate can copy those keys only as part of a whole spec.
-#[derive(Clone, Debug)]
-pub(super) struct SpecTemplate(RunSpec);
-
-impl SpecTemplate {
-    pub(super) fn of(spec: &RunSpec) -> Self {
-        // Drop the drift, whose long arguments would be slow to clone for every cell. Each cell replaces the strategy
-        // anyway.
-        Self(spec.edited(|parts| parts.base_scenario.strategy.drift = None))
-    }
-
-    /// Fills in the template with `scenario` and the first agent's key. The result has no circumstances.
-    fn spec_for(&self, scenario: Scenario, set_first_agents_key: impl FnOnce(&mut SpecParts)) -> RunSpec {
-        self.0.edited(|parts| {
-            parts.base_scenario = scenario;
-            parts.circumstances.clear();
-            set_first_agents_key(parts);
-        })
     }
 }
 

@@ -25,7 +25,7 @@ impl Grid {
     /// The current run's whole spec after a change. This builds no grid, and simulates nothing.
     pub(crate) fn spec_after(&self, change: &RunChange) -> RunSpec {
         let spec = self.spec_with_fault_after(change);
-        self.in_circumstances(&spec, self.chosen, &self.circumstances_after(change))
+        self.in_circumstances(&spec, self.chosen.strategy, &self.circumstances_after(change))
     }
 
     fn spec_with_fault_after(&self, change: &RunChange) -> RunSpec {

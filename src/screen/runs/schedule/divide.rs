@@ -5,14 +5,17 @@
 //! lead-in, hold ---- movement ---> hold ------ movement ----> lead-out
 //! ```
 //!
-//! Each hold or movement is a [`Segment`], and the [`Pace`] says how long it plays.
+//! Each hold or movement is a [`Segment`]. Its `clock_from` and `clock_to` are simulated times. Its `length` is the
+//! real time for which it plays, and comes from the [`Pace`]. The *lead-in* and *lead-out* are the first and last
+//! holds.
 //!
-//! A lesson page can also have a *stop*, at which it waits for the speaker. If it stops at an event, and a request with
-//! a key arrives next, playback holds just before that arrival. The audience can then compare the key with the last:
+//! A lesson page can also have a *stop*, at which it waits for the speaker. Suppose that it stops when a retry is sent.
+//! After the speaker goes on, the retry pauses in flight, so that the audience can compare its key with the key of the
+//! first request:
 //!
 //! ```text
-//! 00:31 retry sent                                      00:33 retry arrives
-//! stop, hold ------- movement ------> hold - movement -> hold
+//! 00:31 retry sent              keys compared          00:33 retry arrives
+//! stop, hold ---- movement ---> hold --- movement ---> hold
 //! ```
 
 use std::time::Duration;
@@ -28,10 +31,10 @@ use crate::runs::pace::{Pace, Picture};
 
 /// The *latency* is the time that a message normally takes to cross the network.
 ///
-/// Playback is scaled so that one latency always plays for the same time. On a very fast network, even a gap of 10 ms
-/// would then seem long, and be fast-forwarded. So any lower latency counts as this much.
+/// One latency always plays for the same real time. With a latency of 1 ms, a gap of only 10 ms would last as long as
+/// ten crossings. To avoid that, any lower latency counts as this much.
 const LATENCY_MIN: SimDuration = SimDuration::ms(100);
-/// A stop plays for a moment, so that playback does not count as finished while it waits at the very end.
+/// A stop needs some length. Otherwise, playback would count as finished while it waits at a stop at the very end.
 const STOP_LENGTH: Duration = Duration::from_millis(1);
 
 /// The segments that play a range of simulated time, in order and without gaps.
@@ -60,14 +63,15 @@ pub(super) fn divide_range(runs: &[&Trace], pace: &Pace, range: PlaybackRange) -
 
         let mut movements = movements(instant, next, pace, latency);
         let is_stop_at_event = is_stop && instant.has_event_or_step;
-        if is_stop_at_event && next.keyed_request_arrives {
+        let pauses_to_compare_keys = is_stop_at_event && next.keyed_request_arrives;
+        if pauses_to_compare_keys {
             hold_before_arrival(&mut movements, pace.key_comparison_hold);
         }
         segments.extend(movements);
     }
     segments.push(Segment::hold(SegmentKind::LeadInOrOut, range.end, pace.lead_out));
 
-    // If playback would take too long, this shortens the holds and then speeds up the movements. It slows a short run.
+    // Adjust the total length: a long run gets shorter holds and faster movements, and a short run is slowed down.
     fit_to_pace(&mut segments, pace);
     segments
 }
@@ -103,7 +107,7 @@ fn movements(instant: &PlaybackInstant, next: &PlaybackInstant, pace: &Pace, lat
         |from: Time, to: Time| scaled(pace.message_crossing, to.since(from).as_ms().into(), latency.as_ms().into());
     let steady = |clock_from: Time, clock_to: Time| Segment {
         kind: SegmentKind::Steady,
-        // The clock on screen rounds down to whole seconds, but never below this time.
+        // The clock on screen rounds down to whole seconds. After an event at 2.5 s, this keeps it from showing 2 s.
         last_event_at: instant.at,
         clock_from,
         clock_to,
@@ -136,7 +140,7 @@ fn hold_before_arrival(movements: &mut Vec<Segment>, length: Duration) {
     let near_end = last.clock_from + SimDuration::ms(last.clock_to.since(last.clock_from).as_ms() * 3 / 4);
     movements.extend([
         Segment { clock_to: near_end, length: last.length * 3 / 4, ..last },
-        // `Segment::hold` assumes an event at its time, but nothing happens at `near_end`.
+        // Nothing happens at `near_end`, so the hold keeps the time of the previous event.
         Segment { last_event_at: last.last_event_at, ..Segment::hold(SegmentKind::Event, near_end, length) },
         Segment { clock_from: near_end, length: last.length / 4, ..last },
     ]);

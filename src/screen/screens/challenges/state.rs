@@ -57,12 +57,13 @@ pub struct Challenges {
     pub open: Option<OpenChallenge>,
     /// An index into the settings that the open fix-it challenge offers.
     pub(crate) selected_setting_index: usize,
-    /// Whether an editor for the run's fields replaces the game or the settings of a fix.
+    /// Whether the field editor is on screen, in which the player edits the scenario directly.
     shows_field_editor: bool,
     /// The game of the open challenge, and of each that was left unsolved, by its index.
     games: BTreeMap<usize, GameState>,
     pub(crate) grading: Grading,
-    /// A run in which the submitted fix fails. It is on screen in place of the edited run, until the next edit.
+    /// A run that breaks the submitted fix with a fault that the level does not offer, such as a 503. It is on screen
+    /// in place of the edited run, until the next edit.
     pub(crate) shown_failure: Option<Failure>,
     grade_cache: Arc<GradeCache>,
     /// A move hides the hint on screen. This keeps that hint's number, counted from 1, so that the hints do not start

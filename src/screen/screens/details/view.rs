@@ -1,4 +1,7 @@
 //! The Details screen: a run's task as the headline, then its fault, outcome and settings.
+//!
+//! Each paragraph has its topic as a heading on the left, and the text scrolls by whole paragraphs. If all the text
+//! fits, the stage can appear with it.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -49,16 +52,17 @@ pub(crate) fn draw(
     for (topic, text) in visible {
         let heading = LineBuilder::new(appearance).text(StyleRole::Title, topic.heading());
         let role = if *topic == Topic::Warning { StyleRole::WARNING } else { StyleRole::Text };
-        paragraphs.push(wrap_beside_heading(heading, HEADING_COLUMNS, role, text, columns));
+        paragraphs.push((topic, wrap_beside_heading(heading, HEADING_COLUMNS, role, text, columns)));
     }
+
     // The headline gets blank rows around it only if all the text still fits below.
-    let text_rows: usize = paragraphs.iter().map(Vec::len).sum();
-    let body = chrome::draw_headline(frame, body, appearance, &details::headline(trace), text_rows);
+    let text_rows: usize = paragraphs.iter().map(|(_, lines)| lines.len()).sum();
+    let below_headline = chrome::draw_headline(frame, body, appearance, &details::headline(trace), text_rows);
 
     // Spare rows separate the sections, from the top down.
-    let mut spare_rows = usize::from(body.height).saturating_sub(text_rows);
+    let mut spare_rows = usize::from(below_headline.height).saturating_sub(text_rows);
     let mut lines = Vec::new();
-    for ((topic, _), paragraph) in visible.iter().zip(paragraphs) {
+    for (topic, paragraph) in paragraphs {
         if spare_rows > 0 && !lines.is_empty() && SECTION_STARTS.contains(topic) {
             lines.push(Line::default());
             spare_rows -= 1;
@@ -66,12 +70,12 @@ pub(crate) fn draw(
         lines.extend(paragraph);
     }
 
-    let excess_lines = lines.len().saturating_sub(body.height.into());
+    let excess_lines = lines.len().saturating_sub(below_headline.height.into());
     if excess_lines > 0 {
-        // The count takes the last row, and so hides one more line.
-        lines.truncate(usize::from(body.height) - 1);
+        // The notice "5 more lines" takes the last row, and so hides one more line.
+        lines.truncate(usize::from(below_headline.height) - 1);
         lines.push(Line::styled(format!("{} more lines", excess_lines + 1), appearance.style(StyleRole::HIGHLIGHT)));
     }
     let shows_stage = excess_lines == 0 && content.shows_outcome;
-    preview::draw_text_and_run(frame, body, appearance, &lines, shows_stage.then_some(trace));
+    preview::draw_text_and_run(frame, below_headline, appearance, &lines, shows_stage.then_some(trace));
 }

@@ -62,6 +62,7 @@ pub(crate) fn refusal_reason(state: &GameState, action: Action) -> Option<&'stat
         Action::Play if state.fix().is_none() => "There is no fix to watch.",
         Action::PageForward if !state.is_solved() => "This challenge is not solved yet. Press j for the list.",
         Action::Hint | Action::Check if state.is_solved() => "This challenge is solved.",
+        // A player must make one real try before claiming that the challenge is impossible.
         Action::Check if !state.may_claim_impossible() => {
             if state.claim_needs_trick() {
                 "Try first: use a trick, and play that game to its end."

@@ -13,6 +13,8 @@ use crate::runs::grid::Grid;
 use crate::runs::message_faults::WhatIf as MessageFaults;
 use crate::screens::reply::ScreenReply;
 
+/// Applies an action to the list of questions, or to the faults of one message if those are open.
+///
 /// `list` is `None` only if a user of the library has set `App::screen` directly. `faults` is `Some` while it covers
 /// the list. Tab sets and clears `faults`. `asked_at` is the clock's time before the screen opened.
 pub(crate) fn act(
@@ -76,6 +78,7 @@ fn switch_message(
             return ScreenReply::Message(StatusMessage::News("This run has no messages.".to_owned()));
         };
         list.tab_cycle_start = faults.message;
+        // Backwards, the cycle starts at its last message.
         if way == StepDirection::Back {
             faults.move_selection(trace, Action::Tab(way));
             faults.update_comparison(trace);

@@ -49,7 +49,7 @@ fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<S
     let fits_beside = narrow::runs_that_fit(beside_list.width) > 0;
     let fits_below = area.height >= LIST_ROWS_MIN + PICTURE_ROWS;
     if !fits_beside && fits_below {
-        // On a phone, draw the runs even if they must scroll. If only some selections hid them, the list would move
+        // On a phone, draw the runs even if they must scroll. Hiding them for some questions would resize the list
         // under the user's finger.
         let [list, below_list] = Layout::vertical([Constraint::Fill(1), Constraint::Length(PICTURE_ROWS)]).areas(area);
         narrow::draw(frame, below_list, &runs_within(below_list.width, scenes));

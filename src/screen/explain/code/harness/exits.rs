@@ -1,7 +1,8 @@
 //! The lines of the harness's pseudocode that end an operation without a successful response.
 //!
-//! A strategy has a `Reaction` to each result of an attempt. For example, it may react to a refusal with `Fail`, which
-//! gives the line `if refused: return "failed"`.
+//! There are three such exits: after the result of an attempt, after a failed lookup, and after the last attempt. The
+//! strategy has a `Reaction` for each. For example, it may react to a refused attempt with `Fail`, which gives the line
+//! `if refused: return "failed"`.
 //!
 //! That report is false if an earlier attempt has charged. So a harness with a pinned key reports "failed" only if its
 //! record proves that no attempt took effect. Each `return "failed"` then becomes two lines:
@@ -22,6 +23,7 @@ const LOOKUP_FAILED: MessageNames = single_name("lookup failed");
 /// How the pseudocode says that no attempt can have taken effect.
 const NO_EFFECT: &str = "nothing can have run";
 
+/// The exits of a harness without a pinned key, as the ID and the text of each line.
 pub(super) fn without_record(strategy: &Strategy) -> Vec<(HarnessLineId, String)> {
     let mut lines = Vec::new();
     for (id, reaction) in [(HarnessLineId::Fail, Reaction::Fail), (HarnessLineId::Escalate, Reaction::Escalate)] {
@@ -37,12 +39,12 @@ pub(super) fn without_record(strategy: &Strategy) -> Vec<(HarnessLineId, String)
     lines
 }
 
+/// The exits of a harness with a pinned key. Each `return "failed"` requires proof that nothing took effect. Without
+/// proof, the harness reaches the next line, which *escalates*: it reports "unknown", and asks a person.
 pub(super) fn with_record(strategy: &Strategy, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
     let return_failed = code_for(Reaction::Fail);
     let mut lines = Vec::new();
 
-    // The first line returns "failed" if there is proof that nothing took effect. Without proof, the same results reach
-    // the second line, which escalates: it asks a person.
     if let Some(condition) = proven_failure_condition(strategy, pin) {
         lines.push((HarnessLineId::Fail, format!("if {condition}: {return_failed}")));
     }
@@ -56,29 +58,22 @@ pub(super) fn with_record(strategy: &Strategy, pin: &PinOptions) -> Vec<(Harness
             let text = format!("if lookup failed, and {NO_EFFECT}: {return_failed}");
             lines.push((HarnessLineId::LookupFailedWithoutEffect, text));
         }
-        lines.push((HarnessLineId::LookupFailed, exit_line(&[LOOKUP_FAILED], failure_as_unknown(reaction))));
+        lines.push((HarnessLineId::LookupFailed, exit_line(&[LOOKUP_FAILED], escalate_instead_of_failing(reaction))));
     }
 
     let reaction = after_last_attempt(strategy);
     if reaction == Reaction::Fail {
         lines.push((HarnessLineId::ExhaustedWithoutEffect, format!("if {NO_EFFECT}: {return_failed}")));
     }
-    lines.push((HarnessLineId::Exhausted, code_for(failure_as_unknown(reaction)).to_owned()));
+    lines.push((HarnessLineId::Exhausted, code_for(escalate_instead_of_failing(reaction)).to_owned()));
     lines
 }
 
-/// Such as `refused or reset, and nothing can have run`. Returns `None` if the strategy fails only on results that
-/// prove nothing, such as a timeout.
+/// The condition of the first `return "failed"`, such as `refused or reset, and nothing can have run`. Returns `None`
+/// if the strategy fails only on results that never prove anything, such as a timeout.
 fn proven_failure_condition(strategy: &Strategy, pin: &PinOptions) -> Option<String> {
     let mut results = results_leading_to(strategy, &[Reaction::Fail]);
-    results.retain(|result| match *result {
-        // A refusal rejects the request itself, as for a declined card. A reset is proof if no connection was made.
-        REFUSED | RESET => true,
-        // A rate limit can hit a valid request, so it may answer an SDK's hidden retry of a request that has charged.
-        // Only a harness that sends once assumes that its SDK never retries.
-        RATE_LIMITED => pin.sends_once(),
-        _ => false,
-    });
+    results.retain(|result| can_prove_no_effect(*result, pin));
 
     match results[..] {
         [] => None,
@@ -88,7 +83,20 @@ fn proven_failure_condition(strategy: &Strategy, pin: &PinOptions) -> Option<Str
     }
 }
 
-/// How a failed lookup ends the task, if it does.
+/// Whether this result can ever prove that an attempt had no effect.
+fn can_prove_no_effect(result: MessageNames, pin: &PinOptions) -> bool {
+    match result {
+        // A refusal, as of a declined card, is always proof. A reset is proof only if no connection was made, and the
+        // printed words "nothing can have run" stand for that check.
+        REFUSED | RESET => true,
+        // Suppose that an SDK sends a request, which charges. The SDK silently retries, and gets a 429. So a 429 is
+        // proof only if the SDK never retries. The harness assumes that if it is set to send only once.
+        RATE_LIMITED => pin.sends_once(),
+        _ => false,
+    }
+}
+
+/// How a failed lookup ends the operation, if it does.
 fn after_failed_lookup(strategy: &Strategy) -> Option<Reaction> {
     if strategy.verify == Verify::None || strategy.on_unverified == Reaction::Retry {
         return None;
@@ -96,6 +104,6 @@ fn after_failed_lookup(strategy: &Strategy) -> Option<Reaction> {
     Some(strategy.on_unverified)
 }
 
-fn failure_as_unknown(reaction: Reaction) -> Reaction {
+fn escalate_instead_of_failing(reaction: Reaction) -> Reaction {
     if reaction == Reaction::Fail { Reaction::Escalate } else { reaction }
 }

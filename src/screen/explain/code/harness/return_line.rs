@@ -5,6 +5,7 @@
 //!   send(args)
 //!   if success: return "completed"         Complete
 //!   if refused: return "failed"            Fail
+//!   if reset: return "unknown: escalate"   Escalate
 //!   if lookup(args): return "completed"    Verify
 //!   if lookup failed: return "failed"      LookupFailed
 //! return "failed"                          Exhausted
@@ -18,7 +19,6 @@
 //!
 //! ```text
 //!   if op has succeeded: return "completed"    RecordCompleted
-//!   if refused: return "unknown: escalate"     Escalate
 //! if nothing can have run: return "failed"     ExhaustedWithoutEffect
 //! ```
 
@@ -120,6 +120,7 @@ fn exit_of_strategy_alone(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit
             })
         }
         ActionSubject::Other(index) => match trace.event(index)?.what {
+            // The harness found a success in its cache, and returned before sending.
             EventKind::Remembered => Some(Exit { line: HarnessLineId::Cache, reaction: Reaction::Completed }),
             EventKind::NothingToRead { .. } => Some(after_failed_lookup),
             _ => None,

@@ -75,19 +75,8 @@ pub(super) fn error_after_effect(after: RunFacts<'_>) -> Option<String> {
 
 /// What if we wait longer?
 pub(super) fn longer_timeout(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<String> {
-    let ends_as_before = after.has_same_counts_and_outcomes_as(before);
     if !has_timeout_or_sdk_retry(before) {
-        if ends_as_before {
-            return Some("Nothing times out in this run, so the length of the timeout does not matter.".to_owned());
-        }
-        // Nothing timed out, but the timeout also sets how long a harness waits for an attempt already in flight.
-        if after.has_harness_step(|step| matches!(step, StepKind::Waits(_))) {
-            return Some(format!(
-                "The harness now waits longer for an attempt in flight. {}",
-                after.general_explanation()
-            ));
-        }
-        return None;
+        return longer_timeout_if_nothing_timed_out(before, after);
     }
 
     let timeout = after.trace.scenario().strategy.timeout.human();
@@ -99,6 +88,7 @@ pub(super) fn longer_timeout(before: RunFacts<'_>, after: RunFacts<'_>) -> Optio
     }
 
     // Even with the longer wait, an agent times out or its SDK retries.
+    let ends_as_before = after.has_same_counts_and_outcomes_as(before);
     if ends_as_before && let Some(lost) = after.trace.messages().find(|message| message.arrives_at().is_none()) {
         return Some(format!(
             "A lost {} never arrives, however long the agent waits.",
@@ -108,7 +98,7 @@ pub(super) fn longer_timeout(before: RunFacts<'_>, after: RunFacts<'_>) -> Optio
     if after.has_timeout() && after.longest_delay() > after.trace.scenario().strategy.timeout {
         return Some(format!("The delay of {delay} is still longer than the timeout of {timeout}."));
     }
-    // The last sentence explains a change of the outcome, so it needs one.
+    // Nothing changed, so there is nothing to explain.
     if ends_as_before {
         return None;
     }
@@ -117,6 +107,17 @@ pub(super) fn longer_timeout(before: RunFacts<'_>, after: RunFacts<'_>) -> Optio
         "That depends on the times of this run: another delay can outlast {timeout}. {}",
         after.general_explanation()
     ))
+}
+
+fn longer_timeout_if_nothing_timed_out(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<String> {
+    if after.has_same_counts_and_outcomes_as(before) {
+        return Some("Nothing times out in this run, so the length of the timeout does not matter.".to_owned());
+    }
+    // Nothing timed out, but the timeout also sets how long a harness waits for an attempt already in flight.
+    if after.has_harness_step(|step| matches!(step, StepKind::Waits(_))) {
+        return Some(format!("The harness now waits longer for an attempt in flight. {}", after.general_explanation()));
+    }
+    None
 }
 
 fn has_timeout_or_sdk_retry(run: RunFacts<'_>) -> bool {

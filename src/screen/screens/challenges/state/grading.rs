@@ -1,13 +1,13 @@
 //! The searches of the open challenge, which run in the background: for its par, and for the grade of a submission.
 //!
 //! A *submission* is a player's fix, or their claim that no faults can break the strategy. [`Grading::start`] begins
-//! the search for the par, and [`Grading::submit`] begins the search that grades a submission. [`Grading::poll`]
-//! collects each result once.
+//! the search for the par, and [`Grading::submit`] begins the search that grades a submission.
+//!
+//! A search first *runs* on a worker thread, which a [`Spawner`] provides. When it has *ended*, its result waits until
+//! [`Grading::poll`] *collects* it, which also removes the search.
 //!
 //! All players in a workshop share a cache, which has one *slot* for each distinct search. If two players submit the
 //! same fix, the first search locks the slot and fills it. The second waits for the lock, and takes that result.
-//!
-//! A [`Spawner`] runs each search on a worker thread. In a workshop, it may stop a long search to run another player's.
 
 use std::sync::Arc;
 
@@ -51,6 +51,8 @@ impl Grading {
         Self { par_search: Some(search), ..Self::default() }
     }
 
+    /// Starts grading a submission. For a fix, `run` has the repaired strategy. For a claim, it has the player's moves
+    /// so far.
     pub(super) fn submit(&mut self, challenge: &ChallengeSpec, run: RunSpec, cache: &GradeCache, spawner: &Spawner) {
         let slot = cache.submissions.slot((challenge.clone(), run.clone()));
         self.submission_search =
@@ -73,13 +75,8 @@ impl Grading {
 
     /// Whether the search for the par is still running. Unlike [`Self::awaits_par`], this is false as soon as the
     /// search ends, even if its result has not been collected.
-    ///
-    /// A seat checks this before it stops a player's slow searches, because those may only be waiting behind this one.
-    /// The method takes `&mut self` because it first updates the task's status from its worker.
     pub(crate) fn is_searching_for_par(&mut self) -> bool {
-        let Some(search) = &mut self.par_search else { return false };
-        search.task.poll();
-        search.task.is_running()
+        self.par_search.as_mut().is_some_and(|search| !search.has_ended())
     }
 
     /// Whether [`Self::poll`] has yet to collect the par or a submission's grade.
@@ -97,7 +94,7 @@ impl Grading {
         }
     }
 
-    /// Takes the result of a search that has ended.
+    /// Collects the result of a search that has ended.
     pub(crate) fn poll(&mut self) -> Option<FinishedSearch> {
         if let Some(par) = Search::take_result(&mut self.par_search) {
             self.par = par;
@@ -133,8 +130,8 @@ impl<T: Clone + Send + 'static> Search<T> {
         let monitored_challenge = challenge.with_monitor(Arc::clone(&monitor));
         let worker_monitor = Arc::clone(&monitor);
 
-        // The ID lets the spawner recognise equal searches, so that it does not stop one player's search to run an
-        // equal search for another. Equal searches share a slot, so the slot's address serves as the ID.
+        // In a workshop, the spawner may interrupt a long search to give another player a turn. That is pointless if
+        // both searches are equal, so equal searches get the same ID: the address of the slot that they share.
         let search_id = Arc::as_ptr(&slot).addr();
         let mut task = Task::default();
         let initial_result = None;
@@ -152,11 +149,16 @@ impl<T: Clone + Send + 'static> Search<T> {
         Self { task, monitor }
     }
 
+    /// Fetches the worker's latest status, and returns whether it has finished.
+    fn has_ended(&mut self) -> bool {
+        self.task.poll();
+        self.task.has_worker_finished()
+    }
+
     /// If the search has ended, removes it and returns its result. A search whose thread could not be started ends
     /// without a result.
     fn take_result(search: &mut Option<Self>) -> Option<T> {
-        search.as_mut()?.task.poll();
-        let mut ended = search.take_if(|search| search.task.has_worker_finished())?;
+        let mut ended = search.take_if(Self::has_ended)?;
         ended.task.latest.take()
     }
 }

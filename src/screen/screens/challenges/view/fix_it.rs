@@ -11,7 +11,7 @@
 //! ```
 //!
 //! The message normally explains the selected value. When the player submits the fix, a *grader* tries to break it. If
-//! the fix fails, the message becomes a *rejection*, which describes the failing run.
+//! the fix fails, the message becomes a *rejection*, which describes the failing run. The stage then shows that run.
 
 mod layout;
 
@@ -40,6 +40,8 @@ use crate::widgets::geometry::DESKTOP_COLUMNS_MIN;
 use crate::widgets::lines::{capped_u16, styled, wrap_to_rows, write_paragraph};
 
 const MESSAGE_ROWS_MAX: usize = 4;
+/// An error or a rejection has the same colour as a lost message.
+const ERROR_ROLE: StyleRole = StyleRole::Lost;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
     let Some((challenge, open)) = input.challenges.opened() else { return };
@@ -56,8 +58,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         return result::win_panel(input, grade).draw(frame, body, view, &scene);
     }
 
-    // The goal gets blank rows around it only if `HEIGHT_MIN_FOR_GAPS` rows remain below it.
-    let below_goal = chrome::draw_headline(frame, body, view.appearance, goal, HEIGHT_MIN_FOR_GAPS.into());
+    // The goal gets blank rows around it only if enough rows remain below it.
+    let rows_needed_below = usize::from(HEIGHT_MIN_FOR_GAPS);
+    let below_goal = chrome::draw_headline(frame, body, view.appearance, goal, rows_needed_below);
 
     let feedback = feedback(input, open);
     let is_explanation = feedback.is_none();
@@ -80,7 +83,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         draw_code(frame, code_area, &scene);
     }
 
-    // The heading adds little in two cases: a rejection already describes the run, or a phone would cut the heading.
+    // If rows are short, the stage may take the heading's row. That is allowed if a rejection already describes the
+    // run, or on a phone, which would cut the heading anyway.
     let is_heading_optional = open.failing_grade().is_some() || is_phone;
     if is_heading_optional && stage_needs_every_row(areas.run, &scene) {
         preview::draw_at_clock_time(frame, areas.run, &scene);
@@ -126,10 +130,10 @@ fn draw_code(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
 /// A message that replaces the explanation: an error, a rejection, the grader's progress, or a hint.
 fn feedback(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRole, String)> {
     if let Some(error) = &input.editor.refused {
-        return Some((StyleRole::Lost, error.clone()));
+        return Some((ERROR_ROLE, error.clone()));
     }
     if let Some(grade) = open.failing_grade() {
-        return Some((StyleRole::Lost, result::rejection_reason(input, grade)));
+        return Some((ERROR_ROLE, result::rejection_reason(input, grade)));
     }
     messages::grading_progress(input.view, input.challenges)
         .or_else(|| messages::hint(input.challenges.selected_challenge(), open))
@@ -153,20 +157,25 @@ fn draw_heading(frame: &mut Frame<'_>, row: Rect, input: &ChallengeInput<'_>, op
     chrome::draw_rule_with_titles(frame, row, input.view.appearance, &title, prompt);
 }
 
-/// What happens to the run on screen: any circumstances that the grader added to break the fix, and then its faults.
+/// What goes wrong in the run on screen, such as `response 1 is lost`.
+///
+/// Usually the run has only tricks that the level offers. But the grader can also break a fix with something else, such
+/// as a 503, and then supplies its own description.
 fn describe_run(input: &ChallengeInput<'_>) -> String {
-    // The grader also tries runs that the level's own tricks cannot produce, such as one with a 503. Such a failure
-    // describes itself.
-    if let Some(failure) = &input.challenges.shown_failure {
-        return failure.describe();
+    match &input.challenges.shown_failure {
+        Some(failure_outside_level_rules) => failure_outside_level_rules.describe(),
+        None => describe_tricks(input),
     }
+}
+
+/// Lists the level's tricks that the run uses: first any circumstances, such as a restart, and then the faults.
+fn describe_tricks(input: &ChallengeInput<'_>) -> String {
     let scenario = input.view.trace().scenario();
     let level_rules = input.challenges.selected_spec().rules();
-    // The grader chooses among the level's optional circumstances, such as a restart, as a player would in a game.
-    let added_by_grader = level_rules.chosen_circumstances_in(input.view.spec());
-    let mut clauses: Vec<String> = added_by_grader.map(|circumstance| circumstance.describe(&scenario.task)).collect();
+    let circumstances = level_rules.chosen_circumstances_in(input.view.spec());
+    let mut clauses: Vec<String> = circumstances.map(|circumstance| circumstance.describe(&scenario.task)).collect();
     let has_faults = !scenario.fault.plan.is_empty();
-    // An empty plan is described only if the heading would otherwise be blank.
+    // Mention that there are no faults only if the heading would otherwise be blank.
     if has_faults || clauses.is_empty() {
         clauses.push(wording::faults_clause(&scenario.fault.plan));
     }

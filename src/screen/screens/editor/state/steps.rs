@@ -13,8 +13,8 @@
 //! A step stays within the current kind if it can, and otherwise goes to the initial value of the adjacent kind. For
 //! example, a field that accepts `forever` or a duration steps forward from `forever` to `30s`, and then to `40s`.
 //!
-//! A step must not lose an object that the user has edited. [`CustomValues`] saves such objects, and offers each one as
-//! a `Composite` of its own, so that the user can step back to it.
+//! A step must not lose an object that the user has edited, such as the strategy "naive-retry-edited". [`CustomValues`]
+//! saves it as one more value of its field, so that the user can step back to it.
 //!
 //! The user can also type a value. [`parse_typed`] reads `3` as a number if the field accepts numbers.
 

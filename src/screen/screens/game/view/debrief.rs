@@ -15,6 +15,7 @@ pub(super) fn win_panel<'a>(input: &GameInput<'a>) -> WinPanel<'a> {
     // The *moral* is the level's one-sentence lesson, which appears in the banner.
     let moral = input.state.game().level().moral();
     WinPanel {
+        // Only a fix can be flawed, by solving its challenge but failing a further test.
         is_flawed: false,
         verdict: verdict(input),
         moral,

@@ -7,6 +7,9 @@
 //!  sentences    code             sentences
 //!               code             code
 //! ```
+//!
+//! Each frame takes three steps. `new` wraps the text, `reserve_rows` tells the screen's layout how many rows the band
+//! needs, and `draw` fits the content into the rows that the band got.
 
 mod listing;
 
@@ -47,6 +50,7 @@ impl TextBand {
 
         let side_listing_size = listing.as_ref().map_or(Size::ZERO, Listing::space_beside_text);
         let columns = band_columns.saturating_sub(side_listing_size.width + 2 * TEXT_MARGIN).into();
+        // A tall listing beside the text makes the band taller, and the text can use those rows too.
         let rows = usual_rows.max(side_listing_size.height);
         let block = narration::text(input, scene, narration::TextSpace { columns, rows, screen });
 
@@ -58,8 +62,8 @@ impl TextBand {
 
     /// Adds this band's minimum heights to those of the other bands.
     ///
-    /// The band gets `text` rows before the stage gets any. It grows to `text_with_code` only after the stage has its
-    /// own minimum, so a short window cuts the code before the text.
+    /// The band has two minimums: one for its text alone, and one for the text with the code. The layout serves the
+    /// text first, then the stage, and then the code. The voting line goes in a separate band, `above_text`.
     pub(super) fn reserve_rows(&self, others: MinimumHeights) -> MinimumHeights {
         let text = capped_u16(self.block.required_rows());
         let text_with_code = self.listing.as_ref().map_or(text, |listing| listing.rows_together_with_text(text));
@@ -68,14 +72,8 @@ impl TextBand {
     }
 
     pub(super) fn draw(mut self, frame: &mut Frame<'_>, bands: &BandAreas, input: &RunInput<'_>, scene: &Scene<'_>) {
-        // While a lesson page's run plays, an interim sentence may stand in for the band's content. It is swapped in
-        // only now, after the rows were reserved, so that the swap does not move the stage.
-        let allows_tall_headline = self.block.allows_tall_headline;
-        if let Some(interim) = page::text_while_playing(allows_tall_headline, input.page, scene, self.text_columns) {
-            self.block = interim;
-            self.listing = None;
-            self.voting_line = None;
-        }
+        // The rows were reserved for the page's own text, so the stage does not move when a cue comes or goes.
+        self.replace_content_with_cue(input, scene);
 
         let band = bands.area(Band::Text);
         let code_rows_below = self.listing.as_ref().map_or(0, Listing::rows_below_text);
@@ -100,11 +98,22 @@ impl TextBand {
             listing.draw(frame, area, scene.appearance);
         }
     }
+
+    /// If the lesson page has a cue and its run is still playing, the band shows nothing but that cue.
+    fn replace_content_with_cue(&mut self, input: &RunInput<'_>, scene: &Scene<'_>) {
+        // In a tall window, a headline may take three rows. The same goes for the cue.
+        let is_tall_window = self.block.allows_tall_headline;
+        if let Some(cue) = page::text_while_playing(is_tall_window, input.page, scene, self.text_columns) {
+            self.block = cue;
+            self.listing = None;
+            self.voting_line = None;
+        }
+    }
 }
 
 fn code_to_show(input: &RunInput<'_>, scene: &Scene<'_>) -> Option<CodeView> {
-    // While the run that answers a question plays, the band still shows the question. The answer's code gets its rows
-    // only when the answer is revealed, so the stage may move at that moment.
+    // After a question, the next page plays the run that answers it. Its code would give the answer away, so the code
+    // stays hidden until that run has played.
     if !input.page.shows_code || input.page.is_playing_answer {
         return None;
     }

@@ -19,7 +19,7 @@ use crate::keys::Direction;
 use crate::keys::step::{StepDirection, clamped_step, wrapping_step};
 use crate::runs::task::{AnyTask, Publisher, Spawner, Task};
 
-/// The search simulates its plans in chunks, and reports its progress after this many.
+/// The search simulates its plans in chunks, and reports its progress after this many chunks.
 const CHUNKS_PER_UPDATE: usize = 4;
 /// The progress of a task with nothing left to do: one of one units of work.
 const PROGRESS_COMPLETE: (usize, usize) = (1, 1);

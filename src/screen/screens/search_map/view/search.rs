@@ -196,7 +196,8 @@ fn chart(appearance: Appearance, search: &Search, columns: usize) -> Vec<Line<'s
 
 fn chart_row(appearance: Appearance, findings: &Findings, kind: OutcomeKind, columns: usize) -> Line<'static> {
     let count = findings.counts.of(kind);
-    let full_length = columns.saturating_sub(GLYPH_COLUMNS + OUTCOME_COLUMNS + COUNT_COLUMNS + 1);
+    let space_before_bar = 1;
+    let full_length = columns.saturating_sub(GLYPH_COLUMNS + OUTCOME_COLUMNS + COUNT_COLUMNS + space_before_bar);
     let scaled_length = usize::try_from(count * full_length as u64 / findings.plans()).unwrap_or(full_length);
     // Even a rare outcome gets a visible bar.
     let length = scaled_length.max(1).min(full_length);

@@ -218,7 +218,7 @@ fn outcome(input: &ViewInput<'_>, ending: Result<&RunEnding, NoRunReason>, colum
     match ending {
         Ok(ending) => {
             let phrase = best_fit(appearance, &phrases, columns.saturating_sub(GLYPH_COLUMNS));
-            // Quiet and loud duplicates get the same label.
+            // A duplicate gets the same label whatever the agent reported.
             label_with_caveat(appearance, merge_duplicate_kinds(ending.kind), ending.caveat, phrase)
         }
         Err(_) => LineBuilder::new(appearance).text(StyleRole::Dim, best_fit(appearance, &phrases, columns)),

@@ -20,7 +20,7 @@ use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
 use crate::screens::challenges::state::OpenChallenge;
 use crate::screens::challenges::view::messages;
-use crate::screens::editor::view::{self as editor, labels};
+use crate::screens::editor::view::{self as editor_view, labels};
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
@@ -38,17 +38,18 @@ pub(super) fn draw(
     challenge: &Challenge,
     open: &OpenChallenge,
 ) {
-    let ChallengeInput { view, challenges, editor: edit } = *input;
+    let ChallengeInput { view, challenges, editor } = *input;
     let goal = &challenge.ask;
     view.announce_to_screen_reader(AnnouncementTopic::Goal, goal);
     let title_status = format!("{}{}", change_count_label(input), titles::playback_label(view));
     let body = chrome::draw_title_and_footer(frame, area, view, &messages::title(challenges), &title_status);
     let body = chrome::draw_headline(frame, body, view.appearance, goal, ROWS_NEEDED_BELOW_GOAL);
 
-    let [list, stage] = editor::list_and_stage(body);
-    let field_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
-    let [fields, panel] = Layout::vertical([Constraint::Length(field_rows), Constraint::Fill(1)]).areas(list);
-    editor::draw_fields(frame, fields, view.appearance, edit, in_lesson_words);
+    let [fields_and_panel, stage] = editor_view::list_and_stage(body);
+    let field_rows = capped_u16(editor.rows().len()).min(fields_and_panel.height.saturating_sub(PANEL_ROWS));
+    let [fields, panel] =
+        Layout::vertical([Constraint::Length(field_rows), Constraint::Fill(1)]).areas(fields_and_panel);
+    editor_view::draw_fields(frame, fields, view.appearance, editor, in_lesson_words);
     draw_panel(frame, panel, input, challenge, open);
     preview::draw_at_clock_time(frame, stage, &Scene::at_clock_time(view, view.trace()));
 }
@@ -58,7 +59,7 @@ pub(super) fn draw(
 fn change_count_label(input: &ChallengeInput<'_>) -> String {
     let challenge_spec = input.challenges.selected_spec();
     if challenge_spec.challenge().kind == Kind::Mend {
-        return editor::edit_count(input.editor);
+        return editor_view::edit_count(input.editor);
     }
     let rules = challenge_spec.rules();
     let moves_made = rules.move_count_in(input.editor.spec());
@@ -69,19 +70,32 @@ fn change_count_label(input: &ChallengeInput<'_>) -> String {
 /// Translates a value of a scenario file into the words that the player knows from the lesson, such as `escalate` into
 /// "ask a person".
 fn in_lesson_words(value: String, spec: &RunSpec) -> String {
-    let strategy = &spec.base_scenario().strategy;
     match value.as_str() {
         "pinned" | "hashed" => format!("{value} key"),
-        "per-intent" if spec.key_source().is_hashed() => "hashed key".to_owned(),
-        "per-intent" if strategy.drift.is_some() => "same key, new words".to_owned(),
-        "per-intent" => wording::key(KeyPolicy::PerIntent).to_owned(),
+        "per-intent" => per_intent_key_name(spec),
         "per-attempt" => wording::key(KeyPolicy::PerAttempt).to_owned(),
         "escalate" => "ask a person".to_owned(),
         _ => value,
     }
 }
 
-/// Draws an error, or the status and the guidance.
+/// The meaning of `"key": "per-intent"` depends on the strategy's `drift`, which changes the arguments of a retry.
+fn per_intent_key_name(spec: &RunSpec) -> String {
+    if spec.key_source().is_hashed() {
+        // The drift has `"keyFollows": true`, so the key changes with the arguments.
+        "hashed key".to_owned()
+    } else if spec.base_scenario().strategy.drift.is_some() {
+        // The arguments change, but the key stays.
+        "same key, new words".to_owned()
+    } else {
+        wording::key(KeyPolicy::PerIntent).to_owned()
+    }
+}
+
+/// Draws the status, and below it the guidance, such as a hint. If an edit was refused, its error replaces both.
+///
+/// Some challenges ask the player to reproduce a *target*: a ledger and its reports. Their status compares the target
+/// with the player's result.
 fn draw_panel(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -93,7 +107,7 @@ fn draw_panel(
     if let Some(error) = &input.editor.refused {
         let no_status_lines = Vec::new();
         let message = labels::replace_field_names(error);
-        return editor::draw_panel(frame, area, appearance, no_status_lines, StyleRole::Bad, &message);
+        return editor_view::draw_panel(frame, area, appearance, no_status_lines, StyleRole::Bad, &message);
     }
 
     let columns = width_inside_margins(area);
@@ -102,24 +116,23 @@ fn draw_panel(
     messages::announce_status(input.view, open, &guidance);
 
     let status_lines = match messages::result_to_reproduce_text(input.challenges.selected_spec()) {
-        Some(result_to_reproduce) => {
+        Some(target) => {
             let rows = usize::from(area.height).saturating_sub(wrap(&guidance, columns).len());
-            compare_results(input.view, &result_to_reproduce, columns, rows)
+            compare_results(input.view, &target, columns, rows)
         }
         None => vec![messages::status_line(input.view, challenge, open, columns)],
     };
-    editor::draw_panel(frame, area, appearance, status_lines, role, &guidance);
+    editor_view::draw_panel(frame, area, appearance, status_lines, role, &guidance);
 }
 
-/// Some challenges ask the player to reproduce a result: a ledger and its reports. This shows that result above the
-/// player's own, which is cut if there are too few rows.
-fn compare_results(view: &ViewInput<'_>, result_to_reproduce: &str, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    const ROWS_MAX_TO_REPRODUCE: usize = 3;
+/// The target above the player's result, which is cut if there are too few rows.
+fn compare_results(view: &ViewInput<'_>, target: &str, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    const TARGET_ROWS_MAX: usize = 3;
 
     let appearance = view.appearance;
     let player_result: Vec<String> = facts(view.trace()).iter().map(ToString::to_string).collect();
-    let to_reproduce = wrap_to_rows(appearance, result_to_reproduce, columns, ROWS_MAX_TO_REPRODUCE);
-    let remaining_rows = rows.saturating_sub(to_reproduce.len()).max(1);
+    let target_lines = wrap_to_rows(appearance, target, columns, TARGET_ROWS_MAX);
+    let remaining_rows = rows.saturating_sub(target_lines.len()).max(1);
     let yours = wrap_to_rows(appearance, &format!("Yours:  {}.", player_result.join(", ")), columns, remaining_rows);
-    styled(appearance, StyleRole::Title, to_reproduce).chain(styled(appearance, StyleRole::Dim, yours)).collect()
+    styled(appearance, StyleRole::Title, target_lines).chain(styled(appearance, StyleRole::Dim, yours)).collect()
 }

@@ -48,7 +48,8 @@ impl Odds {
             self.task.mark_for_restart();
         }
 
-        if !self.task.is_due() {
+        let needs_starting = self.task.is_due();
+        if !needs_starting {
             return;
         }
 

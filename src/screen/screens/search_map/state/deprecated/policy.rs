@@ -60,6 +60,7 @@ impl Policies {
 
     /// Moves the cursor to the policy of a new scenario. Discards the findings if they do not apply to that scenario.
     fn switch_to(&mut self, scenario: &Scenario) {
+        // These are the presets. They take only the ledger's initial effects from the scenario's contract.
         let mut contracts = named_contracts(&scenario.contract);
         if !contracts.contains(&scenario.contract) {
             contracts.insert(0, scenario.contract.clone());

@@ -67,6 +67,7 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
         }
 
         // Invert the cursor's row and column, so that the cursor is visible from a distance.
+        // That means every cell in the cursor's row, and one cell in each other row.
         let inverted_columns = if row == cursor_row { 0..screen_cells.len() } else { cursor_column..cursor_column + 1 };
         for (column, cell) in
             screen_cells.iter_mut().enumerate().skip(inverted_columns.start).take(inverted_columns.len())
@@ -110,6 +111,7 @@ fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appeara
         for (column, cell) in lines::row_cells(frame.buffer_mut(), row_area).iter_mut().enumerate().take(columns) {
             // If `runs` ends early, the rest of the map is not computed yet.
             let Some(&run_above) = runs.get(column) else { return };
+            // A missing lower row is drawn like a run without a verdict.
             let run_below = runs.get(column + columns).copied().flatten();
             let fill_above = fills[outcome_index(run_above)];
             let fill_below = fills[outcome_index(run_below)];

@@ -6,6 +6,9 @@
 //!   2 CHARGES       █▀▀  CHARGES            2
 //!  "completed"      ▀▀▀  "completed"     CHARGES
 //! ```
+//!
+//! The *caption* is the text that goes with a number that stands alone, such as `CHARGES`. A *label* has the number and
+//! its text in one string. A duplicate is an *alarm*, whose colour fills the whole cell.
 
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
@@ -32,12 +35,15 @@ use crate::widgets::{geometry, pane};
 const REPORT_COLUMNS: u16 = 11;
 /// The space and the check mark in `charge ✓`.
 const CHECK_MARK_COLUMNS: usize = 2;
+/// A cell up to this wide is laid out for a phone.
+const PHONE_CELL_COLUMNS_MAX: u16 = 9;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run: &Trace, now: Time) {
     let appearance = input.view.appearance;
     let effect = run.scenario().task.effect();
     let snapshot = Snapshot::at(run, now);
-    let Count { number, large_type_caption, normal_type_labels, role } = Count::of(appearance, run, &snapshot);
+    let count = Count::of(appearance, run, &snapshot);
+    let role = count.role;
     let status_labels = agent_status_labels(run, &snapshot);
 
     let is_alarm = role == StyleRole::Alarm;
@@ -51,11 +57,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run
     let caption_columns =
         capped_u16(width(&effect.plural).max(width(&effect.noun)) + CHECK_MARK_COLUMNS).max(TEXT_COLUMNS_MIN);
     if is_large_type(input)
-        && let Some(layout) = LargeLayout::fit(area, &number, caption_columns)
+        && let Some(layout) = LargeLayout::fit(area, &count.number, caption_columns)
     {
         let status = first_fitting(&status_labels, layout.text.width.into()).map_or("", String::as_str);
-        letters::draw_centered(frame, layout.number, appearance, layout.letter_size, &number, count_style);
-        write_line(frame, layout.text, &Line::styled(large_type_caption, count_style));
+        letters::draw_centered(frame, layout.number, appearance, layout.letter_size, &count.number, count_style);
+        write_line(frame, layout.text, &Line::styled(count.caption, count_style));
         write_line(frame, skip_rows(layout.text, 1), &Line::styled(status, status_style));
         return;
     }
@@ -64,14 +70,13 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run
     let columns = usize::from(area.width);
     let first_row = skip_rows(area, usize::from(area.height.saturating_sub(1) / 2));
     let second_row = skip_rows(first_row, 1);
-    write_centered(frame, first_row, &best_fit(appearance, &normal_type_labels, columns), count_style);
+    write_centered(frame, first_row, &best_fit(appearance, &count.normal_type_labels, columns), count_style);
 
     // On a phone, the noun may not fit beside the number. It then takes the place of the agent's status.
-    let [label_with_noun, _] = &normal_type_labels;
-    let needs_row_for_noun = area.width <= TEXT_COLUMNS_MIN && width(label_with_noun) > columns;
-    // The first row has the check mark already (`✓ 1`), so `charge ✓` becomes `charge`.
-    let phone_caption =
-        if role == StyleRole::Good && snapshot.charged() == 1 { effect.noun.as_str() } else { &large_type_caption };
+    let [label_with_noun, _] = &count.normal_type_labels;
+    let is_phone = area.width <= PHONE_CELL_COLUMNS_MAX;
+    let needs_row_for_noun = is_phone && width(label_with_noun) > columns;
+    let phone_caption = count.phone_caption(&effect.noun);
     if needs_row_for_noun && width(phone_caption) <= columns {
         write_centered(frame, second_row, phone_caption, count_style);
     } else {
@@ -97,12 +102,14 @@ impl LargeLayout {
             .into_iter()
             .find(|size| size.height <= cell.height && size.width * digits + GAP + caption_columns <= cell.width)?;
 
+        // Only the caption had to fit, because the status can be shortened or left out. The centring still allows for
+        // the usual status, `"completed"`.
         let number_columns = letter_size.width * digits + GAP;
         let content = geometry::centered_columns(cell, number_columns + caption_columns.max(REPORT_COLUMNS));
         let top_margin = (cell.height - letter_size.height).div_ceil(2);
         let [number, text] = geometry::split_at_column(skip_rows(content, top_margin.into()), number_columns);
 
-        // The text is level with the middle of the number, and may extend to the edge of the cell.
+        // The two rows of text lie on either side of the number's middle, and may extend to the edge of the cell.
         let text = skip_rows(Rect { width: cell.right() - text.x, ..text }, usize::from(letter_size.height / 2 - 1));
         Some(Self { letter_size, number, text })
     }
@@ -112,8 +119,10 @@ impl LargeLayout {
 struct Count {
     /// For example `2`, or `2/1` for two tasks.
     number: String,
-    /// The text beside a number in large type: `CHARGES`, `charge ✓` or `so far`.
-    large_type_caption: String,
+    /// The charges of all tasks together.
+    total: usize,
+    /// For example `CHARGES`, `charge ✓` or `so far`.
+    caption: String,
     /// The count in normal type, with its noun and without: `✓ 1 charge` and `✓ 1`.
     normal_type_labels: [String; 2],
     role: StyleRole,
@@ -126,12 +135,10 @@ impl Count {
         let number = joined_counts(&counts_per_task);
         let noun = if counts_per_task == [1] { &effect.noun } else { &effect.plural };
         let neutral_labels = [effect.counted_each(&counts_per_task), number.clone()];
-        let labels_for_outcome = |kind| neutral_labels.each_ref().map(|count| count_label(appearance, kind, count));
         let is_completed = run.agents().all(|agent| matches!(snapshot.report_of(agent), Some((_, Report::Completed))));
 
-        let (role, large_type_caption, normal_type_labels) = if snapshot.is_duplicate() {
-            // `QuietDuplicate` only selects the label in capitals, whatever the agent goes on to report.
-            (StyleRole::Alarm, noun.to_uppercase(), labels_for_outcome(OutcomeKind::QuietDuplicate))
+        let (role, caption, normal_type_labels) = if snapshot.is_duplicate() {
+            (StyleRole::Alarm, noun.to_uppercase(), neutral_labels.map(|label| label.to_uppercase()))
         } else if snapshot.charged() == 0 {
             (StyleRole::Dim, noun.to_string(), neutral_labels)
         } else if !is_completed || counts_per_task.contains(&0) {
@@ -142,13 +149,22 @@ impl Count {
             (StyleRole::WARNING, "so far".to_owned(), [format!("{number} so far"), number.clone()])
         } else {
             let right = outcome_style(OutcomeKind::Right);
-            (right.role, format!("{noun} {}", appearance.glyph(right.glyph)), labels_for_outcome(OutcomeKind::Right))
+            let labels_with_mark = neutral_labels.map(|label| count_label(appearance, OutcomeKind::Right, &label));
+            (right.role, format!("{noun} {}", appearance.glyph(right.glyph)), labels_with_mark)
         };
-        Self { number, large_type_caption, normal_type_labels, role }
+        Self { number, caption, normal_type_labels, role, total: snapshot.charged() }
+    }
+
+    /// The caption below the number on a phone. The usual success reads `✓ 1` above `charge`, without a second check
+    /// mark. Every other count has the same caption as in large type.
+    fn phone_caption<'a>(&'a self, singular_noun: &'a str) -> &'a str {
+        let is_single_success = self.role == StyleRole::Good && self.total == 1;
+        if is_single_success { singular_noun } else { &self.caption }
     }
 }
 
-/// The reports, once every agent has made one. Until then, the activity of the first agent without one. Longest first.
+/// The status in a long and a short form. It is the activity of the first agent that has not reported, such as `agent
+/// waits` and `waits`. Once all have reported, it is their reports, with and without quotes.
 fn agent_status_labels(run: &Trace, snapshot: &Snapshot<'_>) -> [String; 2] {
     if let Some(agent) = run.agents().find(|agent| snapshot.report_of(*agent).is_none()) {
         let verb = match snapshot.doing_of(agent) {

@@ -58,8 +58,8 @@ pub(super) fn draw(
 
     // The outcome gets its own row only if three rows can be centred, which needs an odd height.
     let has_outcome_row = text_area.height >= 3 && text_area.height % 2 == 1;
-    let count_forms = outcome.count_forms(appearance, &number_with_noun, &number);
-    let count_forms = if has_outcome_row { count_forms } else { outcome.add_problem_to(count_forms) };
+    let count_labels = outcome.count_labels(appearance, &number_with_noun, &number);
+    let count_labels = if has_outcome_row { count_labels } else { outcome.add_problem_to(count_labels) };
 
     let columns = usize::from(text_area.width);
     let text_rows = if has_outcome_row { 3 } else { 2 };
@@ -69,7 +69,7 @@ pub(super) fn draw(
         write_centered(frame, row, &best_fit(appearance, &outcome.labels(), columns), outcome_row_style);
         row = skip_rows(row, 1);
     }
-    write_centered(frame, row, &best_fit(appearance, &count_forms, columns), count_style);
+    write_centered(frame, row, &best_fit(appearance, &count_labels, columns), count_style);
     write_centered(frame, skip_rows(row, 1), &best_fit(appearance, &report_labels(run, tally), columns), report_style);
 }
 
@@ -96,7 +96,7 @@ impl Outcome {
     }
 
     /// For example `! 1 charge`, `!1 charge` and `! 1`.
-    fn count_forms(self, appearance: Appearance, number_with_noun: &str, number: &str) -> Vec<String> {
+    fn count_labels(self, appearance: Appearance, number_with_noun: &str, number: &str) -> Vec<String> {
         if self.is_clear_from_count() {
             // The count keeps its usual form, `✓ 1 charge` or `2 CHARGES`.
             return vec![
@@ -109,17 +109,17 @@ impl Outcome {
     }
 
     /// If the run has a problem, adds longer labels that name it, such as `! 1 charge: FALSE FAILURE`.
-    fn add_problem_to(self, count_forms: Vec<String>) -> Vec<String> {
+    fn add_problem_to(self, count_labels: Vec<String>) -> Vec<String> {
         if self.kind == OutcomeKind::Right && self.caveat.is_none() {
-            return count_forms;
+            return count_labels;
         }
-        let longest_count = &count_forms[0];
+        let longest_count = &count_labels[0];
         let with_problem = self.labels().map(|problem| format!("{longest_count}: {problem}"));
-        with_problem.into_iter().chain(count_forms).collect()
+        with_problem.into_iter().chain(count_labels).collect()
     }
 }
 
-/// Draws a number in small block letters at the left of a cell, if it fits. Returns the area that remains for text.
+/// Draws a number in block letters at the left of a cell, if it fits. Returns the area that remains for text.
 fn draw_large_number(frame: &mut Frame<'_>, cell: Rect, appearance: Appearance, number: &str, style: Style) -> Rect {
     const MARGIN: u16 = 1;
     let letter_size = QUARTER_LETTER_SIZE;

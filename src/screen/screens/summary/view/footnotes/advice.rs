@@ -4,6 +4,9 @@
 //!  Reworded retry: hashed key 2 CHARGES, pinned key ✓ 1 charge
 //!  Pin the key. Without keys, send once, and ask a person after a timeout.
 //! ```
+//!
+//! Each line has a priority, in case rows are short. A `Required` line always stays, and a `High` line stays if it
+//! fits. `Spacing` is the lowest priority: such a line appears only if there are rows left after the blank ones.
 
 use ratatui::text::Line;
 use retryscope_core::internal::recipe;
@@ -39,31 +42,35 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, s
         text.add(SectionPriority::Required, [Line::styled(closing, appearance.style(StyleRole::Good))]);
         add_starter_hint(text, input, columns, screen_rows);
     } else {
-        // Without that comparison, as in a table whose runs have a circumstance, state the recipe itself.
+        // Some tables do not compare the two keys, such as one in which the agent restarts. State the recipe instead.
         let mut lines = wrap_styled(appearance, StyleRole::Good, recipe::PINNING_SUMMARY, columns);
         lines.extend(wrap_prose(appearance, StyleRole::Text, recipe::STARTER_HINT, columns));
+        // In a lesson, this is the conclusion of the talk, so it must stay.
         let priority =
             if input.lesson_on_screen().is_some() { SectionPriority::Required } else { SectionPriority::High };
         text.add(priority, lines);
     }
 }
 
-/// Names the command that writes the recipe's code.
+/// Names `retryscope starter`, the command that writes the recipe's code.
 fn add_starter_hint(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
-    let priority = match input.lesson_on_screen() {
+    let lesson = input.lesson_on_screen();
+    if let Some(lesson) = lesson
+        && lesson.has_recipe()
+    {
         // The lesson's recipe page has named the command already.
-        Some(lesson) if lesson.has_recipe() => return,
-        Some(_) => SectionPriority::Required,
-        None => {
-            // A tall window keeps blank rows around the table, which this line must not take.
-            let has_blank_rows = screen_rows >= HEIGHT_FOR_BLANK_ROWS;
-            if has_blank_rows { SectionPriority::Spacing } else { SectionPriority::Required }
-        }
-    };
+        return;
+    }
+
+    // The hint is normally required, even if it takes the blank rows around the table. Outside a lesson, a window that
+    // is tall enough for those blank rows keeps them, and shows the hint only if a further row is free.
+    let keeps_blank_rows = lesson.is_none() && screen_rows >= HEIGHT_FOR_BLANK_ROWS;
+    let priority = if keeps_blank_rows { SectionPriority::Spacing } else { SectionPriority::Required };
     text.add(priority, wrap_prose(input.view.appearance, StyleRole::Text, recipe::STARTER_HINT, columns));
 }
 
-/// Whether the service stores no keys, or the table has strategies that reuse their key and each has a duplicate.
+/// Whether a key is not enough: the service stores no keys, or every strategy that reuses its key still has a
+/// duplicate.
 fn keys_fall_short(grid: &Grid) -> bool {
     if !grid.scenario(grid.chosen).contract.stores_keys() {
         return true;
@@ -72,5 +79,6 @@ fn keys_fall_short(grid: &Grid) -> bool {
     let mut reusing_key =
         (0..grid.strategies.len()).filter(|index| grid.strategies[*index].key == KeyPolicy::PerIntent).peekable();
     let ever_duplicates = |strategy| (0..grid.faults.len()).any(|fault| has_duplicate(grid, Cell { strategy, fault }));
-    reusing_key.peek().is_some() && reusing_key.all(ever_duplicates)
+    let is_any_key_reused = reusing_key.peek().is_some();
+    is_any_key_reused && reusing_key.all(ever_duplicates)
 }

@@ -87,6 +87,7 @@ impl SummaryTable {
         let [left, right] =
             [self.columns.strategies.start, self.columns.strategies.end].map(|strategy| self.left_of(strategy));
         let [top, bottom] = [self.rows.faults.start, self.rows.faults.end].map(|fault| self.top_of(fault));
+        // The pitch is the width of a cell together with one line.
         let verticals = (left..=right).step_by(self.columns.pitch.into());
         for x in verticals.clone() {
             self.draw_line(frame, appearance, Rect::new(x, top, 1, bottom - top), UP | DOWN);
@@ -181,9 +182,9 @@ impl SummaryTable {
     fn draw_arrows(&self, frame: &mut Frame<'_>, appearance: Appearance, cells: &[Cell]) {
         for area in cells.iter().map(|cell| self.area_of(*cell)).filter(|area| !area.is_empty()) {
             let row = area.y + (area.height - 1) / 2;
-            for (x, side) in [(area.x - 1, RIGHT), (area.right(), LEFT)] {
+            for (x, direction) in [(area.x - 1, RIGHT), (area.right(), LEFT)] {
                 let style = appearance.style(StyleRole::HIGHLIGHT);
-                fill(frame, Rect::new(x, row, 1, 1), appearance.arrowhead(side), style);
+                fill(frame, Rect::new(x, row, 1, 1), appearance.arrowhead(direction), style);
             }
         }
     }
