@@ -9,6 +9,13 @@
 //! 3. `submit` gets request 2, with the same arguments. It sends nothing, and lets the request *join* call 7.
 //! 4. [`Coordinator::finish_send`] records the server's success, and returns [`ProxyAction::Reply`] for request 2.
 //! 5. [`Coordinator::note_reply_written`] marks that result as seen, so a third such request is a new email.
+//!
+//! A request is *pending* until it is answered or cancelled. Meanwhile it is at the server like request 1, has joined a
+//! call like request 2, or is delayed until the guard can decide. In the first two cases, it has a *binding*, which
+//! names the call that it waits for.
+//!
+//! A write that is safe to repeat, such as "delete file", skips these steps. The proxy *relays* it straight to the
+//! server, and only notifies the coordinator.
 
 mod admission;
 mod backlog;
@@ -50,7 +57,7 @@ pub(super) struct Coordinator<Message> {
     /// Updates that could not be committed, for example because the disk was full. Every transaction starts with them,
     /// so no request is sent until they are in the journal.
     uncommitted_backlog: Vec<JournalUpdate>,
-    /// Whether [`Self::note_relayed_write`] has been called since the last successful transaction.
+    /// Whether the journal has yet to be told of a relayed write.
     has_unrecorded_relayed_write: bool,
 }
 
@@ -101,6 +108,7 @@ impl<Message: Clone> Coordinator<Message> {
         now: Timestamp,
     ) -> Vec<ProxyAction<Message>> {
         self.note_passed_deadlines(store, now);
+        // `advance` puts back each request that gets no reply.
         std::mem::take(&mut self.pending).into_iter().filter_map(|pending| self.advance(store, pending, now)).collect()
     }
 
@@ -152,11 +160,13 @@ impl<Message: Clone> Coordinator<Message> {
         }
     }
 
-    /// Marks the stored results as outdated, because a *relayed* write may undo their calls. The proxy relays a write
-    /// to an idempotent tool straight to the server. It calls this method before sending that write, and again after
-    /// its response, because the write may also undo a call that started in between.
+    /// Stops the stored results from answering later requests, because a relayed write may have made them untrue. For
+    /// example, a relayed "delete file" undoes "create file", so a second "create file" must not get the stored
+    /// "created".
+    ///
+    /// The write can take effect at any time while it runs, so the proxy reports both its start and its end.
     pub(super) fn note_relayed_write(&mut self, store: &mut impl JournalStore) {
-        // This fact must not be lost. If the journal fails, the flag stays set until a transaction has recorded it.
+        // The next successful transaction marks the results as outdated, and clears this flag.
         self.has_unrecorded_relayed_write = true;
         self.flush_backlog(store, Durability::SurvivesPowerLoss);
     }
@@ -207,7 +217,9 @@ impl<Message> PendingRequest<Message> {
         self.binding.is_some_and(|binding| binding.role == role)
     }
 
-    /// The proxy hands the receipt back once it has written the reply, and `client_learns` is recorded only then.
+    /// Builds the reply. `client_learns` is a fact such as "call 7 has succeeded". It goes into a receipt, which the
+    /// proxy hands back once it has written the reply. Only then does the journal record that the client knows the
+    /// fact.
     fn into_reply(self, answer: ReplyContent, client_learns: ClientLearns) -> ProxyAction<Message> {
         let receipt =
             ReplyReceipt { request_id: self.request_id, client_deadline: self.client_deadline, client_learns };

@@ -83,9 +83,10 @@ impl DecisionInput<'_> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Decision {
     /// Send the request to the server as a write of its own. It may inherit a key or warnings from its
-    /// [`Predecessors`], which are identical earlier calls.
+    /// [`Predecessors`], which are identical earlier calls. For example, it takes over the key of a call in which a
+    /// person found no effect.
     SendAsNewWrite(Predecessors),
-    /// Send the earlier call's arguments again, under its key.
+    /// Send the earlier call's arguments again, under its key. This happens only with `--trust-keys`.
     Resend(CallId, ResultSharing),
     /// Wait for the end of a running call.
     Join(CallId, ResultSharing),

@@ -73,7 +73,8 @@ impl Journal {
         }
     }
 
-    /// Like [`JournalStore::transaction`], but `work` can also use the queries that [`JournalTable`] does not offer.
+    /// Runs `work` in a transaction, with every query of the table. [`JournalStore::transaction`] does the same, but
+    /// offers only the queries of the trait [`JournalTable`].
     pub(super) fn with_calls_table<T>(
         &mut self,
         durability: Durability,
@@ -124,7 +125,8 @@ impl Journal {
         if let Some(open) = &self.open
             && deleted > 0
         {
-            // The write-ahead log still has the deleted arguments. If it is busy now, a later purge clears it.
+            // Clear the write-ahead log, which still has the deleted arguments, because they may be private. If the log
+            // is busy now, a later purge clears it.
             open.connection.busy_timeout(LOCK_RETRY_TIMEOUT)?;
             open.connection.execute_batch("PRAGMA wal_checkpoint(TRUNCATE)")?;
         }

@@ -83,7 +83,7 @@ pub(super) fn revise_if_sdk_may_throw(
     match conformance(result, schema) {
         // The result is not what the tool declares for a success, so it does not prove one.
         Conformance::WrongShape => SendOutcome::Unknown,
-        // Only a success needs revising. After any other outcome, a repeat is harmless, gets a warning or is refused.
+        // Only a success needs revising, because no other outcome lets a duplicate through without a warning.
         Conformance::SdkMayThrow if outcome == SendOutcome::Success => SendOutcome::SuccessButSdkMayThrow,
         Conformance::SdkMayThrow | Conformance::BothSdksAccept => outcome,
     }

@@ -200,6 +200,8 @@ impl Proxy<'_> {
         u8::try_from(self.signal.load(Ordering::Relaxed)).ok().filter(|number| *number != 0)
     }
 
+    /// Tells the coordinator that the client has left. A closed input or a failed write only clears `is_client_open`,
+    /// and the shutdown then calls this method.
     fn disconnect_client(&mut self) {
         self.is_client_open = false;
         self.coordinator.note_client_disconnected(&mut self.journal, now());
@@ -233,8 +235,8 @@ impl Proxy<'_> {
                     };
                     self.open_sends.insert(id, send);
                 }
-                ProxyAction::Reply { message: request, answer, receipt } => {
-                    self.ask_user_or_reply(request, answer, receipt);
+                ProxyAction::Reply { message: request, answer: content, receipt } => {
+                    self.ask_user_or_reply(request, content, receipt);
                 }
             }
         }

@@ -42,6 +42,7 @@ pub(super) type DirectoryId = i64;
 
 pub(super) const SECOND: i64 = 1_000_000;
 pub(super) const END_OF_TIME: Timestamp = Timestamp::MAX;
+/// A time limit that has always passed.
 const LONG_AGO: Timestamp = 0;
 /// How long a stored result may answer a retry, counted from the call's first send.
 pub(super) const REPLAY_PERIOD: i64 = 600 * SECOND;
@@ -57,20 +58,20 @@ pub(super) fn now() -> Timestamp {
 pub(super) struct Record {
     pub(super) id: CallId,
 
-    // The operation. Two calls to a tool are the same operation if their arguments or their identities are equal.
+    // What the client asked for.
     pub(super) tool: String,
     /// The digest of the arguments, without the idempotency key.
     pub(super) arguments_digest: String,
     /// With `--identity`, the user names the arguments that identify an operation, which may then run only once. This
     /// is the digest of those arguments.
     pub(super) identity_digest: Option<String>,
-    /// The digests of the answers to the server's requests for input, such as "yes" to "Confirm?". They are joined by a
-    /// space. A repeat with another answer must not get this call's result.
+    /// A server can ask the user a question, such as "Confirm?". This holds the digests of the answers, so that a
+    /// repeat with "no" does not get the result of "yes".
     pub(super) answer_digests: Option<String>,
     /// The idempotency key, as JSON. If the guard resends the call, it uses this key again.
     pub(super) key: Option<String>,
-    /// Whether `key` is on its second chance, after a person found that a send under it had no effect. If that happens
-    /// again, the guard changes the key, because the service may be replaying a stored error.
+    /// Whether a person has already found once that a send with this key had no effect. The second time, the guard
+    /// changes the key, because the service may be replaying an error that it has stored under that key.
     pub(super) has_key_failed_before: bool,
 
     // Which client made the call.
@@ -97,7 +98,7 @@ pub(super) struct Record {
 
     // The client's latest request, and what the client knows.
     pub(super) latest_request_process: GuardProcessId,
-    /// Only a reply to the latest request can mark the result as seen.
+    /// The call's requests are numbered from 1. Only a reply to the latest one can mark the result as seen.
     pub(super) latest_request_number: u32,
     pub(super) latest_request_status: RequestStatus,
     /// Whether a client may have stopped waiting for this call, as after a timeout. Until that client sees the result,
@@ -108,7 +109,7 @@ pub(super) struct Record {
 
     // Whether a possible retry gets a warning.
     /// A reply that invites a retry, such as "disk full", starts a *warning period* of 10 minutes, in which a repeat
-    /// needs a warning. This is `None` if no period has started, or if it was called off.
+    /// needs a warning. This is `None` before such a reply, and is cleared if a later write may have fixed the error.
     pub(super) warning_period_ends_at: Option<Timestamp>,
     /// Who has already had a warning, in that period or after a timeout, and so normally needs no second one.
     pub(super) warnings_given: Vec<Warning>,
@@ -119,7 +120,10 @@ pub(super) struct Record {
     pub(super) was_result_quoted_in_warning: bool,
 }
 
-/// How long a call's stored result may answer a repeat. A repeat under `--identity` ignores this limit.
+/// How long a call's stored result may answer a repeat.
+///
+/// The limit exists because a repeat may be meant as a new write. So it does not apply under `--identity`, which allows
+/// each operation only once. Nor does it apply to a resend for a client that has reused the call's key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) enum ReplayLimit {
     /// The end of the [`REPLAY_PERIOD`], which may already have passed.
@@ -131,7 +135,7 @@ pub(super) enum ReplayLimit {
 }
 
 impl Record {
-    /// The stored state, or `Unknown` if nobody can expect a result any more.
+    /// The stored state, or `Unknown` if a person must now check whether the call took effect.
     pub(super) fn state_at(&self, now: Timestamp, is_alive: impl Fn(GuardProcessId) -> bool) -> State {
         let has_recipient = || self.has_open_request() && is_alive(self.latest_request_process);
         match self.state {
@@ -141,8 +145,7 @@ impl Record {
             State::Running | State::BackgroundTask if now >= self.response_overdue_at && !has_recipient() => {
                 State::Unknown
             }
-            // The user has pressed the client's Stop button, perhaps after the effect. `Unknown` makes a person check.
-            // The stored state stays `Stopped`, because that tells the sending guard to cancel the call at the server.
+            // The user has pressed Stop in the chat application, but the call may already have taken effect.
             State::Stopped if self.needs_person_instead_of_warning() => State::Unknown,
             state => state,
         }
@@ -159,8 +162,7 @@ impl Record {
         self.is_strict || self.identity_digest.is_some() || self.is_resent
     }
 
-    /// Keeps later requests from getting this call's result. The exceptions are a resend for a request that brings the
-    /// call's key, and an operation that `--identity` allows only once.
+    /// Notes that the result may no longer be true, so that it is not replayed.
     pub(super) const fn mark_result_outdated(&mut self) {
         self.replay_limit = ReplayLimit::Outdated;
     }

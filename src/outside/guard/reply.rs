@@ -63,7 +63,7 @@ impl ReplyComposer<'_> {
             ReplyContent::RefusedUntilResolved(blocking_call) => {
                 self.error(&wording::refusal_text(&blocking_call, self.journal_path))
             }
-            // The call may be a retry, such as a reworded email. It is normally sent if the client asks again.
+            // This request may be a retry, such as a reworded email. It is normally sent if the client asks again.
             ReplyContent::WithheldWithWarning(blocking_calls) => {
                 self.error(&wording::warning_text(&blocking_calls, self.journal_path))
             }

@@ -4,6 +4,8 @@
 //!
 //! 1. [`ToolRequest::to_new_request`] hashes the arguments, so that a retry can be recognised, and generates a key.
 //! 2. If the guard decides to send the call, [`ToolRequest::line_for_server`] adds that key to the arguments.
+//!
+//! Arguments and keys are handled as JSON text, through [`raw_json`], so that their values reach the server unchanged.
 
 mod digests;
 mod random;
@@ -33,7 +35,7 @@ const TASKS_EXTENSION: &str = "io.modelcontextprotocol/tasks";
 pub(super) struct ToolRequest {
     pub(super) message: Message,
     pub(super) tool: Tool,
-    /// The name of the idempotency key argument, if the tool takes one.
+    /// The name of the argument that holds this request's idempotency key, if there is one.
     key_name: Option<String>,
     pub(super) arrived_at: Timestamp,
     /// Whether the user was asked "Did the earlier call take effect?" and did not decide. The guard does not ask again.
@@ -59,12 +61,15 @@ impl ToolRequest {
         // but they still need a digest of their own.
         let arguments = raw_json::members(text).unwrap_or_else(|| [(String::new(), text)].into());
 
-        // A key is JSON text, such as `"a"` with its quotes, or `42`. The client's own key comes first.
+        // The guard can generate a key only if the tool's schema declares one.
         let generated_key = self.tool.key_argument.as_ref().map(generate_key);
+        // Prefer the client's own key. A key is JSON text, such as `"a"` with its quotes, or `42`.
         let key = match &self.key_name {
             Some(name) => non_empty_argument(&arguments, name).or(generated_key.as_deref()),
             None => None,
         };
+
+        // With `--identity charge=invoice`, the argument `invoice` alone identifies an operation of the tool `charge`.
         let identity_names = options.identity_arguments(self.tool_name());
 
         NewRequest {
@@ -72,17 +77,21 @@ impl ToolRequest {
             arguments: text.to_owned(),
             arguments_digest: arguments_digest(&arguments, options),
             identity_digest: identity_names.and_then(|names| identity_digest(&arguments, names)),
+            // If the server has asked the user a question, such as "Confirm?", the request carries the answer.
             answer_digests: encoded_answer_digests(&params),
             key: key.map(str::to_owned),
-            // This is passed on as a spare, in case the journal shows that the client's key keeps failing.
+            // This replaces the client's key if a person has twice found that a call with that key had no effect. The
+            // service may be replaying an error that it has stored under the key.
             generated_key,
             arrived_at: self.arrived_at,
         }
     }
 
-    /// The request for the server, with the guard's id. A call with a `key` also gets the journal's arguments and key.
+    /// Writes the request for the server, under the JSON-RPC `id` that the guard has chosen.
+    ///
+    /// `arguments` and `key` come from the journal, so that a retry is sent with those of the first attempt. If there
+    /// is no key, or it cannot be inserted, as into the arguments `[1]`, only the request's ID changes.
     pub(super) fn line_for_server(&self, id: &Value, arguments: &str, key: Option<&str>) -> String {
-        // A resend must use the first arguments and key. A call without a key is never resent, so only its id changes.
         key.and_then(|key| self.line_for_server_with_key(id, arguments, key))
             .unwrap_or_else(|| self.message.with_id(id))
     }
@@ -108,13 +117,13 @@ impl ToolRequest {
         self.message.json["params"]["task"].is_object()
     }
 
-    /// Whether the client uses revision 2026-07-28, in which the Python SDK throws on a result without `resultType`.
-    /// Earlier revisions put no version in `_meta`.
+    /// Whether a result must have a `resultType`, without which the Python SDK throws. That applies from MCP's revision
+    /// 2026-07-28, which is also the first to put its version in `_meta`.
     pub(super) fn requires_result_type(&self) -> bool {
         self.message.meta()[META_VERSION].is_string()
     }
 
-    /// Whether the client can read the handle of a background task.
+    /// Whether the client can read the handle of a background task, even if it has not asked for one.
     pub(super) fn accepts_background_task(&self) -> bool {
         self.requires_background_task()
             || self.message.meta()[META_CAPABILITIES]["extensions"][TASKS_EXTENSION].is_object()

@@ -53,8 +53,10 @@ impl ToolCatalog {
         warnings
     }
 
-    /// `None` if the tool has no output schema. If two different schemas have the `$id` "order", the second has a
-    /// conflicting ID: a client may validate with the first, so the guard cannot tell which results it will accept.
+    /// Reads a tool's output schema, if it has one, and remembers its `$id`.
+    ///
+    /// If two different schemas have the `$id` "order", the second has a conflicting ID. A client may validate with the
+    /// first, so the guard cannot tell which results it will accept.
     fn learn_schema(&mut self, source: &Value) -> Option<OutputSchema> {
         let Some(id) = source.as_object()?.get("$id").and_then(Value::as_str) else {
             return Some(OutputSchema::new(source.clone()));

@@ -14,7 +14,8 @@
 //! | has an unknown outcome | `RefuseUntilResolved` | `Reply` that a person must check call 7 |
 //! | has an unknown outcome, with `--trust-keys` | `Resend` | `Send` it under call 7's key |
 //!
-//! The option `--trust-keys` says that the server honours idempotency keys.
+//! After `delete(a)`, call 7's "created" may no longer be true, so it cannot answer the request. The option
+//! `--trust-keys` says that the server honours idempotency keys.
 //!
 //! A request that has been sent, or has joined a call, has a [`CallBinding`], which names the call that it waits for.
 //! That call may end without a usable response, as when the server dies. The request then needs a second decision.
@@ -132,7 +133,6 @@ impl<Message> Admission<'_, Message> {
         let find = |id| find_call(&earlier_calls, id);
         match self.decision_input().decide(&earlier_calls) {
             Decision::Wait => Ok(AdmissionStep::Wait),
-            // `predecessors` says from which of the earlier calls, if any, the write inherits a key or warnings.
             Decision::SendAsNewWrite(predecessors) => self.record_new_write(predecessors, &earlier_calls),
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),
             Decision::Join(id, sharing) => self.join(find(id)?, sharing),

@@ -55,7 +55,7 @@ impl<Message: Clone> Coordinator<Message> {
     }
 
     /// Handles a cancellation, and returns whether the coordinator knows its request. Afterwards,
-    /// [`Self::is_stopped_by_person`] says whether to cancel the call at the server too.
+    /// [`Self::should_cancel_at_server`] says whether to cancel the call at the server too.
     pub(in crate::guard) fn cancel(
         &mut self,
         store: &mut impl JournalStore,

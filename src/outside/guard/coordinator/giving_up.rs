@@ -6,7 +6,7 @@
 //! | The client | Its request | Call 7 |
 //! |---|---|---|
 //! | says nothing at the deadline | still gets a reply | runs on |
-//! | disconnects | still gets a reply | runs on, and can become overdue |
+//! | disconnects, by closing the guard's input | still gets a reply | runs on, and can become overdue |
 //! | cancels because of a timeout | is dropped | runs on, and can become overdue |
 //! | cancels because a person has pressed Stop | is dropped | is normally cancelled at the server |
 //!
@@ -109,8 +109,8 @@ impl<Message: Clone> Coordinator<Message> {
         self.pending.iter().any(|pending| pending.is_bound_to(call) && now < pending.client_deadline)
     }
 
-    /// Whether a person has stopped a call that this process sent. They may have done so through another guard.
-    pub(in crate::guard) fn is_stopped_by_person(
+    /// Whether to cancel a call that this process sent, because a person has stopped it, perhaps through another guard.
+    pub(in crate::guard) fn should_cancel_at_server(
         &mut self,
         store: &mut impl JournalStore,
         call: CallId,

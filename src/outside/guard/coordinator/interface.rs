@@ -49,7 +49,7 @@ pub(in crate::guard) enum ReplyContent {
     /// *resolve* that call, by saying whether it took effect.
     RefusedUntilResolved(Box<BlockingCall>),
     /// The request is possibly a retry of one of these calls, so it gets a warning, and was not sent. The latest call
-    /// comes first.
+    /// comes first. Asking again is normally enough, but options such as `--strict` demand a person here too.
     WithheldWithWarning(Vec<BlockingCall>),
     /// The request waited for a call of another guard, which shares the journal. That call was deleted before this
     /// guard saw its result.

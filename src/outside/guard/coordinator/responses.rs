@@ -2,7 +2,16 @@
 //!
 //! For example, request 1 was sent as call 7, so it is the *sender*. An identical request 2 has only *joined* that
 //! call, and waits for it. When the server responds "email sent", the guard records that, and replies to both requests.
-//! The exception is a request for which the response may no longer be true, as [`next_step`] explains.
+//!
+//! With `--trust-keys`, the guard may *resend* a call under its old idempotency key, so a call can have several sends.
+//! The response to a resend can mislead even its own sender:
+//!
+//! 1. `set_light(on)` times out, and `set_light(off)` follows.
+//! 2. A second `set_light(on)` looks like a retry, so the guard resends the first.
+//! 3. The server recognises the key, and replays its old success. The light is still off.
+//!
+//! So each waiting request has a [`CallBinding`], which names the send that it waits for, and says whether it may
+//! *share* the call's result. The request in step 2 may not.
 
 use super::{CallBinding, Coordinator, PendingRequest, ProxyAction, ReplyContent, RequestRole, SendId};
 use crate::guard::decision::ResultSharing;
@@ -32,8 +41,8 @@ impl<Message: Clone> Coordinator<Message> {
         let state = outcome.state();
         let requests_to_answer = self.end_waits(send_id, state, response);
 
-        // If no client waits, the journal has the only copy of the result, so it must survive a power loss. Otherwise
-        // a faster commit will do: losing it only leaves the call unknown.
+        // If no client waits, the journal has the only copy of the result, so that copy must survive a power loss. If a
+        // client is about to get the result, a faster commit will do.
         let is_awaited = requests_to_answer.iter().any(|pending| now < pending.client_deadline);
         let durability = if is_awaited { Durability::SurvivesProcessCrash } else { Durability::SurvivesPowerLoss };
         let change = RecordChange::SendEnded { send_number: MessageNumber::Exactly(send_id.send_number), outcome };
@@ -77,8 +86,7 @@ impl<Message: Clone> Coordinator<Message> {
 fn next_step(binding: Option<CallBinding>, ended_send: SendId, state: State, response: Option<&str>) -> NextStep {
     let Some(binding) = binding else { return NextStep::KeepWaiting };
 
-    // With `--trust-keys`, a retry is resent under the first idempotency key, so a call can have several sends. The
-    // success of any send settles the call, but an error from send 1 does not end a wait for send 2.
+    // The success of any send settles the whole call. But an error from send 1 does not end a wait for send 2.
     let has_call_succeeded = binding.send_id.call == ended_send.call && state.is_success();
     let is_wait_over = binding.send_id == ended_send || has_call_succeeded;
     if !is_wait_over {
@@ -91,9 +99,7 @@ fn next_step(binding: Option<CallBinding>, ended_send: SendId, state: State, res
 
     match binding.sharing {
         ResultSharing::Allowed => NextStep::Reply,
-        // Sharing is denied if the call's result may not be true for this request. For example, `set_light(on)` timed
-        // out, `set_light(off)` followed, and this request resent the first call. A success may be only a replay, with
-        // the light still off. So the request may receive nothing but a failure of its own send.
+        // The second `set_light(on)` must not be told of a success. It may only learn that its own send has failed.
         ResultSharing::Denied => {
             let has_own_send_failed = binding.role == RequestRole::Sender && !state.may_be_success();
             if has_own_send_failed { NextStep::Reply } else { NextStep::DecideAgain }
@@ -102,7 +108,8 @@ fn next_step(binding: Option<CallBinding>, ended_send: SendId, state: State, res
 }
 
 impl<Message> PendingRequest<Message> {
-    /// A sender must give up its role, because the guard never reconsiders a request that is still at the server.
+    /// Ends the role `Sender`. The guard takes that role to mean "still waiting for the server", and would otherwise
+    /// never decide on this request again.
     fn stop_waiting_for_own_send(&mut self) {
         if let Some(binding) = &mut self.binding
             && binding.role == RequestRole::Sender

@@ -8,7 +8,8 @@ use super::{DecisionInput, EarlierCall, RelationToEarlierCall};
 use crate::guard::record::State;
 
 impl DecisionInput<'_> {
-    /// Whether the client was in doubt about `earlier` when it made the new request.
+    /// Whether the client was in doubt about `earlier` when it made the new request. `relation` says whether that
+    /// request repeats the earlier call's arguments.
     pub(super) fn is_client_in_doubt(&self, earlier: &EarlierCall, relation: RelationToEarlierCall) -> bool {
         let record = &earlier.record;
         // Nobody knows the outcome. Even a call that a person has stopped may have taken effect first.
@@ -22,9 +23,10 @@ impl DecisionInput<'_> {
             if relation.is_repeat() {
                 return true;
             }
-            // Other arguments count as a possible retry only in the *warning period*, the 10 minutes after the client
-            // got the reply. If it never got the reply, no period has started (`None`), and the doubt remains.
-            return record.warning_period_ends_at.is_none_or(|end| self.new_request.arrived_at < end);
+            // Other arguments count as a possible retry until 10 minutes after the client got the reply. The record
+            // calls that time the warning period, because the guard answers a possible retry with a warning.
+            let has_period_ended = record.warning_period_ends_at.is_some_and(|end| end <= self.new_request.arrived_at);
+            return !has_period_ended;
         }
 
         if self.client_saw_result_before_request(record) {
@@ -35,8 +37,11 @@ impl DecisionInput<'_> {
             return true;
         }
 
-        // Without a timeout, the earlier request should have got its result by now, or still be waiting. If neither is
-        // true, that request was lost, as when a guard crashes.
-        !record.has_client_seen_result() && !self.is_earlier_request_waiting(earlier)
+        // There was no timeout, so the client may simply have made both requests in parallel, which is no retry. In
+        // that case, the earlier request has got its result since the new one arrived, or is still waiting.
+        let got_result_since = record.has_client_seen_result();
+        let are_requests_parallel = got_result_since || self.is_earlier_request_waiting(earlier);
+        // Otherwise the earlier request was lost, as when a guard crashes.
+        !are_requests_parallel
     }
 }

@@ -12,15 +12,6 @@ use crate::guard::record::{Record, State};
 
 impl DecisionInput<'_> {
     /// Returns `None` if `earlier` neither answers nor forbids the repeat. The repeat may then still need a warning.
-    ///
-    /// | Call 7 (the first matching row applies) | Decision |
-    /// |---|---|
-    /// | has a trusted key, and is either unknown or running with no client waiting | `Resend` |
-    /// | is unknown, or its response is overdue with no client waiting | `RefuseUntilResolved` |
-    /// | has other environment variables | `None` |
-    /// | is running | `Join` |
-    /// | has a result that may not be shared | `None` |
-    /// | is in any other state | See [`Self::decide_replay`] |
     pub(super) fn decide_repeat(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
         let may_share = may_share_result(self.new_request, &self.client, earlier);

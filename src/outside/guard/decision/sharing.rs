@@ -20,7 +20,8 @@ pub(super) fn may_share_result(request: &NewRequest, client: &Client, earlier: &
     if !is_same_request {
         return false;
     }
-    // The result may be only the id of a background job. That id is of no use if the job was cancelled or has expired.
+    // The result may be only the id of a background task on the server. That id is of no use if the task was cancelled
+    // or has expired.
     if record.has_dead_background_task(request.arrived_at) {
         return false;
     }
@@ -74,6 +75,7 @@ fn has_no_conflicting_answers(request: &NewRequest, record: &Record) -> bool {
         // SDKs start a retry without the answers, and expect to be asked again.
         return true;
     };
+    // A call that ran without any answer cannot stand in for a request that has one.
     let Some(earlier) = record.answer_digests.as_deref().map(AnswerDigests::parse) else { return false };
 
     if new.with_state == earlier.with_state {

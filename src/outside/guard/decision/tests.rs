@@ -4,23 +4,8 @@
 //! *repeat* of "same", or the operation "other", which could be a reworded retry. *Elsewhere* is another working
 //! directory.
 //!
-//! | Decision | The new request |
-//! |---|---|
-//! | `SendAsNewWrite` | is sent as a new write |
-//! | `Resend` | is sent under call 7's key |
-//! | `Join` | is not sent, but waits for call 7's result |
-//! | `Replay` | gets call 7's stored result |
-//! | `Wait` | is held while call 7 runs, because its result may make a warning unnecessary |
-//! | `WithholdAndWarn` | gets a warning about call 7 |
-//! | `RefuseUntilResolved` | is turned down until a person has checked call 7 |
-//!
-//! `Join` and `Resend` also say whether the new request may receive call 7's success (`Allowed`), or gets a warning in
-//! its place (`Denied`).
-//!
-//! A result is *seen* once the client has read a reply that says clearly what happened. Until then, the result is
-//! *unseen*, or in other words, the client *lacks the outcome*. A reply that invites a retry, such as "disk full",
-//! starts a *warning period* of 10 minutes. A call is *possibly undone* once another write has followed it, as `delete`
-//! may follow `create`.
+//! A result is *seen* once the client has read a reply that says clearly what happened. Until then, it is *unseen*, and
+//! the client lacks the outcome.
 
 mod fixtures;
 mod warnings;
@@ -28,8 +13,8 @@ mod warnings;
 use self::fixtures::{
     NOW, OTHER_GUARD, call_whose_client_lacks_outcome, call_with_seen_result, client, client_of,
     error_without_cause_in_warning_period, error_without_cause_past_warning_period, running_and_awaited,
-    seen_and_in_warning_period, seen_and_past_warning_period, unseen_and_possibly_undone, unseen_and_too_old_to_replay,
-    with_record_change,
+    seen_and_in_warning_period, seen_and_past_warning_period, success_delivered_after_timeout,
+    unseen_and_possibly_undone, unseen_and_too_old_to_replay, with_record_change,
 };
 use super::Decision::{Join, RefuseUntilResolved, Replay, Resend, Wait};
 use super::ResultSharing::{Allowed, Denied};
@@ -43,6 +28,7 @@ const DEFAULT_SAFETY: SafetyOptions = SafetyOptions { trust_keys: false, is_stri
 /// `--trust-keys`: the server honours keys, so a call without a result can be resent.
 const TRUSTING: SafetyOptions = SafetyOptions { trust_keys: true, ..DEFAULT_SAFETY };
 
+/// The request is not sent, and gets a warning about call 7. `withheld_until` says when asking again will succeed.
 fn withhold(relation: RelationToEarlierCall, withheld_until: WithheldUntil) -> Decision {
     Decision::WithholdAndWarn(vec![WithholdReason { earlier_call: 7, relation, withheld_until }])
 }
@@ -94,7 +80,8 @@ impl Expected {
     }
 }
 
-/// A `Rejected` call ("invalid arguments") had no effect. A `Failed` call ("disk full") may have had one.
+/// A `Rejected` call ("invalid arguments") had no effect. A `Failed` call ("disk full") may have had one, so its repeat
+/// gets a warning for 10 minutes, the *warning period*.
 #[test]
 fn a_seen_result_or_a_rejection_withholds_nothing() {
     let expected = Expected {
@@ -122,13 +109,14 @@ fn only_a_repeat_is_warned_in_the_warning_period() {
         repeat_elsewhere: SEND_AS_NEW_WRITE,
     };
     expected.assert_after(&seen_and_in_warning_period(State::Failed));
-    // This success came after the client's timeout, so the model may have seen only that timeout.
-    let late_success = seen_and_in_warning_period(State::Succeeded);
-    expected.assert_after(&late_success);
+    // The client may already have reported the timeout to its model, which then retries.
+    expected.assert_after(&success_delivered_after_timeout());
     // The tool's own reply was "Still running".
     expected.assert_after(&seen_and_in_warning_period(State::RepliedStillRunning));
 }
 
+/// With `Join`, the request is not sent, but waits for call 7 to end. `Allowed` means that it then gets call 7's
+/// result.
 #[test]
 fn a_repeat_joins_a_call_whose_client_still_waits() {
     let expected = Expected {
@@ -140,6 +128,8 @@ fn a_repeat_joins_a_call_whose_client_still_waits() {
     expected.assert_after(&running_and_awaited());
 }
 
+/// `Resend` sends the request under call 7's key. `Wait` puts off the decision, because call 7's result may make a
+/// warning unnecessary.
 #[test]
 fn a_repeat_joins_or_resends_a_running_call_whose_client_gave_up() {
     let expected = Expected {
@@ -153,6 +143,9 @@ fn a_repeat_joins_or_resends_a_running_call_whose_client_gave_up() {
     expected.assert_after(&unseen_and_too_old_to_replay(State::Running));
 }
 
+/// A call is *possibly undone* once another write has followed it, as `delete` may follow `create`. Its success could
+/// then mislead, and is `Denied` to the repeat. The guard still joins or resends the call to learn the outcome, which
+/// it then quotes in a warning.
 #[test]
 fn a_repeat_joins_a_possibly_undone_call_but_is_denied_its_result() {
     let expected = Expected {
@@ -164,6 +157,7 @@ fn a_repeat_joins_a_possibly_undone_call_but_is_denied_its_result() {
     expected.assert_after(&unseen_and_possibly_undone(State::Running));
 }
 
+/// `Replay` answers the request with call 7's stored result.
 #[test]
 fn an_unseen_result_is_replayed() {
     let expected = Expected {
@@ -286,7 +280,8 @@ fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
     expected.assert_after(&error_without_cause_past_warning_period());
 }
 
-/// The error "timed out" makes call 7 `Unknown`.
+/// The error "timed out" makes call 7 `Unknown`. `RefuseUntilResolved` turns a repeat down until a person has checked
+/// that call.
 #[test]
 fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
     let expected = Expected {
@@ -298,6 +293,7 @@ fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
     expected.assert_after(&call_whose_client_lacks_outcome(State::Unknown));
 }
 
+/// The resend only finds out call 7's outcome, so that the repeat can get a warning instead of waiting for a person.
 #[test]
 fn the_resend_of_a_possibly_undone_or_old_call_is_denied_its_result() {
     let expected = Expected {
@@ -310,8 +306,9 @@ fn the_resend_of_a_possibly_undone_or_old_call_is_denied_its_result() {
     expected.assert_after(&unseen_and_too_old_to_replay(State::Unknown));
 }
 
+/// A request with call 7's own key is certainly a retry, and not a new write.
 #[test]
-fn a_client_that_reuses_its_key_gets_even_a_possibly_undone_result() {
+fn with_trusted_keys_a_client_that_reuses_its_key_gets_even_a_possibly_undone_result() {
     let expected = Expected {
         repeat: RefuseUntilResolved(7),
         repeat_with_trusted_keys: Resend(7, Allowed),

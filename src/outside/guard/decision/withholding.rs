@@ -12,12 +12,15 @@
 //! | 4. may be a retry for any other reason | the client has had one warning |
 //!
 //! A withheld request is answered, and never queued. The last column, [`WithheldUntil`], says when the client can get
-//! through by asking again. If a person has confirmed call 7's effect, rule 1 withholds the request for ever, and
-//! rule 2 no longer applies.
+//! through by asking again.
+//!
+//! All guards of a user share one journal, so call 7 may be another client's. The guard tells clients apart by their
+//! working directory and environment variables. If call 7 came from `/shop`, a "Hello" from `/blog` may belong to
+//! another project, and is less likely to be a retry.
 
 use super::RelationToEarlierCall::{self, RepeatInOtherDirectory, RepeatInSameDirectory};
 use super::{Decision, DecisionInput, EarlierCall};
-use crate::guard::record::{CallId, State};
+use crate::guard::record::{CallId, Record, State};
 
 /// A reason to withhold the new request: it may be a retry of `earlier_call`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -44,7 +47,7 @@ pub(in crate::guard) enum WithheldUntil {
 }
 
 impl DecisionInput<'_> {
-    /// Returns `Wait` or `WithholdAndWarn`, or `None` if the request may be sent.
+    /// Returns `WithholdAndWarn`, or `Wait` if it is too early to decide, or `None` if the request may be sent.
     pub(super) fn withhold_possible_retry(&self, earlier_calls: &[EarlierCall]) -> Option<Decision> {
         let mut reasons = Vec::new();
         // A call without an effect, such as a rejected one, cannot be duplicated.
@@ -53,8 +56,8 @@ impl DecisionInput<'_> {
             let Some(relation) = self.relation(earlier) else { continue };
             let Some(withheld_until) = self.withheld_until(earlier, relation) else { continue };
 
-            // Put off the decision for up to 4 s if the earlier call is still running. Its result may make the warning
-            // needless, or the warning can quote it. But a result from another working directory is never quoted.
+            // Wait up to 4 s for a running call, so that the warning can quote its result, or is no longer needed. Do
+            // not wait for another project's call, whose result is never quoted.
             let is_worth_waiting = earlier.current_state == State::Running && relation != RepeatInOtherDirectory;
             if self.has_time_to_wait && is_worth_waiting {
                 return Some(Decision::Wait);
@@ -89,31 +92,30 @@ impl DecisionInput<'_> {
             return Some(WithheldUntil::EarlierCallEnds);
         }
 
-        // 4. One earlier warning lets the request through. For a second "Hello", that must be a warning in reply to
-        //    "Hello", and not to "Hi".
-        let may_be_retry = is_client_in_doubt || self.is_early_or_invited_repeat(earlier, relation);
-        let needs_warning =
-            may_be_retry && !record.was_client_warned(self.client, relation.is_repeat(), self.new_request.arrived_at);
-        if needs_warning { Some(WithheldUntil::ClientWarnedOnce) } else { None }
+        // 4. Any other possible retry needs one warning. Even a client that is not in doubt may be retrying.
+        let is_suspicious_repeat =
+            relation == RepeatInSameDirectory && (self.is_early_repeat(record) || self.is_invited_repeat(record));
+        let may_be_retry = is_client_in_doubt || is_suspicious_repeat;
+        if !may_be_retry {
+            return None;
+        }
+
+        // A second "Hello" needs a warning in reply to "Hello". A warning in reply to "Hi" does not count.
+        let needs_warning_about_same_arguments = relation.is_repeat();
+        let was_warned =
+            record.was_client_warned(self.client, needs_warning_about_same_arguments, self.new_request.arrived_at);
+        if was_warned { None } else { Some(WithheldUntil::ClientWarnedOnce) }
     }
 
-    /// Whether the request may be a retry although its client is not in doubt. A repeat is *early* if the client has no
-    /// result yet, and *invited* if it follows a reply such as "disk full".
-    fn is_early_or_invited_repeat(&self, earlier: &EarlierCall, relation: RelationToEarlierCall) -> bool {
-        // "Hi", or "Hello" from another working directory, is less likely to be a retry.
-        if relation != RepeatInSameDirectory {
-            return false;
-        }
+    /// Whether the client asked again before it had the result, as when it requests "Hello" twice in parallel. A
+    /// request with other environment variables is taken for a second client's own write.
+    fn is_early_repeat(&self, record: &Record) -> bool {
+        !self.client_saw_result_before_request(record) && !self.is_from_other_environment(record)
+    }
 
-        let record = &earlier.record;
-        if self.client_saw_result_before_request(record) {
-            // "Disk full" invites a retry for 10 minutes, the warning period, although the email may have gone out. A
-            // timely "sent" starts no such period, because a client that asks again then wants a second email.
-            self.is_in_warning_period(record)
-        } else {
-            // The repeat is early. But if the two calls have different environment variables, the guard assumes two
-            // clients, each of which wants its own write.
-            !self.is_from_other_environment(record)
-        }
+    /// Whether the client asked again soon after a result that invites a retry. Such a result, like "disk full", starts
+    /// a *warning period* of 10 minutes. A timely "sent" starts none.
+    fn is_invited_repeat(&self, record: &Record) -> bool {
+        self.client_saw_result_before_request(record) && self.is_in_warning_period(record)
     }
 }

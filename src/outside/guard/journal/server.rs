@@ -72,7 +72,7 @@ fn program(command: &[String]) -> &str {
 ///
 /// | Command | Its paths |
 /// |---|---|
-/// | `bin/mail ./data data/cache` | `bin/mail` and `./data` |
+/// | `bin/mail ./data data/cache` | `bin/mail` and `./data`. A slash alone does not make `data/cache` a path. |
 /// | `npx acme.mail mail.db` | `mail.db` |
 /// | `python3 -m acme.server` | None |
 /// | `node bin/server` | `bin/server`, if it exists |
@@ -87,10 +87,10 @@ fn is_path(command: &[String], index: usize) -> bool {
         return true;
     }
 
-    // The first operand is the first word after the program that is not an option. It is the script or the package.
-    let is_first_operand = command[1..index].iter().all(|word| word.starts_with('-'));
+    // The script or the package is the *first operand*: only options come between the program and that word.
+    let follows_only_options = command[1..index].iter().all(|word| word.starts_with('-'));
     let is_python_module = command[index - 1] == "-m";
-    let is_package = is_first_operand && words::list_contains(PACKAGE_RUNNERS, program(command));
+    let is_package = follows_only_options && words::list_contains(PACKAGE_RUNNERS, program(command));
     if is_python_module || is_package {
         return false;
     }
@@ -102,7 +102,7 @@ fn is_path(command: &[String], index: usize) -> bool {
     //
     // Later words are not looked up. A word such as `data/cache` may name a file that the server creates. The word
     // would then become a path after the first run, and the server's hash would change.
-    is_first_operand && path.components().count() > 1 && path.exists()
+    follows_only_options && path.components().count() > 1 && path.exists()
 }
 
 /// Accepts `server.js`, but not `1.2`, `--config=a.json`, `https://example.com` or `pkg@1.x`.

@@ -61,6 +61,7 @@ impl Pattern {
             } else {
                 pattern.forbidden.push(lookahead);
             }
+            // A lookahead consumes no text, so the rest of the pattern must also match at the start.
             remainder = format!("^{after_lookahead}");
         }
 

@@ -1,5 +1,6 @@
 //! Makes a copy of a tool's output schema that is safe to give to a validator. With that copy, the guard predicts
-//! whether an MCP SDK will reject a result. The copy follows one [`Dialect`], such as the TypeScript SDK's reading.
+//! whether an MCP SDK will reject a result. The copy follows one [`Dialect`], such as the TypeScript SDK's reading. The
+//! dialect `ShapeOnly` imitates no SDK, and checks only required fields and types.
 //!
 //! The tool's schema may be circular, and must not make the validator loop for ever. So the copy follows two rules:
 //!
@@ -121,7 +122,7 @@ impl<'a> Rewriter<'a> {
         let Some(source) = schema.as_object() else {
             // The schema `true` allows every value, and `false` allows none.
             return match self.dialect {
-                // This dialect imitates no SDK. It checks only required fields and types, and so ignores even `false`.
+                // This dialect checks only required fields and types, and so ignores even `false`.
                 Dialect::ShapeOnly => Ok(Value::Bool(true)),
                 _ => schema.as_bool().map(Value::Bool).ok_or(UnusableSchema),
             };

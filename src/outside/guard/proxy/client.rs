@@ -109,6 +109,7 @@ impl Proxy<'_> {
             let kind = if only_reads {
                 RelayedRequest::Other
             } else {
+                // If this write succeeds, it may have fixed the errors that the client saw before `sent_at`.
                 RelayedRequest::IdempotentWrite { sent_at: arrived_at }
             };
             return self.relay(message, kind);
@@ -160,7 +161,7 @@ impl Proxy<'_> {
     /// All open sends are checked, because a person can also stop a call through another guard that shares the journal.
     pub(super) fn cancel_stopped_calls_at_server(&mut self, reason: Option<&str>) {
         for (id, send) in self.open_sends.iter_mut().filter(|(_, send)| !send.is_cancelled) {
-            if self.coordinator.is_stopped_by_person(&mut self.journal, send.send_id.call, now()) {
+            if self.coordinator.should_cancel_at_server(&mut self.journal, send.send_id.call, now()) {
                 send.is_cancelled = true;
                 let params = json!({ "requestId": id, "reason": reason.unwrap_or("stopped by the user") });
                 let notification = json!({ "jsonrpc": "2.0", "method": "notifications/cancelled", "params": params });

@@ -79,6 +79,7 @@ impl Proxy<'_> {
     /// Replies with `content`, unless a call with an unknown outcome blocks the request and the user can be asked about
     /// that call.
     pub(super) fn ask_user_or_reply(&mut self, request: Rc<ToolRequest>, content: ReplyContent, receipt: ReplyReceipt) {
+        // A client that has closed the guard's input cannot answer a question, but may still read a reply.
         if !self.is_client_open {
             return self.reply(&request, content, receipt);
         }
@@ -122,7 +123,7 @@ impl Proxy<'_> {
     fn hold_for_question(&mut self, send_in_doubt: SendId, params: &Value, held: HeldRequest) {
         let open_id = self.questions.open_question_id(send_in_doubt);
         if let Some(question) = open_id.as_ref().and_then(|id| self.questions.open.get_mut(id)) {
-            // The limit is 4 s, or half of the client's timeout if that is less.
+            // A question is recent for 4 s, or for half of the client's timeout if that is less.
             let is_recent = now() < question.asked_at + self.settings.wait_max_micros();
             if is_recent && !question.held_requests.is_empty() {
                 question.held_requests.push(held);

@@ -1,8 +1,12 @@
 //! Routes each of the server's messages to the client, or to the part of the guard that waits for it.
 //!
-//! A response is routed by its id. For example, the guard *relays* `read_file` with the client's own id, so that
-//! response goes straight to the client. But it passes on a write such as `send_email` as a *send*, with an id of its
-//! own. That response must be recorded in the journal before anyone gets a reply.
+//! A response is routed by its id, which depends on how the request reached the server:
+//!
+//! | The request | Went to the server | Its response |
+//! |---|---|---|
+//! | A read, such as `read_file` | *Relayed*, with the client's id | Goes to the client |
+//! | A write that is safe to repeat, such as `delete_file` | Relayed too | Is noted, and goes to the client |
+//! | Any other write, such as `send_email` | As a *send*, with the guard's id | Is stored in the journal first |
 //!
 //! The server's requests and notifications normally go to the client, and the guard learns from some of them.
 
@@ -15,9 +19,8 @@ impl Proxy<'_> {
     pub(super) fn on_server_line(&mut self, line: String) {
         let message = Message::parse(line);
 
-        // A relayed write, such as "delete file", makes the stored result of "create file" out of date. If the guard
-        // missed that, it could answer a new "create file" with the old result, without running it. So this step,
-        // unlike the others, also looks inside a JSON-RPC batch.
+        // After a relayed `delete_file`, the stored result of `create_file` must no longer answer a repeat. Check every
+        // response for that, even inside a JSON-RPC batch, which holds several messages in one line.
         let responses = message.items().filter(|item| item.get("method").is_none());
         for response in responses {
             self.outdate_results_if_relayed_write_ended(&response["id"]);
@@ -32,8 +35,8 @@ impl Proxy<'_> {
             log_problem(&warning);
         }
 
-        // A relayed write, such as "create folder", may have fixed a failed call, whose repeat then needs no warning.
-        // Batched requests are not in `relayed_requests`, so they lift no warnings.
+        // A relayed `create_folder` may have fixed the cause of a failed `create_file`, whose repeat then needs no
+        // warning.
         if let Some(RelayedRequest::IdempotentWrite { sent_at }) = self.relayed_requests.remove(response.id()) {
             self.lift_warnings_if_successful(&response, sent_at);
         }
@@ -46,6 +49,7 @@ impl Proxy<'_> {
             // Besides sends, the guard makes its own `tools/list` requests.
             self.continue_discovery(&response);
         } else if let Some(request) = self.background_task_requests.remove(response.id()) {
+            // The client has asked about a *task*, MCP's background job. The response may show how a write has ended.
             self.on_task_response(request, response);
         } else {
             self.send_to_client(response.text);
@@ -60,10 +64,10 @@ impl Proxy<'_> {
                 self.send_to_client(message.text);
             }
             Some("notifications/progress") => self.on_progress(message),
-            // A "task" is MCP's background job.
             Some("notifications/tasks" | "notifications/tasks/status") => self.on_task_notification(message),
-            // A request from the server, such as a question to the user, suggests that a tool has started to run. The
-            // request does not say which tool, so every send is marked.
+            // A request from the server, such as a question to the user, suggests that a tool has started to run. A
+            // later error such as "invalid request" then no longer proves that the send had no effect. The guard cannot
+            // tell which tool is asking, so it marks every send.
             Some(method) if method != "ping" && message.is_request() => {
                 for send in self.open_sends.values_mut() {
                     send.has_server_made_request = true;
@@ -78,8 +82,8 @@ impl Proxy<'_> {
 
     /// Passes on a progress notification, whose token says which request it is about.
     ///
-    /// A send carries the token of one request. That request may have timed out, and its retry has another token. So
-    /// each request that now waits for the call gets a copy of the notification, with that request's own token.
+    /// For example, a request with the token "a" is sent and times out, and its retry waits with the token "b". The
+    /// server still reports progress for "a". So each waiting request gets a copy with its own token.
     fn on_progress(&mut self, progress: Message) {
         let token = &progress.json["params"]["progressToken"];
         let send = self.open_sends.values().find(|send| !token.is_null() && send.request.progress_token() == token);

@@ -8,7 +8,7 @@
 //! | 1. Lets the running writes finish | 5 s | No call is open, or the guard has caught a signal |
 //! | 2. Closes the server's input | 2 s | The server has exited, or the guard has caught a signal |
 //! | 3. Asks the server to terminate, if needed | 1 s | The server closes its output |
-//! | 4. Lets the server exit, or else kills it | 1 s | The server has exited |
+//! | 4. Lets the server exit, or else kills it | 1 s, or not at all if phase 3 timed out | The server has exited |
 //!
 //! Once the server has closed its output, no response can arrive, so phases 1 to 3 do not wait at all.
 
@@ -63,6 +63,7 @@ impl Proxy<'_> {
             return (GRACE_PERIOD, DescendantPolicy::KeepIfServerExits);
         }
         self.transport.terminate_server();
+        // This wait ends early if the server closes its output.
         self.relay_while(GRACE_PERIOD, |_| true);
         // A server whose output is still open has ignored the signal, and gets no more time to exit.
         let time_to_exit = if self.is_server_output_open { Duration::ZERO } else { GRACE_PERIOD };

@@ -1,14 +1,16 @@
 //! How has a tool call ended, if the server ran it as a *task*, MCP's background job?
 //!
 //! The server describes a task in a *status report*. A retry may later need the response that the call would have had
-//! without a task, so the guard builds that response from the report, and then classifies it. By default:
+//! without a task, so the guard builds that response from the report, and then classifies it:
 //!
-//! | The report has | Outcome | Did the call take effect? |
+//! | The report has | Outcome | Meaning |
 //! |---|---|---|
-//! | The result "sent" | `Success` | Yes |
-//! | The status `failed`, with "no such folder" | `Failed` | Perhaps, so a repeat gets a warning |
-//! | The status `cancelled`, with "by request" | `Stopped` | Perhaps, so a repeat gets a warning |
-//! | Either status, with "upstream timed out" | `Unknown` | A person must check |
+//! | The result "sent" | `Success` | The call took effect. |
+//! | The status `failed`, with "no such folder" | `Failed` | The error is the call's result, and can answer a retry. |
+//! | The status `cancelled`, with "by request" | `Stopped` | The call has no result, so a retry gets a warning. |
+//! | Either status, with "upstream timed out" | `Unknown` | A person must check whether the call took effect. |
+//!
+//! With `--strict`, every error gives `Unknown`.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -29,6 +31,7 @@ impl Proxy<'_> {
     /// `report` is JSON text. Returns `None` if the task is still running, or has completed with a result that the
     /// report does not include.
     pub(super) fn read_status_report(&self, task_id: &str, report: &str) -> Option<BackgroundTaskEnd> {
+        // If the report includes the tool's own result or error, wrap that in a JSON-RPC response.
         for name in ["result", "error"] {
             if let Some(value) = member(report, name).filter(|value| *value != "null") {
                 let response = with_member(r#"{"jsonrpc":"2.0","id":null}"#, name, value)?;
@@ -36,6 +39,7 @@ impl Proxy<'_> {
             }
         }
 
+        // Otherwise only the status and its message say how the task has ended.
         let fields = Message::parse(report.to_owned()).json;
         let status = fields["status"].as_str()?;
         if !matches!(status, "failed" | "cancelled") {
@@ -44,9 +48,10 @@ impl Proxy<'_> {
 
         let response = error_response_for_status(status, fields["statusMessage"].as_str());
         let mut end = self.read_tool_response(task_id, &response);
-        // A cancelled task counts as stopped by a person, unless its message says more, as "timed out" does.
-        let is_unspecific_error = matches!(end.outcome, SendOutcome::Failed | SendOutcome::ErrorWithoutCause);
-        if status == "cancelled" && is_unspecific_error {
+        // The error for a cancelled task reads like a failure of the tool, with or without a stated cause. Correct that
+        // to `Stopped`. An `Unknown` outcome stays, because it still needs a person.
+        let reads_like_failure = matches!(end.outcome, SendOutcome::Failed | SendOutcome::ErrorWithoutCause);
+        if status == "cancelled" && reads_like_failure {
             end.outcome = SendOutcome::Stopped;
         }
         Some(end)
@@ -59,22 +64,24 @@ impl Proxy<'_> {
 
         let error = &response.json["error"];
         let is_protocol_error = !error.is_null();
+        // `classify` takes `INVALID_PARAMS` for a rejection only with a known message, such as "Unknown tool". Here any
+        // message counts.
         let reads_like_rejection = outcome == SendOutcome::Rejected || error["code"] == INVALID_PARAMS;
         let outcome = if is_protocol_error && reads_like_rejection {
-            // Such an error normally proves that the server refused a call without running it. But the server has
-            // already accepted this call and started its task, so the call may have taken effect.
+            // The error says that the call never ran, yet the server has started a task for it. Only a person can
+            // settle that contradiction.
             SendOutcome::Unknown
         } else {
-            // The client's SDK may throw on a result that breaks the tool's output schema. A missing field gives
-            // `Unknown`, and a lesser flaw turns `Success` into `SuccessButSdkMayThrow`.
+            // The client's SDK may throw on a result that breaks the tool's output schema. The model then sees an
+            // error, so such a result must not count as a plain success.
             revise_if_sdk_may_throw(outcome, response, self.background_task_schemas.get(task_id))
         };
         BackgroundTaskEnd { outcome, response: response.text.clone() }
     }
 }
 
-/// A task that failed or was cancelled may still have taken effect, so this error must not look like a rejection. It
-/// has the code `Internal`, as if the tool had thrown an exception. That code alone gives the outcome `Failed`.
+/// Builds the error that the tool would have returned if it had thrown an exception. Its code, `Internal`, gives the
+/// outcome `Failed`, unless the message says more, as "timed out" does.
 fn error_response_for_status(status: &str, status_message: Option<&str>) -> Message {
     let cause = status_message.map(|cause| format!(": {cause}")).unwrap_or_default();
     let response = rpc::error(ErrorCode::Internal, &Value::Null, &format!("the task has the status {status}{cause}"));

@@ -129,9 +129,10 @@ impl Transport {
         if descendant_policy == DescendantPolicy::KeepIfServerExits && status.is_some() {
             self.process.leave_running();
         } else {
-            // This waits for the whole process tree, so the descendants get what is left of the grace period.
-            let never_hurry = AtomicBool::new(false);
-            self.process.wait_for_exit(grace.saturating_sub(started.elapsed()), &never_hurry);
+            // Either the policy is `Kill`, or the server has not exited. Give the whole process tree what is left of
+            // the grace period, and then kill it.
+            let should_hurry = AtomicBool::new(false);
+            self.process.wait_for_exit(grace.saturating_sub(started.elapsed()), &should_hurry);
             drop(self.process);
         }
         // A signal, or a Windows status beyond one byte, is a plain failure.

@@ -30,14 +30,15 @@ pub(in crate::guard) enum RecordChange {
         /// has a limit, the earlier of the two applies.
         response_overdue_at: Timestamp,
     },
-    /// A person pressed the client's Stop button, to end the call. A `ClientGaveUp` for their request follows.
+    /// A person pressed Stop in the chat application, to end the call. A `ClientGaveUp` for their request follows.
     StopPressed { process: GuardProcessId, send_number: u32 },
     /// A person has checked whether the call took effect.
     ResolvedByPerson(Resolution),
 
     /// A later request of `client` got a warning about this call. A *repeat* has the same arguments as this call.
     ClientWarned { client: Client, is_repeat: bool, at: Timestamp },
-    /// Another write, from this working directory, has succeeded. Old journals did not store the directory.
+    /// Another write, from this working directory, has succeeded, and may have fixed the cause of this call's error.
+    /// Old journals did not store the directory.
     LaterWriteSucceeded { directory: Option<DirectoryId>, sent_at: Timestamp },
 
     /// The client has asked about the call's *task*, MCP's background job, and the task is still running.

@@ -63,8 +63,9 @@ impl Record {
             State::Failed | State::ErrorWithoutCause | State::ReadsLikeTimeout => false,
             // The user has pressed Stop. A warning is normally enough, but options such as `--strict` demand a person.
             State::Stopped => self.needs_person_instead_of_warning(),
-            // The server has responded, and will send nothing more. Only `--strict` then blocks other calls to the
-            // tool, until the client has seen that response.
+            // The server has responded, perhaps with a malformed result on which the client's SDK may throw, and will
+            // send nothing more. Only `--strict` then blocks other calls to the tool, until the client has seen that
+            // response.
             State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
                 self.is_strict && !self.has_client_seen_result()
             }
@@ -80,7 +81,8 @@ impl Record {
         }
         // After a vague reply, the record is compared for as long as it exists. Such a reply also starts a warning
         // period, so this check must come before the next one.
-        if self.state.may_hide_timeout() {
+        let is_reply_vague = self.state.may_hide_timeout();
+        if is_reply_vague {
             return END_OF_TIME;
         }
         // The client has seen a reply such as "disk full".

@@ -4,7 +4,8 @@
 //! the same arguments, or a rewording. So the guard answers it with a warning: "Call 7 may have taken effect". Call 7's
 //! record keeps that [`Warning`], so that the client gets through if it tries again.
 //!
-//! A record can also *inherit* warnings from an identical earlier call, if the model is polling a slow tool.
+//! A model may also *poll* a slow tool, by repeating its request after each "Still running". Each poll that is sent is
+//! a new call, which *inherits* the warnings of the previous one. So the model is warned only once.
 
 use serde::{Deserialize, Serialize};
 
@@ -29,16 +30,18 @@ pub(in crate::guard) struct Warning {
 }
 
 impl Record {
-    /// Whether `client` had been warned about this call when its new request, which may be a repeat, arrived.
+    /// Whether `client` had been warned about this call by the time that its new request arrived. `is_repeat` says
+    /// whether that request has the same arguments as the call.
     pub(in crate::guard) fn was_client_warned(&self, client: Client, is_repeat: bool, arrived_at: Timestamp) -> bool {
-        // A request that was already on its way is not the model's decision to go ahead despite the warning.
+        // A warning that came after the request does not count, because the model had not read it when it asked.
         let mut warnings = self.warnings_to(client).filter(|warning| warning.at <= arrived_at);
         if is_repeat {
             // A repeat needs a warning that answered a repeat. Suppose that call 7 emails Ada, and an email to Bob gets
             // a warning. The model rightly dismisses that warning, but has not agreed to email Ada twice.
             warnings.any(|warning| warning.is_repeat)
         } else {
-            // For a rewording, any warning counts, except an inherited one, which described a different call.
+            // A rewording needs a warning that was given since this call started. An older one is inherited, and only
+            // lets the model poll again with the same arguments.
             let is_inherited = |warning: Warning| warning.at < self.started_at;
             warnings.any(|warning| !is_inherited(warning))
         }
@@ -70,7 +73,7 @@ impl Record {
     /// 4. Call 8 also gets "Still running". Its record already has a warning, so the next poll is sent at once.
     pub(in crate::guard) fn inherit_repeat_warnings(&mut self, previous_poll: &Self, client: Client) {
         let repeat_warnings = previous_poll.warnings_to(client).filter(|warning| warning.is_repeat);
-        // The warned client has made this call, so the two have the same environment.
+        // `has_other_environment` now compares the warned client with the new call, which that client has made itself.
         self.warnings_given =
             repeat_warnings.map(|warning| Warning { has_other_environment: false, ..warning }).collect();
     }
@@ -88,7 +91,8 @@ impl Record {
     /// Guesses whether `client` is the one that got `warning`. Clients have no ID. Each runs its own guard process, but
     /// may restart that guard between two requests.
     fn was_warning_given_to(&self, warning: &Warning, client: Client) -> bool {
-        // A client that still uses the guard of this call's latest request was warned by that guard, or not at all.
+        // If the client's guard process also handled this call, the client has not restarted it since. So only the
+        // warnings of that process count.
         let has_kept_its_guard = client.process == self.latest_request_process;
         if has_kept_its_guard {
             return warning.process == client.process;

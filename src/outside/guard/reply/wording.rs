@@ -1,4 +1,5 @@
-//! What the guard tells the model if it has no result to give: whether the call was sent, why, and what to do.
+//! What the guard tells the model if it has no result to give: whether the call was sent, why, and what to do. A
+//! *refusal* says that a person must check first. A *warning* normally lets the model go ahead by asking again.
 //!
 //! A *blocking call* is an earlier call that keeps the new one from being sent. In this [`warning_text`], it is call 7:
 //!
@@ -98,7 +99,8 @@ fn next_step(blocking_calls: &[BlockingCall], is_repeat: bool, journal_path: &Pa
     }
 }
 
-/// The reason that blocks the new call for longest. In a tie, the latest call wins, because it is listed first.
+/// The reason that blocks the new call for longest. Rank 1 lasts longest. The calls are listed newest first, so the
+/// newest wins a tie.
 fn longest_lasting_reason(blocking_calls: &[BlockingCall]) -> Option<WithholdReason> {
     blocking_calls.iter().map(|call| call.reason).min_by_key(|reason| match reason.withheld_until {
         WithheldUntil::Forever => 1,

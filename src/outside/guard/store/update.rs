@@ -63,7 +63,8 @@ fn apply_to_record(
 }
 
 /// Returns all the selected records, but at most one for a task. A task's ID may match several calls, because guards
-/// share the journal, and each guard's server may number its tasks from 1.
+/// share the journal, and each guard's server may number its tasks from 1. If the match is doubtful, the returned
+/// record is changed to forbid a replay.
 fn records_to_update(journal: &(impl JournalTable + ?Sized), selector: &RecordSelector) -> Result<Vec<Record>> {
     let selected = journal.select(selector)?;
     let RecordSelector::BackgroundTask { client, .. } = selector else { return Ok(selected) };

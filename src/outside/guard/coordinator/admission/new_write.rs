@@ -3,6 +3,13 @@
 //!
 //! For example, a first `send_email` gets a new [`Record`], and becomes call 7. If the guard then crashes, the next
 //! guard finds that record, and knows that the email may have gone out.
+//!
+//! Most writes start afresh. But a write inherits from an identical earlier call, its *predecessor*, in two cases:
+//!
+//! | The earlier call | Is named | The write inherits |
+//! |---|---|---|
+//! | had no effect, and the client is trying again | `continued_call` | Normally its key and its record |
+//! | got the tool's reply "Still running" | `previous_poll` | Its list of the warnings that the client has had |
 
 use super::{Admission, AdmissionStep, find_call};
 use crate::guard::coordinator::{CallBinding, RequestRole};
@@ -11,8 +18,7 @@ use crate::guard::record::{REPLAY_PERIOD, Record, RecordedDirectory, RecordedEnv
 use crate::guard::store::Result;
 
 impl<Message> Admission<'_, Message> {
-    /// Records the request, and returns the step that sends it. `predecessors` names the identical earlier calls, if
-    /// any, from which the request inherits a key or warnings.
+    /// Records the request, and returns the step that sends it.
     pub(super) fn record_new_write(
         &mut self,
         predecessors: Predecessors,
@@ -26,14 +32,14 @@ impl<Message> Admission<'_, Message> {
         let client = self.settings.client;
         let mut record = self.new_record();
         if let Some(previous_poll) = previous_poll {
-            // After the reply "Still running", a model may poll by repeating its request. That looks like a retry, so
-            // the first poll got a warning. Remember that warning, so that later polls get none.
+            // Warn a polling model only once. For example, the tool `deploy` answers "Still running", so the model
+            // keeps requesting `deploy`. The guard answers the first repeat with a warning, and sends each later one as
+            // a new write.
             record.inherit_repeat_warnings(&previous_poll.record, client);
         }
 
         match continued_call {
             None => self.insert_record(&mut record)?,
-            // `continued` is an earlier identical call that had no effect. Its key and record are normally reused.
             Some(continued) => self.continue_call(&continued.record, &mut record)?,
         }
 
@@ -87,9 +93,10 @@ impl<Message> Admission<'_, Message> {
     fn continue_call(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
         choose_key(record, continued, &self.request.incoming);
 
-        // A call that a person had to check may have timed out, and the model may reword its retry. So until the client
-        // has seen the result, treat even a request with other arguments as a possible retry.
-        if continued.state == State::NotApplied {
+        let has_person_found_no_effect = continued.state == State::NotApplied;
+        // While this flag is set and the client has no result, even a request with other arguments counts as a possible
+        // retry. Set it from the start, because this operation has already gone wrong once.
+        if has_person_found_no_effect {
             record.client_may_have_given_up = true;
         }
 
@@ -100,10 +107,11 @@ impl<Message> Admission<'_, Message> {
         }
     }
 
+    /// Overwrites the continued call with `record`, which takes over its ID.
     fn replace_record(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
         record.id = continued.id;
-        // A call numbers its requests from the client, and its sends to the server. Keep counting, or a late error for
-        // the original send 1 would be taken for the response to this request.
+        // Continue the numbering of the call's messages. If this one went to the server as number 1 again, a late error
+        // for the original would be taken for its response.
         record.latest_send_number = continued.latest_send_number;
         record.latest_request_number = continued.latest_request_number;
 
@@ -113,7 +121,8 @@ impl<Message> Admission<'_, Message> {
         self.journal.set_response(record.id, None)
     }
 
-    /// A request with other environment variables inherits only the key, because the guard cannot tell who is asking:
+    /// Saves a request whose environment variables differ from those of the continued call. It takes over the key, but
+    /// gets its own record. That is safe whoever is asking:
     ///
     /// - The same client, after a restart, needs the old call's key to prevent a duplicate.
     /// - Another account needs its own record, so that it never gets the old call's late response.
@@ -134,8 +143,9 @@ impl<Message> Admission<'_, Message> {
 /// | has failed at most once | "a" or "b" | "a" |
 /// | has failed twice | "b" | "b" |
 /// | has failed twice | "a" | A fresh one that the guard has generated |
+/// | has failed twice | "a", and the tool's schema declares no key to generate | "a" |
 fn choose_key(record: &mut Record, continued: &Record, incoming: &NewRequest) {
-    // The tool may take no key, or `insert_separate_record` may have given the old key to another request.
+    // The request keeps its own key, if any, unless there are two keys to choose from.
     if incoming.key.is_none() || continued.key.is_none() {
         return;
     }
@@ -148,7 +158,6 @@ fn choose_key(record: &mut Record, continued: &Record, incoming: &NewRequest) {
         return;
     }
 
-    // The guard generates no key if the tool's schema does not declare a key, and then the failed key is sent again.
     let brings_failed_key = incoming.key == continued.key;
     if brings_failed_key && incoming.generated_key.is_some() {
         record.key.clone_from(&incoming.generated_key);

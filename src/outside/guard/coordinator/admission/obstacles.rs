@@ -66,8 +66,8 @@ impl<Message> Admission<'_, Message> {
 
     /// Chooses what the warning says about the next try. This affects only its text.
     ///
-    /// The text normally says "Ask again, and it will be sent". But a warning does not count if its client has already
-    /// timed out, so the text then says "You will get this warning once more".
+    /// The text normally says "Ask again, and it will be sent". But a warning does not count after the client's
+    /// presumed timeout. A client that is in fact still waiting then reads "You will get this warning once more".
     fn condition_to_announce(&self, withheld_until: WithheldUntil) -> WithheldUntil {
         let has_client_timed_out = self.now >= self.request.client_deadline;
         if has_client_timed_out && withheld_until == WithheldUntil::ClientWarnedOnce {

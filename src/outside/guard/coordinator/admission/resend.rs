@@ -1,20 +1,17 @@
 //! The option `--trust-keys` tells the guard that the server honours idempotency keys. If a call has no result, the
-//! guard can then answer a retry by sending that call again. This file records such a *resend* in the journal.
+//! guard can then safely send it again to learn its outcome. This file records such a *resend* in the journal.
 //!
 //! For example, call 7 is `set_light(on)` with the key "a". Its client times out, and requests `set_light(on)` again
-//! with the key "b". The guard resends call 7 with "a", so the server does the work only once.
+//! with the key "b". The guard resends call 7 with "a". The server either does the work now, or replays its first
+//! response. Either way, a success settles call 7, and no person has to check it.
 //!
-//! The server's success may be a mere replay of its first response. The caller has already decided whether the retry
-//! may have that success, and says so with a [`ResultSharing`]:
+//! Whether the retry also gets that success is a separate decision, which arrives here as a [`ResultSharing`]:
 //!
-//! | Since call 7 | Sharing | The retry gets |
-//! |---|---|---|
-//! | Nothing has happened | `Allowed` | The success |
-//! | `set_light(off)` has run, so the light may be off | `Denied` | Normally a warning that it may repeat call 7 |
+//! - `Allowed` is the usual case, and the retry gets the success.
+//! - `Denied` means that the success could mislead. If `set_light(off)` has run since call 7, the light may be off. The
+//!   guard then uses the outcome in a warning: "Call 7 has succeeded. Ask again if you want another write."
 //!
-//! A retry that itself brings the key "a" is asking for call 7's result, and so is always `Allowed`.
-//!
-//! The journal stores each result. Later requests can get it too, unless it is marked as *outdated*.
+//! The journal also stores the result for later retries. Marking it as *outdated* keeps it from answering them.
 
 use super::{Admission, AdmissionStep};
 use crate::guard::coordinator::{CallBinding, RequestRole};
@@ -30,14 +27,16 @@ impl<Message> Admission<'_, Message> {
         // The client has asked again without having an outcome, so assume that it has given up on its first request.
         record.client_may_have_given_up = true;
 
+        // The server may replay a success that has since been undone, or that is too old to answer a later request.
         let may_mislead_later_requests = sharing == ResultSharing::Denied || self.is_old_and_ended(earlier);
         if may_mislead_later_requests {
             record.mark_result_outdated();
         }
 
-        // The record tracks both sides: this request now waits for a reply, and this guard waits for the server.
-        record.begin_request(self.settings.client.process, self.request.client_deadline);
-        record.begin_send(self.settings.client.process);
+        // The client now waits for this guard, and this guard waits for the server.
+        let this_guard = self.settings.client.process;
+        record.begin_request(this_guard, self.request.client_deadline);
+        record.begin_send(this_guard);
 
         // This send may take effect and undo other calls, so all their results become outdated.
         self.journal.mark_results_outdated_except(Some(record.id))?;
@@ -58,7 +57,7 @@ impl<Message> Admission<'_, Message> {
     /// however long ago it started.
     fn is_old_and_ended(&self, earlier: &EarlierCall) -> bool {
         let is_replay_period_over = matches!(earlier.record.replay_limit, ReplayLimit::Until(end) if end <= self.now);
-        let has_ended = earlier.current_state == State::Unknown;
+        let has_ended = earlier.current_state != State::Running;
         has_ended && is_replay_period_over
     }
 }

@@ -11,19 +11,22 @@ use crate::guard::decision::{EarlierCall, ResultSharing};
 use crate::guard::store::Result;
 
 impl<Message> Admission<'_, Message> {
-    /// Makes the request wait for the earlier call. `sharing` says whether the request may then get that call's result.
-    /// If `set_light(off)` came in between, it may not, and usually gets a warning that says how the call ended.
+    /// Makes the request wait for the earlier call. `sharing` says whether the request then gets that call's result.
+    /// For example, sharing is denied if `set_light(off)` came in between, because "the light is on" may no longer be
+    /// true.
     pub(super) fn join(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<AdmissionStep> {
         self.register_as_latest_request(earlier, sharing).map(AdmissionStep::Join)
     }
 
-    /// Answers with the stored response. If a person has confirmed the effect and there is no response, the reply
-    /// reports that confirmation.
+    /// Answers with the stored response. A call may have none, if the server died and a person then confirmed the
+    /// effect. The reply then reports that confirmation.
     pub(super) fn replay(&mut self, earlier: &EarlierCall) -> Result<AdmissionStep> {
         let binding = self.register_as_latest_request(earlier, ResultSharing::Allowed)?;
 
-        // A `Replay` tells the client "This call was not sent". In rare cases, the guard has sent this very request,
-        // and is now deciding on it a second time. It then passes on the response without that note.
+        // A `Replay` adds the note "This call was not sent". Leave that note out if it would be false:
+        // 1. The server loses call 7's background job, so the guard sends the retry under call 7's key.
+        // 2. The guard stores the response, and checks again whether the retry may have it.
+        // 3. If so, the retry arrives here, and the stored response is its own.
         let was_request_sent =
             self.request.binding.is_some_and(|first_binding| first_binding.was_sent_as(binding.send_id));
         let answer = match self.journal.payload(earlier.record.id)?.response {
@@ -41,12 +44,12 @@ impl<Message> Admission<'_, Message> {
         let mut record = earlier.record.clone();
         let was_previous_request_abandoned = !earlier.is_awaited_by_client && !record.has_client_seen_result();
         if was_previous_request_abandoned {
-            // The client has stopped waiting without a result. Its model may reword the next retry, so this flag makes
-            // the guard suspect requests with other arguments too.
+            // While this flag is set, even a request with other arguments counts as a possible retry, until the client
+            // has seen the result.
             record.client_may_have_given_up = true;
 
-            // Once its client has given up, a running call gets a deadline, after which its outcome counts as unknown.
-            // If it already has a deadline, a retry must not extend it.
+            // Limit the wait for the server, after which the outcome counts as unknown. A call starts with the largest
+            // possible timestamp as its limit, so `min` sets the limit once, and later retries cannot extend it.
             let response_overdue_at = self.settings.response_overdue_at(self.now);
             record.response_overdue_at = record.response_overdue_at.min(response_overdue_at);
         }

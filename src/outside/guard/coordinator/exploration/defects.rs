@@ -1,12 +1,18 @@
 //! The guard's model checker runs real guards through every order of a few events. This file tests the checker itself:
 //! it must catch a guard that has a planted bug.
 //!
-//! A client can ask for two things, here called "light on" and "light off". A guard does not understand arguments. If
-//! "light on" times out, a correct guard takes even "light off" for a possible retry, and answers with a warning. It
-//! sends the request once the warned client asks again.
+//! A client can ask for two things, here called "light on" and "light off". A guard sees whether two requests have
+//! equal arguments, but not what they mean. If "light on" ends without a clear result, a correct guard follows these
+//! rules:
 //!
-//! Each test applies a few events to a [`World`], and [`explore`] then searches everything that can follow. Requests
-//! are numbered from 0. So are *open sends*, the messages to the server that have no response yet.
+//! - It answers the next request with a warning. Even "light off" gets one, because it may be a reworded retry.
+//! - It sends the request if the warned client asks again.
+//! - It sends a second "light on" only after a warning in reply to "light on". One in reply to "light off" is not
+//!   enough.
+//!
+//! Each test applies a few events to a [`World`]. [`explore`] then searches everything that can follow, and returns the
+//! first violation as an error. Requests are numbered from 0. So are *open sends*, the messages to the server that have
+//! no response yet.
 
 mod wrong_options;
 
@@ -67,8 +73,8 @@ const POSSIBLE_TIMEOUT: [Event; 2] =
 
 /// Asserts that the search from the events in `start` passes without the defect, and fails with it.
 ///
-/// The failure message must start with `problem` or with [`RETRY_WAS_SENT`]. One defect can cause both violations, and
-/// the search reports whichever it reaches first.
+/// The failure message must start with `problem`. A defect may also let a possible retry through, and the search stops
+/// at its first violation, so [`RETRY_WAS_SENT`] is accepted too.
 fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     let explore_with = |planted_defect| {
         let mut world = world_with_defect(setup, planted_defect);
@@ -91,6 +97,9 @@ fn the_exploration_finds_a_guard_that_accepts_a_warning_to_other_arguments() {
 
 /// Client 0 talks to guard 0, and client 1 to guard 1. The clients have different environment variables. Both guards
 /// record their warnings in one journal, so each must recognise which warnings went to its own client.
+///
+/// A guard recognises its warnings by its process ID. After a restart, it has a new ID, and compares environment
+/// variables instead. The defect is in that comparison.
 #[test]
 fn the_exploration_finds_a_guard_that_accepts_a_warning_in_another_environment() {
     let setup = Setup { guard_count: 2, has_two_environments: true, ..DEFAULT };
@@ -98,8 +107,7 @@ fn the_exploration_finds_a_guard_that_accepts_a_warning_in_another_environment()
         LIGHT_ON,
         // A person presses the client's Stop button. The write may have taken effect, so a retry needs a warning.
         Event::PersonStops { request: 0 },
-        // Restart guard 0, so that it must recognise its warnings by environment variables, and no longer by its
-        // process ID. The defect is in the comparison of those variables.
+        // Guard 0 restarts, and from now on compares environment variables.
         Event::Crash { guard: 0 },
     ];
     // The search must find the rest. Client 1 asks for "light on", which looks like a retry, and gets a warning. Client
@@ -110,21 +118,15 @@ fn the_exploration_finds_a_guard_that_accepts_a_warning_in_another_environment()
 /// A warning is *late* if it comes after the client's timeout. It may never be read, so the guard must warn again.
 #[test]
 fn the_exploration_finds_a_guard_that_accepts_a_late_warning() {
-    let start = [
-        // Request 0 is sent, and gets no response yet.
-        LIGHT_ON,
-        // Request 1 succeeds, and may have undone request 0. So a retry of request 0 will need a warning.
-        LIGHT_OFF,
-        Event::Respond { open_send: 1, response: ResponseKind::Success },
-        // Request 2 is that retry. The guard delays the warning until the server has responded to request 0.
-        LIGHT_ON,
-        // The client cancels request 0, so it will not get that result. The server is not told, and keeps working.
-        Event::CancelOnTimeout { request: 0 },
-        // Request 2, the only one that still waits, times out without a cancellation. Its warning will now be late.
-        Event::SilentTimeout,
-    ];
-    // The search must find the rest. The server responds to request 0, and request 2 gets a warning that nobody reads.
-    // The client asks for "light on" once more, and the guard sends that request as if the client had been warned.
+    // "Light on" is slow, and "light off" overtakes it. A retry of "light on" will now need a warning.
+    let off_overtakes_on = [LIGHT_ON, LIGHT_OFF, Event::Respond { open_send: 1, response: ResponseKind::Success }];
+    // The client replaces its first request with a retry. The guard delays the warning until the slow write ends.
+    let client_retries = [LIGHT_ON, Event::CancelOnTimeout { request: 0 }];
+    // The retry times out without telling the guard, so its warning will be late.
+    let retry_times_out = [Event::SilentTimeout];
+    let start = [off_overtakes_on.as_slice(), &client_retries, &retry_times_out].concat();
+
+    // The search must find that, after the late warning, the guard sends another "light on" without warning again.
     assert_found(Defect::AcceptsLateWarning, Setup { requests_max: 4, ..DEFAULT }, &start, "an operation was repeated");
 }
 

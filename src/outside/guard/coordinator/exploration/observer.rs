@@ -34,7 +34,8 @@ pub(super) type PromiseResult = Result<(), &'static str>;
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum RequestStatus {
     Waiting,
-    /// The reply is on its way. Until the next request is made, the client can still time out and drop the reply.
+    /// The reply is on its way, and the client can still time out and drop it. As a simplification, the reply counts as
+    /// read once the next request is made.
     JustAnswered,
     /// The client gave up without saying so, and its guard may still reply.
     TimedOut,

@@ -90,6 +90,7 @@ impl World {
                 self.has_reached_wait_limit = true;
                 self.now += self.guards[0].settings.wait_max_micros();
             }
+            // The clients give up without sending a cancellation.
             Event::SilentTimeout => {
                 self.now += CLIENT_TIMEOUT;
                 self.observer.time_out_all_silently();
@@ -146,7 +147,8 @@ impl World {
         // Once the clients have made all their requests, only the unanswered ones remain to be judged.
         if self.observer.requests.len() == self.setup.requests_max {
             let pending = self.guards.iter().flat_map(|guard| &guard.pending).map(|pending| pending.client_message);
-            let unanswered: Vec<_> = pending.chain(self.question.iter().map(|question| question.request)).collect();
+            let unanswered: Vec<RequestIndex> =
+                pending.chain(self.question.iter().map(|question| question.request)).collect();
             self.observer.forget_unneeded_knowledge(&unanswered);
         }
     }

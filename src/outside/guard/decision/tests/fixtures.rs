@@ -93,6 +93,10 @@ pub(super) fn seen_and_in_warning_period(state: State) -> EarlierCall {
     with_record_change(call_with_seen_result(state), |record| record.warning_period_ends_at = Some(NOW + 1))
 }
 
+pub(super) fn success_delivered_after_timeout() -> EarlierCall {
+    seen_and_in_warning_period(State::Succeeded)
+}
+
 pub(super) fn seen_and_past_warning_period(state: State) -> EarlierCall {
     with_record_change(call_with_seen_result(state), |record| record.warning_period_ends_at = Some(NOW))
 }

@@ -19,7 +19,8 @@ pub(super) struct ClientKnowledge {
     /// The writes whose operation the client has seen succeed.
     pub(super) successes: WriteSet,
     /// The writes that have returned an ordinary error, or a success after the client's timeout. Both may look like
-    /// failures to the model, which may have seen only that timeout.
+    /// failures to the model, which may have seen only that timeout. `Request::learn_from_late_reply` adds those
+    /// successes.
     pub(super) apparent_failures: WriteSet,
     /// The writes for which the client was ever left without an outcome, as by a timeout. A write stays in this set
     /// even if a later reply adds it to another.

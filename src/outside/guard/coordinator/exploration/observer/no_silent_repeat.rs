@@ -1,20 +1,23 @@
-//! The guard promises never to duplicate an effect without its client's consent. The guard's model checker, a test with
+//! The guard promises never to duplicate an effect without warning its client. The guard's model checker, a test with
 //! simulated clients, checks that promise whenever the tool is about to run.
 //!
-//! A *write* is one execution of the tool. Suppose that a write has emailed "Hello". May the tool run again?
+//! A *write* is one execution of the tool. Suppose that a write has emailed "Hello". A client that reads "sent" in time
+//! may send whatever it likes. But two things can go wrong:
 //!
-//! | The client got | For "Hello", a *repeat* | For "Hi", which may be a reworded retry |
+//! - A timeout or a crash leaves the client *in doubt*.
+//! - The client gets an *apparent failure*. That is an error such as "disk full", although the email may have gone out.
+//!   It can also be a "sent" that comes after the timeout, because the model may have seen only the timeout.
+//!
+//! The next request then faces up to two checks. The *repeat check* is for an exact repeat. The *retry check* is for
+//! anything that resembles the write, and applies only if the client has been in doubt.
+//!
+//! | The request | From the write's working directory | From another directory |
 //! |---|---|---|
-//! | "Sent" | Yes | Yes |
-//! | "Disk full" | After a warning, as the email may have gone out | Yes |
-//! | A timeout, and then a late "sent" | After a warning, as the model may have seen only the timeout | Yes |
-//! | Only a timeout | Normally not. It must get the first write's result. | After a warning |
+//! | "Hello" | Both checks | The retry check |
+//! | "Hi", which may be a rewording | The retry check | No check |
 //!
-//! "Disk full" and a late "sent" are *apparent failures*. A timeout or a crash leaves the client *in doubt*. With
-//! `--strict`, a warning alone is never enough: a person must first check the write.
-//!
-//! There may be a second client, with another working *directory* (another project) or other *environment* variables
-//! (another database). Its "Hello" can look like a retry too.
+//! Each client has its own guard, so `request.guard` identifies the client. Two clients may differ in their working
+//! *directory* (two projects) or their *environment* variables (two databases).
 
 use super::{Observer, PromiseResult, Request, RequestStatus, WriteSet};
 
@@ -24,7 +27,7 @@ impl Observer {
         let request = &self.requests[request_index];
         let at_risk: WriteSet = self.all_writes().filter(|write| self.is_at_risk_of_duplicate(write, request));
 
-        // First, check the writes that the request repeats exactly.
+        // The repeat check.
         let repeated = at_risk.filter(|write| {
             self.has_arguments(write, request.arguments_index) && self.is_same_directory(write, request.guard)
         });
@@ -35,8 +38,7 @@ impl Observer {
             return Err("an operation was repeated although the client did not know its outcome");
         }
 
-        // Then check the writes that have left the client in doubt. The request may retry such a write with either
-        // "Hello" or "Hi", so a second "Hello" may have to pass both checks.
+        // The retry check.
         let possibly_retried = at_risk.filter(|write| self.is_possible_retry(write, request));
         if !possibly_retried.all(|write| self.may_send_possible_retry(write, request)) {
             return Err("a possible retry was sent without a warning");
@@ -76,6 +78,7 @@ impl Observer {
             && !self.stopped_by_person.contains(write)
     }
 
+    /// Whether a second "Hello" passes the repeat check.
     fn may_send_repeat(&self, write: usize, request: &Request) -> bool {
         if self.is_blocked_by_strict_mode(write) {
             return false;
@@ -89,17 +92,19 @@ impl Observer {
             return was_warned || self.possibly_fixed_failures.contains(write);
         }
 
-        // The client has no result, and should get the first write's. A warning is enough only if that result is of no
-        // use.
+        // The client has no result, so the guard should give it the stored one. The tool may run again only if that
+        // result is of no use, and the client was warned.
         was_warned && self.is_result_of_no_use(write, request)
     }
 
     /// Whether the write's result would not tell this client that its request has been carried out.
     fn is_result_of_no_use(&self, write: usize, request: &Request) -> bool {
         let may_be_for_other_database = !self.is_same_environment(write, request.guard);
-        // Another call may have undone the write, or a warning has already quoted its result.
+        // A result is outdated if another write may have undone it. It is also outdated once a warning has quoted it,
+        // because a client that reads "sent" there, and still asks again, wants a second email.
         let is_outdated = self.outdated_writes.contains(write);
-        // A person has pressed Stop, or the response mentions a timeout without being marked as an error.
+        // A stopped write may never get a result. And a result such as "Log: request timed out" may or may not be a
+        // success.
         let may_never_be_clear =
             self.stopped_by_person.contains(write) || self.writes_that_read_like_timeout.contains(write);
         may_be_for_other_database || is_outdated || may_never_be_clear
@@ -114,6 +119,7 @@ impl Observer {
         self.is_same_directory(write, request.guard) || self.has_arguments(write, request.arguments_index)
     }
 
+    /// Whether the request passes the retry check, which demands that the client has since had a result or a warning.
     fn may_send_possible_retry(&self, write: usize, request: &Request) -> bool {
         let known = request.known_when_made;
         if self.is_blocked_by_strict_mode(write) {
@@ -132,7 +138,8 @@ impl Observer {
         }
     }
 
-    /// With `--strict`, no retry may be sent until a person has checked whether the write took effect.
+    /// With `--strict`, a write that has gone wrong blocks retries until a person has checked whether it took effect.
+    /// Neither a warning nor a late result lifts that block.
     fn is_blocked_by_strict_mode(&self, write: usize) -> bool {
         self.setup.safety.is_strict && !self.has_person_checked(write)
     }

@@ -28,17 +28,19 @@ impl Observer {
             return false;
         }
 
-        // The guard may warn after a person has pressed the client's Stop button, as the write may have taken effect.
+        // Excuse 1: The guard may warn after a person has pressed the client's Stop button, as the write may have taken
+        // effect.
         if !self.stopped_by_person.is_empty() {
             return false;
         }
 
-        // The guard may warn after a result whose text mentions a timeout, as the model may be retrying.
+        // Excuse 2: The guard may warn after a result whose text mentions a timeout, as the model may be retrying.
         if !self.writes_that_read_like_timeout.is_empty() {
             return false;
         }
 
-        // The guard may let two identical requests wait for one result. Two environments never share a result.
+        // Excuse 3: The guard may let two identical requests wait for one result. Two environments never share a
+        // result.
         let is_identical_request_waiting = self.requests.iter().any(|request| {
             request.status == RequestStatus::Waiting
                 && request.arguments_index == arguments_index
@@ -49,7 +51,7 @@ impl Observer {
             return false;
         }
 
-        // The last excuse is an earlier write that the client has seen fail. A success that came after the timeout also
+        // Excuse 4 is an earlier write that the client has seen fail. A success that came after the timeout also
         // looks like a failure.
         let failures = self.client_knowledge(guard).apparent_failures;
         !failures.any(|write| self.may_warn_about_failure(write, guard, arguments_index))

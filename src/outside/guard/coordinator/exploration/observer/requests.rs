@@ -1,5 +1,9 @@
-//! The guard's model checker is a test with simulated clients. This file notes when a client makes a request, and when
-//! it stops waiting for the reply.
+//! The guard's model checker is a test with simulated clients. Its [`Observer`] notes what each client knows, and
+//! judges the guard's decisions by those notes. This file notes when a client makes a request, and when it stops
+//! waiting.
+//!
+//! Each [`Request`] holds what its client knew beforehand, `known_when_made`, and what the client has learned from the
+//! reply or the lack of one, `knowledge_gained`.
 //!
 //! For example, a client asks for the email "Hello". Its request is `Waiting`, then `JustAnswered` while the reply is
 //! on its way, and then `Done`. If the client times out instead, that has two consequences:
@@ -21,6 +25,7 @@ impl Observer {
             made_at,
             status: RequestStatus::Waiting,
             known_when_made,
+            // These writes must not answer this request. For example, `create(a)` is outdated after `delete(a)`.
             writes_already_outdated: self.outdated_writes,
             has_executed: false,
             knowledge_gained: ClientKnowledge::default(),
@@ -34,11 +39,12 @@ impl Observer {
         self.requests[request].status = RequestStatus::Done;
     }
 
-    /// A person presses the client's Stop button. Unlike a timeout, that does not count as trouble, because the guard
-    /// must handle it with a warning, without asking a person. If the request is `JustAnswered`, the client keeps the
-    /// reply.
+    /// A person presses the client's Stop button. If the request is `JustAnswered`, the client keeps the reply.
+    ///
+    /// A Stop does not count as trouble, so the guard must handle it without asking anyone for help.
     pub(in super::super) fn press_stop(&mut self, request: usize) {
         if self.requests[request].status == RequestStatus::Waiting {
+            // A stopped write may never get a result, so the guard may repeat it after a warning.
             self.stopped_by_person.extend(self.writes_identical_to(request));
             self.leave_without_outcome(request);
         }
@@ -86,8 +92,8 @@ impl Observer {
         // writes are now in doubt, except those for which the client had already read "sent".
         knowledge_gained.ever_in_doubt = identical.filter(|write| !known_when_made.successes.contains(write));
 
-        // A reply is noted as soon as the guard sends it, so erase any result. A warning stays noted even if the client
-        // drops it, because the guard cannot make a client read it.
+        // Take back any result, such as "sent" or "disk full". It was added to `knowledge_gained` when the guard
+        // replied, but the client never read it. A warning stays, because the guard promises only to send one in time.
         knowledge_gained.successes = WriteSet::NONE;
         knowledge_gained.apparent_failures = WriteSet::NONE;
     }

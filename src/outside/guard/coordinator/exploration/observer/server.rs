@@ -5,7 +5,11 @@
 //! then receives `delete(a)`, which is write 1. Write 0 is now *outdated*: it may have been undone, so the guard must
 //! not answer another `create(a)` with its result.
 //!
-//! A *call* is an entry in the guard's journal, and normally has one write. The guard stores one result for each call.
+//! A *call* is an entry in the guard's journal, and normally has one write. It gets a second write if a person finds
+//! that the first had no effect, and the client asks again.
+//!
+//! Each client has its own guard. A guard's working *directory* stands for a project, and its *environment* variables
+//! stand for a database.
 
 use super::{Observer, Request, Write};
 use crate::guard::record::CallId;
@@ -35,7 +39,8 @@ impl Observer {
         let environment = self.environment(self.requests[request].guard);
         if let Some(write) = self.write_recognised_by_key(key.as_deref(), environment) {
             self.writes[write].requests_received += 1;
-            // The tool does not run again. But for all that the guard knows, it has run and undone other writes.
+            // The tool does not run again. But the guard cannot see that, and must assume that other calls may have
+            // been undone.
             self.mark_other_calls_outdated(self.writes[write].call);
             return Ok(write);
         }
@@ -44,9 +49,8 @@ impl Observer {
         Ok(self.run_tool(request, call, key))
     }
 
-    /// Finds the earlier write with this idempotency key. The server honours keys only in the tests of `--trust-keys`.
-    /// Each `environment`, a set of environment variables, stands for a separate database with its own keys.
-    /// A write without an effect has not used up its key, so the tool runs again.
+    /// Finds the earlier write with this idempotency key in the same database. A write without an effect does not
+    /// count, because it has not used up its key. The server honours keys only in the tests of `--trust-keys`.
     fn write_recognised_by_key(&self, key: Option<&str>, environment: usize) -> Option<usize> {
         if !self.setup.safety.trust_keys {
             return None;
@@ -64,11 +68,12 @@ impl Observer {
         self.running_writes.insert(new_write);
         self.requests[request].has_executed = true;
 
-        // The new write may undo any earlier write.
+        // Only the newest write is now up to date. It may undo the writes of other calls, and it replaces any earlier
+        // write of its own call.
         self.outdated_writes = earlier_writes;
 
-        // This write may fix the cause of a failure that its client has seen, as "create folder" does for "write file".
-        // A late success counts as a failure here, because it looked like a timeout.
+        // This write may fix a failure that the client has seen in the same project, as "create folder" does for "write
+        // file". If it succeeds, the failed write may be repeated without a warning.
         let failures = self.client_knowledge(guard).apparent_failures;
         let failures_it_may_fix = failures.filter(|write| self.is_same_directory(write, guard));
 
@@ -109,8 +114,8 @@ impl Observer {
 
     /// Marks the writes of all other calls as outdated.
     ///
-    /// For example, call 7 has writes 0 and 1, because it was sent again after a person had found no effect. A late
-    /// response to write 0 does not outdate write 1, because the guard stores one result for both.
+    /// The writes of `call` itself are spared, because the guard stores one result for all of them. If call 7 has
+    /// writes 0 and 1, a late response to write 0 leaves write 1 up to date.
     fn mark_other_calls_outdated(&mut self, call: CallId) {
         self.outdated_writes.extend(self.all_writes().filter(|write| self.writes[write].call != call));
     }

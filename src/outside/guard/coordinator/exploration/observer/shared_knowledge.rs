@@ -7,6 +7,8 @@
 //!   to know that result too.
 //! - The journal does store the working directory of a warning. If the client in `/shop` gets a warning, the client in
 //!   `/blog` still needs its own.
+//! - Within one directory, a guard tells clients apart by their *environment* variables. That is only a guess, because
+//!   a real client may get new variables whenever it restarts.
 //!
 //! [`ClientKnowledge`] holds a set of *writes*, or executions of the tool, for each kind of outcome and warning.
 
@@ -26,16 +28,25 @@ impl Observer {
 
             // A warning always counts for the client that got it, and sometimes for the other client.
             let warning_guard = request.guard;
-            let does_warning_apply = |write| self.does_warning_count(guard, warning_guard, write);
-            known.warned_about.extend(knowledge_gained.warned_about.filter(does_warning_apply));
+            let counts_for_this_client = |write| self.does_warning_count(guard, warning_guard, write);
+            known.warned_about.extend(knowledge_gained.warned_about.filter(counts_for_this_client));
             known
                 .warned_with_same_arguments
-                .extend(knowledge_gained.warned_with_same_arguments.filter(does_warning_apply));
+                .extend(knowledge_gained.warned_with_same_arguments.filter(counts_for_this_client));
         }
         known
     }
 
     /// Whether a warning about `write`, which `warning_guard` gave, counts for the client of `guard`.
+    ///
+    /// Suppose that the write was made with `SESSION=x`, and that both clients are in one directory:
+    ///
+    /// | The warned client has | This client has | Does the warning count? |
+    /// |---|---|---|
+    /// | `x` | `x` | Yes, as they look like one client. |
+    /// | `y` | `y` | Yes, for the same reason. |
+    /// | `x` | `y` | Yes, as this may be the warned client after a restart. |
+    /// | `y` | `x` | No. This client has kept its value since the write, so someone else was warned. |
     fn does_warning_count(&self, guard: usize, warning_guard: usize, write: usize) -> bool {
         if self.directory(warning_guard) != self.directory(guard) {
             return false;
@@ -44,10 +55,7 @@ impl Observer {
             return true;
         }
 
-        // The warning went to a client with other environment variables. It counts only if this client may have changed
-        // its variables in a restart. Suppose that the write was made with `SESSION=x`:
-        // - A client that still has `SESSION=x` has changed nothing, so the warning was someone else's.
-        // - A client with `SESSION=y` may get a new value at each restart, and would otherwise never get through.
-        self.environment(guard) != self.writes[write].environment
+        let has_kept_environment_since_write = self.is_same_environment(write, guard);
+        !has_kept_environment_since_write
     }
 }

@@ -31,12 +31,13 @@ impl World {
         }
 
         if self.can_make_request() || self.may_send_unanswered_request() {
-            self.add_guard_events(&mut events);
+            self.add_requests_and_guard_events(&mut events);
             self.add_cancellations_and_timeouts(&mut events);
             self.add_responses(&mut events);
             self.add_resolve_commands(&mut events);
         } else {
-            // The guards have nothing left to send, so no duplicate can arise. But a client can still be misled.
+            // The guards have nothing left to send, so no duplicate can arise. But a success that the server replays
+            // can still mislead a client.
             self.add_replayed_successes(&mut events);
         }
         events
@@ -56,7 +57,7 @@ impl World {
         self.guards.iter().flat_map(|guard| &guard.pending)
     }
 
-    fn add_guard_events(&self, events: &mut Vec<Event>) {
+    fn add_requests_and_guard_events(&self, events: &mut Vec<Event>) {
         for guard in 0..self.setup.guard_count {
             if self.can_make_request() {
                 events.extend((0..ARGUMENTS.len()).map(|arguments_index| Event::Request { guard, arguments_index }));
@@ -104,6 +105,7 @@ impl World {
         for open_send in 0..self.open_sends.len() {
             let responses = [ResponseKind::Success, ResponseKind::Rejection, ResponseKind::OrdinaryError, timeout];
             events.extend(responses.map(|response| Event::Respond { open_send, response }));
+            // The guard records a success, and crashes before it replies. This uses up a send, so it needs no limit.
             events.push(Event::CrashWhileReplying { open_send });
         }
     }

@@ -1,9 +1,11 @@
 //! Carries messages between the guards and the server in the guard's model checker, a test that tries every order of a
 //! few events. The `observer`, which is the checker's referee, simulates the server itself.
 //!
-//! A *send* is one message from a guard to the server, and a *write* is one execution of the tool. For example, a guard
-//! sends a request, which starts write 0. With `--trust-keys`, it also sends the retry, under the same idempotency key.
-//! The server recognises that key, so two sends now wait for write 0.
+//! A *send* is one message from a guard to the server, and a *write* is one execution of the tool. Normally each send
+//! starts a write.
+//!
+//! Two sends can also wait for one write. The option `--trust-keys` lets a guard send a retry under the first
+//! idempotency key. The server recognises that key, and does not run the tool again.
 
 use super::{GuardIndex, PromiseResult, RequestIndex, ResponseKind, World, WriteIndex};
 use crate::guard::coordinator::{ProxyAction, SendId};
@@ -54,7 +56,8 @@ impl World {
             ResponseKind::AmbiguousError => SendOutcome::Unknown,
         };
         let text = self.observer.respond(write, response);
-        // Some tests plant a bug, to prove that the checker notices. One such bug acts only while this flag is set.
+        // Tell the simulated journal that the next updates come from a response. One test plants a bug there, to prove
+        // that the checker notices: the journal then forgets that the finished write may have undone other calls.
         self.journal.is_recording_response = true;
         let actions = self.guards[guard].finish_send(&mut self.journal, send_id, outcome, Some(&text), self.now);
         self.journal.is_recording_response = false;
