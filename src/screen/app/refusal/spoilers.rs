@@ -44,7 +44,8 @@ impl App {
 
     fn refusal_of_what_if(&self) -> Option<&'static str> {
         // If that screen is already showing, its key closes it, which gives nothing away.
-        let is_spoiler = !self.is_on_screen_of(WhatIf) && self.is_outcome_secret();
+        let is_already_showing = self.drawn_view() == PlaceView::WhatIf;
+        let is_spoiler = !is_already_showing && self.is_outcome_secret();
         is_spoiler.then_some("What if would give the answer away. It opens after the answer.")
     }
 
@@ -55,7 +56,8 @@ impl App {
             Compare => "Compare would give the answer away. It opens after the answer.",
             _ => return None,
         };
-        let is_spoiler = !self.is_on_screen_of(action) && self.is_outcome_secret();
+        let is_already_showing = self.is_on_screen_of(action);
+        let is_spoiler = !is_already_showing && self.is_outcome_secret();
         is_spoiler.then_some(message)
     }
 

@@ -1,7 +1,9 @@
 //! Collects the intervals that a timeline draws, such as attempts and waits, so that its axis can scale them.
 //!
-//! The axis may *fold* a long gap between events, which draws it narrower than its scale. Even so, a wait of 90 s must
-//! not look shorter than an attempt of 30 s.
+//! No screen draws this timeline any more, but its `Axis` is released.
+//!
+//! A *gap* is a stretch of time in which nothing starts or ends. The axis may *fold* a long gap, which draws it
+//! narrower than its scale. Even so, a wait of 90 s must not look shorter than an attempt of 30 s.
 //!
 //! A very long run is only approximated, from its [`IdlePeriods`]: its longest gaps between events.
 
@@ -12,7 +14,7 @@ use retryscope_core::trace::{EventKind, IdlePeriods, Snapshot, Trace};
 const EVENTS_MAX: usize = 400;
 /// A gap may be folded if it is this many times as long as the typical gap.
 const FOLD_RATIO: u64 = 5;
-/// The duration of the axis for a run that takes no time.
+/// The duration that `Axis` gives to the whole timeline if its run takes no time. The name is released.
 pub const WHOLE_MIN: SimDuration = SimDuration::secs(10);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -52,16 +54,17 @@ impl Intervals {
             return Self::of_idle_periods(idle, end);
         }
 
-        let mut drawn = Vec::new();
+        let mut run_intervals = Vec::new();
         for run in runs {
-            append_intervals(run, &mut drawn);
+            append_intervals(run, &mut run_intervals);
         }
-        for interval in &mut drawn {
+        for interval in &mut run_intervals {
             *interval = Interval { from: interval.from.min(end), until: interval.until.min(end) };
         }
 
-        let gaps = gaps_between_endpoints(&drawn, end);
-        drawn.retain(|interval| interval.from < interval.until);
+        // An interval of zero length, such as a key's expiry, ends a gap, but has no width to draw.
+        let gaps = gaps_between_endpoints(&run_intervals, end);
+        let mut drawn: Vec<_> = run_intervals.into_iter().filter(|interval| interval.from < interval.until).collect();
         drawn.extend(&gaps);
         drawn.sort_unstable_by_key(|interval| (interval.duration(), interval.from));
         drawn.dedup();
@@ -76,26 +79,31 @@ impl Intervals {
     /// A cheap approximation for long runs, which folds at most the longest gap between events.
     ///
     /// Suppose that a run is busy for 10 s, idle for 90 s and busy for 5 s. Only those three intervals are collected.
-    /// Even when folded, the gap stays at least as wide as each busy side, and so as any attempt within a side.
+    /// Even when folded, the gap stays at least as wide as each busy side. So no attempt within a side looks wider.
     pub(super) fn of_idle_periods(idle: &IdlePeriods, end: Time) -> Self {
         let mut gaps: Vec<_> = idle.longest_first().into_iter().map(|(from, until)| Interval { from, until }).collect();
         let last_event_at = idle.last();
         if last_event_at < end {
             gaps.push(Interval { from: last_event_at, until: end });
         }
+        // Only the longest gaps are known, so this may overestimate the typical gap.
         let typical_gap = typical_duration(&gaps);
 
-        let mut intervals = Self { end, typical_gap, foldable: Vec::new(), drawn: Vec::new(), ends_with_report: false };
-        if let Some(gap) = gaps.into_iter().max_by_key(|gap| gap.duration()) {
-            let sides = [Interval { from: Time::ZERO, until: gap.from }, Interval { from: gap.until, until: end }];
-            let is_longer_than_both_sides = sides.iter().all(|side| side.duration() < gap.duration());
-            if is_long(gap, typical_gap) && is_longer_than_both_sides {
-                intervals.foldable.push(gap);
-                intervals.drawn.extend(sides.into_iter().chain([gap]));
-                intervals.drawn.sort_unstable_by_key(|interval| interval.duration());
-            }
+        // The approximation reads no events, so it reserves no room for a final report.
+        let unfolded = Self { end, typical_gap, foldable: Vec::new(), drawn: Vec::new(), ends_with_report: false };
+        let Some(gap) = gaps.into_iter().max_by_key(|gap| gap.duration()) else { return unfolded };
+
+        let before = Interval { from: Time::ZERO, until: gap.from };
+        let after = Interval { from: gap.until, until: end };
+        let is_longer_than_both_sides = gap.duration() > before.duration().max(after.duration());
+        let is_foldable = is_long(gap, typical_gap) && is_longer_than_both_sides;
+        if !is_foldable {
+            return unfolded;
         }
-        intervals
+
+        let mut drawn = vec![before, after, gap];
+        drawn.sort_unstable_by_key(|interval| interval.duration());
+        Self { foldable: vec![gap], drawn, ..unfolded }
     }
 
     pub(super) const fn whole_run(&self) -> Interval {
@@ -103,11 +111,12 @@ impl Intervals {
     }
 }
 
-/// Appends every interval that is drawn for a run. The expiry of a key or a lock is an interval of zero length.
-fn append_intervals(run: &Trace, drawn: &mut Vec<Interval>) {
-    let mut add = |from: Time, until: Time| drawn.push(Interval { from, until: until.max(from) });
+/// Appends every interval of a run. The expiry of a key or a lock is an interval of zero length.
+fn append_intervals(run: &Trace, intervals: &mut Vec<Interval>) {
+    let mut add = |from: Time, until: Time| intervals.push(Interval { from, until: until.max(from) });
     let mut previous_event_at = Time::ZERO;
     for event in run.events() {
+        // Add the time since the previous event, so that every event ends a gap.
         add(previous_event_at, event.at);
         previous_event_at = event.at;
         // Skip an attempt, whose `until` is only a deadline. Its real end comes from `final_state`.
@@ -136,8 +145,8 @@ fn append_intervals(run: &Trace, drawn: &mut Vec<Interval>) {
 }
 
 /// Cuts the time up to `end` wherever an interval starts or ends, and returns the pieces in time order.
-fn gaps_between_endpoints(drawn: &[Interval], end: Time) -> Vec<Interval> {
-    let mut instants: Vec<Time> = drawn.iter().flat_map(|interval| [interval.from, interval.until]).collect();
+fn gaps_between_endpoints(intervals: &[Interval], end: Time) -> Vec<Interval> {
+    let mut instants: Vec<Time> = intervals.iter().flat_map(|interval| [interval.from, interval.until]).collect();
     instants.extend([Time::ZERO, end]);
     instants.sort_unstable();
     instants.dedup();
