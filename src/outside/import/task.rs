@@ -213,6 +213,7 @@ pub(super) fn split_into_tasks<T>(
     for (mut item, membership) in items.into_iter().zip(memberships) {
         call_of(&mut item).set_membership(membership);
 
+        // A task is named by the index of its first item. That item has no entry yet if it is the current one.
         let first_item = membership.task;
         let task = if let Some(&existing_task) = task_of_item.get(first_item) {
             existing_task

@@ -110,10 +110,10 @@ pub(super) fn wrapped_command(command: &Command) -> Option<WrappedCommand> {
 
     // `kubectl exec POD -- COMMAND`, `doppler run -- COMMAND` and many more. In `npm run test -- ARGUMENTS`, however,
     // the words after `--` are not a command.
-    let after_verb = after_exec_or_run(arguments)?;
     if scripts::is_script_runner(program) {
         return None;
     }
+    let after_verb = after_exec_or_run(arguments)?;
     let separator = after_verb.iter().position(|word| word == "--")?;
     Some(WrappedCommand::without_target(InnerSource::Command(after_verb[separator + 1..].to_vec())))
 }
@@ -173,8 +173,8 @@ pub(super) fn known_program_in_arguments(command: &Command) -> Result<Option<Inn
         clients_tried += 1;
 
         // The command is either quoted in this one argument, or starts with it.
-        let quoted: Vec<String> = word.split_whitespace().map(str::to_owned).collect();
-        if programs::is_certain_write(&quoted) {
+        let words_in_argument: Vec<String> = word.split_whitespace().map(str::to_owned).collect();
+        if programs::is_certain_write(&words_in_argument) {
             return Ok(Some(InnerSource::Line(word.clone())));
         }
         if programs::is_certain_write(&arguments[index..]) {

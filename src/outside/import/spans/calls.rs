@@ -167,7 +167,7 @@ impl<'a> CallsBuilder<'a> {
             for wrapper in wrappers {
                 self.nodes_by_wrapper.entry(wrapper).or_default().push(node);
             }
-            // An unread wrapper may hold the key or the arguments that reveal a duplicate, so the user is warned.
+            // Warn the user, because a wrapper beyond the depth limit may hold facts that reveal a duplicate.
             if request.access.may_duplicate() && self.wrappers(index).nth(SPAN_DEPTH_MAX).is_some() {
                 self.calls.limit_hits.push(span.limit_hit_here(Limit::SpanDepth));
             }

@@ -134,8 +134,9 @@ impl<'a> Traffic<'a> {
 
         // The orphan may itself be a retry. That takes an earlier write with an unknown outcome in its trace, and
         // another arrival on its route.
-        let follows_failure = self.first_ambiguous_write_at.get(&*orphan.trace_id).is_some_and(|at| *at < orphan.start);
-        follows_failure && arrivals.len() > 1
+        let follows_unknown_outcome =
+            self.first_ambiguous_write_at.get(&*orphan.trace_id).is_some_and(|at| *at < orphan.start);
+        follows_unknown_outcome && arrivals.len() > 1
     }
 }
 

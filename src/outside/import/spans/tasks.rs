@@ -61,9 +61,11 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
     // From the bottom up, build the tasks. The worst nested ones are kept until their top task is built.
     let mut worst_by_top_task: HashMap<TopTaskId, WorstTasks> = HashMap::new();
     while let Some(level) = levels.pop() {
+        // After the `pop`, `levels` holds only the levels above this one.
         let depth = levels.len();
         for (top_task_id, nodes) in level.into_task_groups() {
-            let task = builder.build_task(nodes, levels.last_mut());
+            let level_above = levels.last_mut();
+            let task = builder.build_task(nodes, level_above);
             if depth == 0 {
                 let worst_below = worst_by_top_task.remove(&top_task_id).unwrap_or_default();
                 emit_worst(task, worst_below, emit);
@@ -115,7 +117,7 @@ struct TaskBuilder<'a> {
 }
 
 impl TaskBuilder<'_> {
-    /// Builds a task, counts its effects and credits them to the level above. `None` if it only reads.
+    /// Builds a task, counts its effects and credits them to the level above. `None` if it has no write request.
     fn build_task(&self, nodes: Vec<CallNode>, above: Option<&mut Level>) -> Option<Task> {
         let first = &nodes[0];
         let span = &self.tree.spans[first.span];

@@ -141,6 +141,7 @@ fn order_and_break_cycles(parents: &mut [Option<SpanIndex>]) -> Vec<SpanIndex> {
                 next = parents[index];
             }
         }
+        // An ordered span is never visited again, so `is_on_path` need not be cleared.
         for index in path.drain(..).rev() {
             is_ordered[index] = true;
             order.push(index);

@@ -145,7 +145,7 @@ fn text_of_innermost(output: &Value) -> String {
 
 /// An MCP result as Python prints it: `meta=None content=[TextContent(type='text', text='...')] isError=True`.
 fn parse_python_repr(text: &str) -> Option<Value> {
-    /// The block must start within this many bytes. A later one is only a quotation inside some other text.
+    /// The marker of the text block must fit within this many bytes. A later one is only a quotation.
     const START_BYTES: usize = 60;
     let start = text.get(..START_BYTES).unwrap_or(text);
     let marker =

@@ -58,8 +58,11 @@ impl TracedSteps {
                 step.output = JsonText::of(&reply_text(&output).into());
             }
             (StepKind::Other, _) | (_, None) => {}
-            (_, Some(output)) => step.output = JsonText::of(&output),
+            (StepKind::MarkedTool | StepKind::WriteSpan | StepKind::FunctionSpan | StepKind::Unknown, Some(output)) => {
+                step.output = JsonText::of(&output);
+            }
         }
+        // Take the remaining fields, such as the name, the times and the input.
         step.update(&mut record);
 
         let mut usage = step.memory_usage(&record["id"]);

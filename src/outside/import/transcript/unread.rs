@@ -3,13 +3,8 @@
 //! A *record* is one JSON line or message, and a *reader* is the parser for one log format. This module searches each
 //! record for objects that look like a tool call. If it finds three, and the reader returned two, one call is *unread*.
 //!
-//! The evidence for a call varies in strength. A *weak sign* counts only if the readers find no call in the whole file.
-//!
-//! | Evidence | Example | In a record | Elsewhere in the file |
-//! |---|---|---|---|
-//! | A *declared* call | `{"type": "tool_use"}` | Counts | Counts |
-//! | A *lookalike* | `{"tool": "pay", "args": {}}` | Counts, unless the record has a known format or a result | Is a weak sign |
-//! | A tag in the model's text | `<tool_call>` | Is a weak sign | Is ignored |
+//! The search finds two kinds of object. A *declared* call says that it is one, as `{"type": "tool_use"}` does. A
+//! *lookalike* only has the shape of a call, as `{"tool": "pay", "args": {}}` has.
 
 use std::collections::HashSet;
 
@@ -26,9 +21,12 @@ const CALL_TAGS: [&str; 5] = ["<tool_call>", "<function_calls>", "<function=", "
 pub(super) struct UnreadCalls {
     /// The ids of all calls that the readers returned.
     read_ids: HashSet<Fingerprint>,
-    /// The ids of the calls that may be unread.
+    /// If a reader missed any call of a record, the ids of all that record's calls are kept here. Those that never
+    /// appear in `read_ids` are unread.
     candidate_ids: HashSet<Fingerprint>,
     unread_without_id: usize,
+    /// How many things only hint at a call, such as `<tool_call>` in the model's text. They are reported as unread
+    /// calls only if the readers return no call from the whole file.
     weak_signs: usize,
 }
 
@@ -47,18 +45,26 @@ impl UnreadCalls {
             }
         }
 
-        // Lookalikes would give false alarms in two kinds of record. A known format may mention a call again, as in a
-        // progress line. A tool's result may hold any data.
-        let is_known_format = parsed.is_some_and(|parsed| parsed.format.is_some());
+        // Ignore lookalikes if they could be false alarms. A recognised format, such as Claude Code's, may mention a
+        // call again to report its progress. A plain `{"role": "user", "content": "Hi"}` fits several formats, so it
+        // is parsed without a `format`.
+        let is_recognised_format = parsed.is_some_and(|parsed| parsed.format.is_some());
+        // A tool's result may hold any data.
         let has_result = entries.iter().any(|entry| matches!(entry, Entry::Result(_)));
-        let search = if is_known_format || has_result { Search::DECLARED } else { Search::WITH_LOOKALIKES };
+        let may_have_false_lookalikes = is_recognised_format || has_result;
+        let search = if may_have_false_lookalikes { Search::DECLARED } else { Search::WITH_LOOKALIKES };
         self.add_unread(&find_calls(record, search), read_count);
     }
 
     /// Searches a part of the file that is not a record, such as a `"metadata"` object beside the list of messages.
     /// `member` is that one field, wrapped in an object: `{"metadata": ...}`.
     pub(super) fn add_non_record(&mut self, member: &Value) {
-        self.add_unread(&find_calls(member, Search::DECLARED), 0);
+        // No reader looks here, so a declared call is unread.
+        let read_count = 0;
+        self.add_unread(&find_calls(member, Search::DECLARED), read_count);
+
+        // The widest search adds lookalikes, and also looks under keys that the others skip, such as `output`. Its
+        // matches are weak signs, because they could be mere data, such as a benchmark's list of expected calls.
         self.weak_signs += find_calls(member, Search::WIDEST).len();
     }
 
@@ -82,7 +88,11 @@ impl UnreadCalls {
     pub(super) fn count(&self) -> usize {
         let unread_with_id = self.candidate_ids.difference(&self.read_ids).count();
         let unread = unread_with_id + self.unread_without_id;
-        // An unread call may also have counted as a weak sign, so the two numbers are not added up.
-        if self.read_ids.is_empty() { unread.max(self.weak_signs) } else { unread }
+        let has_read_any_call = !self.read_ids.is_empty();
+        if has_read_any_call {
+            return unread;
+        }
+        // One call can be both unread and a weak sign, so adding the two numbers could count it twice.
+        unread.max(self.weak_signs)
     }
 }

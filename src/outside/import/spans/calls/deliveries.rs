@@ -2,7 +2,7 @@
 //!
 //! The call is found in the first of these ways that works:
 //!
-//! 1. It is an ancestor of the server span. This is the ordinary case.
+//! 1. The server span's ancestors lead to it. Ordinarily, the call is simply the parent.
 //! 2. It has the same *content*: the same idempotency key, or else exactly the same payload. This is needed if the
 //!    client passed on no trace context, or if a span in between is missing.
 //! 3. It is not in the log, so a call is made from the server span alone.
@@ -31,6 +31,7 @@ impl CallsBuilder<'_> {
     pub(super) fn add_deliveries(&mut self) {
         self.take_keys_from_proxies();
 
+        // Match by ancestry first, so that matching by content can prefer the calls that still have no delivery.
         let mut unmatched = Vec::new();
         for (index, span, request) in self.spans_with_role(SpanRole::Delivery) {
             match self.call_by_ancestry(index) {
@@ -45,7 +46,8 @@ impl CallsBuilder<'_> {
 
         let calls_by_content = self.calls_by_content();
         for (index, span, request) in unmatched {
-            let same_content = content_hash(&request.key, request).and_then(|content| calls_by_content.get(&content));
+            let content = content_hash(&request.key, request);
+            let same_content = content.and_then(|content| calls_by_content.get(&content));
             let candidates = same_content.map(Vec::as_slice).unwrap_or_default();
             let call_node = if let Some(call_node) = self.choose_call(candidates, span) {
                 call_node
@@ -70,14 +72,20 @@ impl CallsBuilder<'_> {
         }
     }
 
-    /// The call above a server's or proxy's span. A *wrapper* is a tool's or an SDK's span with calls inside.
+    /// Finds the call of a server's or proxy's span, from the nearest request or wrapper above that span. A *wrapper*
+    /// is a tool's or an SDK's span with calls inside. If it is the nearest, the call lies beside the server's span:
+    ///
+    /// ```text
+    /// execute_tool pay            the wrapper
+    /// ├ POST /charges (client)    the call
+    /// └ POST /charges (server)
+    /// ```
     fn call_by_ancestry(&self, server: SpanIndex) -> Option<NodeIndex> {
         let enclosing = self.requests_and_wrappers.above(server)?;
         if let Some(&node) = self.calls.node_by_span.get(&enclosing) {
             return Some(node);
         }
 
-        // The enclosing span is not a call, but it may be a wrapper.
         // Take the last call that the wrapper sent before the request arrived. If the server's clock is behind, there
         // may seem to be none, so the first call is taken.
         let nodes = self.nodes_by_wrapper.get(&enclosing)?;
@@ -86,8 +94,10 @@ impl CallsBuilder<'_> {
         Some(nodes[sent_before_arrival.saturating_sub(1)])
     }
 
-    /// Groups the calls by their content, each group in sending order. Leaves out the calls that a service made while
-    /// it handled another call.
+    /// Groups the calls by their content, each group in sending order.
+    ///
+    /// Leaves out the calls that a service made while it handled another call. A shop may pass an order's key on to its
+    /// bank, and the order's arrival at the shop would then match the shop's own call to the bank.
     fn calls_by_content(&self) -> HashMap<Fingerprint, Vec<NodeIndex>> {
         let mut by_content: HashMap<Fingerprint, Vec<NodeIndex>> = HashMap::new();
         for (node_index, node) in self.calls.nodes.iter().enumerate() {
@@ -103,8 +113,10 @@ impl CallsBuilder<'_> {
         by_content
     }
 
-    /// Chooses among the calls with the content of a server span. The first that has no delivery yet is preferred, even
-    /// if the client's clock says that it was sent after the arrival.
+    /// Chooses the call that caused `server`. The `candidates` all have its content, and are in sending order.
+    ///
+    /// The earliest call without a delivery is preferred. It may seem to have been sent after the arrival, because the
+    /// client's and the server's clocks can differ.
     fn choose_call(&self, candidates: &[NodeIndex], server: &Span) -> Option<NodeIndex> {
         let nodes = &self.calls.nodes;
         let position_of_arrival = candidates.partition_point(|node| nodes[*node].call.sent_at <= server.start);
@@ -125,10 +137,13 @@ impl CallsBuilder<'_> {
     /// Adds a call of which the log has only the server's span.
     fn add_call_without_client(&mut self, index: SpanIndex, span: &Span, request: &Request) -> NodeIndex {
         let mut node = CallNode::new(index, span, request);
-        // Some spans do not show whether the call writes: those that consume a queue's message, and child spans whose
-        // protocol is unknown. Reads are not reported, so presuming a read avoids a false alarm.
-        let is_unknown_child_span = request.protocol == Protocol::Unknown && !span.is_root();
-        if request.protocol == Protocol::Message || is_unknown_child_span {
+        // A server's span named `checkout` may have no HTTP or RPC attributes. As the root of its trace, it is taken
+        // for a request from outside. If it has a parent, it could be just a step in other work.
+        let may_be_inner_step = request.protocol == Protocol::Unknown && !span.is_root();
+        let consumes_message = request.protocol == Protocol::Message;
+        // Neither a step nor a queue's consumer need write anything. To avoid a false alarm, presume a read, which is
+        // dropped later unless the log shows that it wrote.
+        if may_be_inner_step || consumes_message {
             node.access = Access::Read;
         }
         self.calls.nodes.push(node);
@@ -185,7 +200,8 @@ fn window_around(candidates: &[NodeIndex], centre: usize) -> impl Iterator<Item 
     candidates.iter().skip(centred_start.min(latest_start)).take(CANDIDATE_CALLS_MAX).copied()
 }
 
-/// Identifies the idempotency key, or else the exact payload.
+/// Hashes `key`, or else the exact payload of `request`. The key is passed separately, because a call may have taken
+/// its key from a wrapper or a proxy.
 fn content_hash(key: &LoggedKey, request: &Request) -> Option<Fingerprint> {
     match key.text() {
         Some(key) => Some(Fingerprint::of(key)),

@@ -25,15 +25,10 @@ impl LoggedRouteInTrace {
 
 type GroupingRoute = Fingerprint;
 
-/// Remembers the first request that each tool or SDK sent. For example, the entry for `pay` holds the grouping route of
-/// the first `POST /charges` that any run of `pay` sent in that trace.
-type FirstRequests = HashMap<LoggedRouteInTrace, GroupingRoute>;
-
 impl CallsBuilder<'_> {
     pub(super) fn adjust_routes_in_wrappers(&mut self) {
-        let first_requests = self.separate_requests_of_different_tasks();
-        self.join_tool_runs_without_requests(&first_requests);
-        self.join_requests_named_like_sdk_span(&first_requests);
+        let first_request_by_wrapper_route = self.separate_requests_of_different_tasks();
+        self.join_calls_named_like_wrapper(&first_request_by_wrapper_route);
     }
 
     /// Adds two things to the grouping route of each request inside a wrapper:
@@ -48,18 +43,19 @@ impl CallsBuilder<'_> {
     /// └ POST /charges  201    (pay, POST /charges, 1)    another task
     /// ```
     ///
-    /// Returns each wrapper's first request. For `pay`, that is `(pay, POST /charges, 0)`.
-    fn separate_requests_of_different_tasks(&mut self) -> FirstRequests {
+    /// Returns the grouping route of the first request that each tool or SDK sent in each trace. Here, it maps `pay` to
+    /// `(pay, POST /charges, 0)`.
+    fn separate_requests_of_different_tasks(&mut self) -> HashMap<LoggedRouteInTrace, GroupingRoute> {
         let spans = &self.tree.spans;
         // The number of successful requests so far, by wrapper and logged route. Each run of `pay` counts from 0.
         let mut success_counts: HashMap<(SpanIndex, Fingerprint), usize> = HashMap::new();
-        let mut first_requests = HashMap::new();
+        let mut first_request_by_wrapper_route = HashMap::new();
 
         for node_index in 0..self.calls.nodes.len() {
             let call_span = self.calls.nodes[node_index].span;
             let innermost_wrapper = self.wrappers(call_span).next();
             let Some(wrapper) = innermost_wrapper else { continue };
-            // A tool that runs inside another tool is not a request.
+            // Only requests are separated, so skip a call that is a tool's run.
             if spans[call_span].is_tool() {
                 continue;
             }
@@ -73,50 +69,43 @@ impl CallsBuilder<'_> {
             if node.call.succeeded() {
                 *earlier_successes += 1;
             }
-            first_requests.entry(LoggedRouteInTrace::of(&spans[wrapper])).or_insert(node.grouping_route);
+
+            let wrapper_route_in_trace = LoggedRouteInTrace::of(&spans[wrapper]);
+            first_request_by_wrapper_route.entry(wrapper_route_in_trace).or_insert(node.grouping_route);
         }
-        first_requests
+        first_request_by_wrapper_route
     }
 
-    /// Gives a tool's run that logged no request the grouping route of that tool's first request in the trace.
+    /// Treats a call that is named like a wrapper in its trace as an attempt at that wrapper's first request. "Named
+    /// like" means that their logged routes are equal. This covers two cases.
+    ///
+    /// A tool may fail before it logs its request:
     ///
     /// ```text
-    /// pay  timed out          This run logged no request,
-    /// pay
-    /// └ POST /charges  201    so it is taken for an attempt at this one.
+    /// pay  timed out          a call, named like the wrapper below
+    /// pay                     the wrapper
+    /// └ POST /charges  201    its first request, whose grouping route the timed-out call gets
     /// ```
-    fn join_tool_runs_without_requests(&mut self, first_requests: &FirstRequests) {
-        for node in self.calls.nodes.iter_mut().filter(|node| node.is_tool_or_inside_tool) {
-            let span = &self.tree.spans[node.span];
-            if span.is_tool()
-                && let Some(&route_of_first_request) = first_requests.get(&LoggedRouteInTrace::of(span))
-            {
-                node.grouping_route = route_of_first_request;
-            }
-        }
-    }
-
-    /// Gives requests one grouping route if an SDK's span anywhere in their trace has the same logged route as they do.
     ///
-    /// This is an exception to the rule that a request after a success is another task. An SDK that is asked for one
-    /// order does not mean to make two:
+    /// An SDK that is asked for one order does not mean to make two. So its requests are joined even after a success:
     ///
     /// ```text
     /// order                   the tool
-    /// └ POST /orders          the SDK's span
-    ///   ├ POST /orders  201   the SDK's first request
-    ///   └ POST /orders  201   gets the grouping route of the first request
+    /// └ POST /orders          the wrapper, which is the SDK's span
+    ///   ├ POST /orders  201   its first request
+    ///   └ POST /orders  201   a call, named like the wrapper, which gets the first request's grouping route
     /// ```
     ///
-    /// Known limits: this also joins the `POST /orders` of different tools in that trace. And it does not recognise an
-    /// SDK's span with a name such as `orders.create`.
-    fn join_requests_named_like_sdk_span(&mut self, first_requests: &FirstRequests) {
-        // Known limit: an SDK outside any tool can repeat a request too, but those requests are not joined.
+    /// The second case has known limits. It also joins the `POST /orders` of other tools in that trace. It misses an
+    /// SDK that runs outside any tool, or whose span has a name such as `orders.create`.
+    fn join_calls_named_like_wrapper(
+        &mut self,
+        first_request_by_wrapper_route: &HashMap<LoggedRouteInTrace, GroupingRoute>,
+    ) {
         for node in self.calls.nodes.iter_mut().filter(|node| node.is_tool_or_inside_tool) {
-            let span = &self.tree.spans[node.span];
-            if !span.is_tool()
-                && let Some(&route_of_first_request) = first_requests.get(&LoggedRouteInTrace::of(span))
-            {
+            // The map's keys are the routes of wrappers, so a call finds an entry only if it is named like a wrapper.
+            let call_route = LoggedRouteInTrace::of(&self.tree.spans[node.span]);
+            if let Some(&route_of_first_request) = first_request_by_wrapper_route.get(&call_route) {
                 node.grouping_route = route_of_first_request;
             }
         }

@@ -46,6 +46,7 @@ impl<'a> Attributor<'a> {
     }
 
     /// Finds the delivery that made a write, and adds an implied one if necessary.
+    /// `may_have_missing_ancestor` is false if the write's ancestors are known to end at a span that names no parent.
     pub(super) fn attribute(&mut self, write: SpanIndex, may_have_missing_ancestor: bool) -> Option<Attribution> {
         let Some(request) = self.enclosing_requests.at_or_above(write) else {
             return self.attribute_by_trace(write, may_have_missing_ancestor);
@@ -70,6 +71,7 @@ impl<'a> Attributor<'a> {
 
         // A span is exported when it ends. If a service is killed during a request, it may have exported the write's
         // span, but not the server's. So the write goes to the latest earlier call that has no server span.
+        // The service died, so its work presumably failed.
         let mut latest_calls = in_trace[..earlier_count].iter().rev().take(CANDIDATE_CALLS_MAX);
         if may_have_missing_ancestor && let Some(&node) = latest_calls.find(|node| nodes[**node].server_span.is_none())
         {

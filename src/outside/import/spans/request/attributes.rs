@@ -111,7 +111,7 @@ impl SpanRecord {
                 continue;
             }
 
-            // For example, `url.path` or `tool.name`.
+            // For example, `url.path` or `tool.name`. A key is left alone, because a service compares keys exactly.
             let says_what_was_called = is_technical(name) || name.ends_with("name");
             if says_what_was_called && !holds_key(name, options) {
                 spelling::normalize_in_place(text);

@@ -35,7 +35,8 @@ pub(super) fn corrected_calls(
     }
 
     let mut calls: Vec<Call> = nodes.into_iter().map(|node| node.call).collect();
-    // A transport retry is an HTTP library's resend of the call before it. The first call has none before it.
+    // A transport retry is an HTTP library's resend of the call before it. The first call has none before it,
+    // although its span may say that it is a resend, as when the original is missing from the log.
     calls[0].is_transport_retry = false;
     // If a call fails with "something went wrong" and is sent again unchanged, the error may hide an effect.
     count::mark_repeated_errors_ambiguous(&mut calls);
@@ -52,7 +53,7 @@ fn doubt_absent_keys(tree: &SpanTree, nodes: &mut [CallNode]) {
     if !nodes.iter().any(shows_key) {
         return;
     }
-    // A call without a response shows its key, so this client logs headers even if no response arrives.
+    // If a call without a response shows its key, this client logs headers even if no response arrives.
     if nodes.iter().any(|node| shows_key(node) && node.call.status().is_none()) {
         return;
     }

@@ -9,6 +9,11 @@
 //!
 //! The two orders are one task, because the second follows a failure. The two charges are another task, because the
 //! shop handled the same order twice. The task of the orders is the *top task* of all four calls.
+//!
+//! A call that is sent again after a failure is a *retry*, and after a success a *repeat*. Each is sought among the
+//! calls with the same *scope*. A scope is a hash: if it is made from the trace ID, all calls of a trace share it.
+//!
+//! A *node* holds one call together with the indices of its spans.
 
 use super::redeliveries::mark_redelivered_messages;
 use super::{Level, TaskBuilder, TopTaskId, retry_location};
@@ -17,7 +22,7 @@ use crate::evidence::history::{self, LoggedCall, TaskMembership};
 use crate::import::access::Access;
 use crate::import::format::LogFormat;
 use crate::import::input::time::SECOND_NS;
-use crate::import::spans::calls::{CallNode, DeliveryRef};
+use crate::import::spans::calls::CallNode;
 
 /// How long after a success an equal call in a HAR file still joins its task. A HAR file is a browser's network
 /// log, and needs this limit because it may cover a whole session.
@@ -45,11 +50,13 @@ impl TaskBuilder<'_> {
 
     /// The facts by which a call is grouped: its own, and those that its place in the tree adds.
     fn facts_in_tree<'n>(&self, node: &'n CallNode) -> LoggedCall<'n> {
-        // The grouping route says what was called, such as `POST /charges` inside the tool `pay`.
+        // `grouping_route` is a hash of what was called, such as "`POST /charges` inside the tool `pay`". A retry has
+        // the same hash as its first attempt.
         let mut facts = node.call.grouping_facts(node.grouping_route);
         facts.operation_id = self.declared_operation_id(node);
         self.set_endpoints(&mut facts, node);
-        self.set_search_limits(&mut facts, node);
+        self.set_where_to_seek_retry(&mut facts, node);
+        self.set_where_to_seek_repeat(&mut facts, node);
 
         // A request counts as failed once the tool around it has failed. The agent may retry from then on, even if the
         // request goes on and succeeds.
@@ -64,12 +71,12 @@ impl TaskBuilder<'_> {
     fn set_endpoints(&self, facts: &mut LoggedCall<'_>, node: &CallNode) {
         let span = &self.tree.spans[node.span];
         let request = span.request();
-        // If only the server logged the call, `span` is the server's, and its service name does not identify the
-        // client.
         if node.call.is_logged_by_client {
             facts.client = Some(Fingerprint::of(&span.service_name));
             facts.host = request.and_then(|request| request.host);
         } else {
+            // `span` is the server's. It names the server's service, and its host need not be the one that the client
+            // called, because a proxy may lie in between.
             facts.client = None;
             facts.host = None;
         }
@@ -78,33 +85,34 @@ impl TaskBuilder<'_> {
         facts.route_without_ids = request.and_then(|request| request.route_without_ids);
     }
 
-    /// Records where to search for the task's next call. That is a *retry* if this call failed, and a *repeat* if it
-    /// succeeded. A *scope* is the stretch of the log that is searched.
-    fn set_search_limits(&self, facts: &mut LoggedCall<'_>, node: &CallNode) {
-        // Use the trace of the outermost tool or SDK span around the call, if there is one. The request itself has
-        // another trace ID if the tool did not pass its own on.
-        let trace = Fingerprint::of(&self.tree.spans[node.outermost_span].trace_id);
+    /// If the call failed, its retry is first sought in the same conversation, or else in the same trace.
+    fn set_where_to_seek_retry(&self, facts: &mut LoggedCall<'_>, node: &CallNode) {
         // An agent's spans may name their conversation, as in `gen_ai.conversation.id`. It can cover several traces.
         let conversation = self.annotations.conversation(node.span);
-
-        // A retry is first sought in the same conversation or trace.
-        facts.scope = conversation.unwrap_or(trace);
-        // Some retries are expected outside that scope, as in the next run of a failed job.
+        facts.scope = conversation.unwrap_or_else(|| self.trace_hash(node));
+        // Some retries are expected outside that scope. If a nightly job fails, the retry comes in the job's next run.
         facts.expected_retry_location = retry_location::expected(self.tree, node, conversation);
+    }
 
-        // A repeat joins the task only if it is within both a scope and a time limit.
+    /// If the call succeeded, an equal call joins its task only if it has the same `repeat_scope`, and comes within the
+    /// time `repeat_window`.
+    fn set_where_to_seek_repeat(&self, facts: &mut LoggedCall<'_>, node: &CallNode) {
+        facts.repeat_scope = if is_presumably_repeated_on_purpose(node) {
+            // No repeat is sought.
+            None
+        } else {
+            // "Order, order" in one trace is one task. A deletion changes the hash, so "order, cancel, order" is two.
+            Some(Fingerprint::of((self.trace_hash(node), self.deletions.count_before(node))))
+        };
+
         let is_from_har = self.tree.spans[node.span].format == LogFormat::Har;
-        facts.repeat_scope = self.repeat_scope(node, trace);
         facts.repeat_window = if is_from_har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS };
     }
 
-    /// The scope within which two equal, successful calls are taken for one task. `None` if they never are.
-    fn repeat_scope(&self, node: &CallNode, trace: Fingerprint) -> Option<Fingerprint> {
-        if is_presumably_repeated_on_purpose(node) {
-            return None;
-        }
-        // "Order, order" in one trace is one task. A deletion starts a new scope, so "order, cancel, order" is two.
-        Some(Fingerprint::of((trace, self.deletions.count_before(node))))
+    /// Hashes the call's trace ID. A request inside a tool counts as part of the tool's trace, even if it was logged
+    /// with a new trace ID.
+    fn trace_hash(&self, node: &CallNode) -> Fingerprint {
+        Fingerprint::of(&self.tree.spans[node.outermost_span].trace_id)
     }
 
     /// The ID that all attempts at one task share. It is never guessed: either the user names its field, as in
@@ -117,7 +125,7 @@ impl TaskBuilder<'_> {
     }
 }
 
-/// Agents repeat many tools on purpose, such as `update_status`.
+/// True for a tool such as `update_status`, which agents often repeat on purpose, if only the client logged the call.
 fn is_presumably_repeated_on_purpose(node: &CallNode) -> bool {
     // The server's span can show whether a repeat had a second effect, so nothing needs to be presumed.
     if node.server_span.is_some() {
@@ -130,7 +138,10 @@ fn is_presumably_repeated_on_purpose(node: &CallNode) -> bool {
 fn top_task_of(node: &CallNode, membership: &TaskMembership, above: Option<&Level>) -> TopTaskId {
     match (node.enclosing_delivery, above) {
         // A charge serves the same top task as the order that the shop was handling.
-        (Some(DeliveryRef { node: index_in_level_above, .. }), Some(above)) => above.top_task_ids[index_in_level_above],
+        (Some(delivery), Some(above)) => {
+            let index_in_level_above: usize = delivery.node;
+            above.top_task_ids[index_in_level_above]
+        }
         // The call is at the top level, so its own task is the top task.
         _ => membership.task,
     }

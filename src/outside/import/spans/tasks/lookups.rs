@@ -28,10 +28,10 @@ pub(super) struct Reads<'a> {
 
 impl<'a> Reads<'a> {
     pub(super) fn new(tree: &'a SpanTree) -> Self {
+        // A read inside another, such as the `GET` of a search tool, is left out.
         let enclosing_reads = tree.nearest_by_span(|index| read_request(&tree.spans[index]).is_some());
         let mut by_trace: HashMap<&str, Vec<SpanIndex>> = HashMap::new();
         for (index, span) in tree.spans.iter().enumerate() {
-            // A read inside another, such as the `GET` of a search tool, is left out.
             if read_request(span).is_some() && enclosing_reads.above(index).is_none() {
                 by_trace.entry(&span.trace_id).or_default().push(index);
             }
@@ -40,6 +40,7 @@ impl<'a> Reads<'a> {
     }
 
     /// The client's reads that may have checked on a task's calls, from the first call until the report.
+    /// `nodes` holds those calls, in order.
     pub(super) fn lookups(
         &self,
         nodes: &[CallNode],

@@ -61,7 +61,8 @@ impl Conversation {
         }
 
         let waiting = self.classify_and_store(&name, parse_named_arguments(input), origin, format, options);
-        // A harness event may show a write that a script made. For example, it shows the real call of `pay` in
+        // A *harness event* is an entry in which the harness, not the model, logs a call.
+        // It may show a write that a script made. For example, it shows the real call of `pay` in
         // `exec "tools.pay(...)"`. That write takes precedence over the one that was guessed from the script's source.
         if logged_as == LoggedAs::HarnessEvent
             && let WaitingCall::Writes(writes) = &waiting

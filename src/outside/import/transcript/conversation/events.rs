@@ -62,6 +62,7 @@ impl Conversation {
                 self.seen_calls.tools_of_recent_events.insert(self.id_and_turn(call), Fingerprint::of(&call.name));
             }
             LoggedAs::Request | LoggedAs::RequestSnapshot => {
+                // No earlier event is recent now. A new turn needs no such reset, because the map's keys hold the turn.
                 self.seen_calls.tools_of_recent_events = HashMap::new();
                 self.seen_calls.latest_request_id.clone_from(&call.id);
             }

@@ -1,8 +1,8 @@
 //! Reads how a write ended, from its result and its arguments.
 //!
 //! A *definite* rejection is certain, like a status of 400. An *apparent* rejection is inferred from an error message,
-//! such as "Template not found". Both count as no effect. But if the same call later succeeds, the template was not at
-//! fault, so a later pass turns the apparent rejection into a possible effect.
+//! such as "Template not found". Both count as no effect. But if the same call later succeeds, the error may not have
+//! been a real rejection, so a later pass turns it into a possible effect.
 
 use serde_json::Value;
 
@@ -57,15 +57,10 @@ impl Write {
         // the words "invalid response" mislead the classifier. So try the first sentence alone.
         if is_unrecognised_error {
             let first_sentence = result.text.split(". ").next().unwrap_or_default();
-            if sounds_like_rejection(classify(first_sentence, arguments.as_ref()).reason) {
+            if classify(first_sentence, arguments.as_ref()).reason == Reason::LooksLikeRefusal {
                 return CallOutcome::ApparentRejection;
             }
         }
         failure::to_outcome(classification)
     }
-}
-
-/// True for a message such as "Template not found". Its wording suggests that nothing happened, but cannot prove it.
-fn sounds_like_rejection(reason: Reason) -> bool {
-    reason == Reason::LooksLikeRefusal
 }

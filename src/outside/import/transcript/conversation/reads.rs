@@ -4,10 +4,7 @@
 //! of that possible duplicate should say that the agent checked first. [`Conversation::reads_between`] finds the check.
 //!
 //! A shell line or a piece of code in which the import recognises no write, such as `make`, is kept as a read too. That
-//! is only a guess, so this file also tracks how each such *unrecognised command* ended. One that succeeded is
-//! noted in `changes`, because it may explain why the agent then repeats a write on the same MCP server.
-//!
-//! Many transcripts have no timestamps. So `at`, `sent_at` and `ended_at` hold a *step*: a position in the transcript.
+//! is only a guess, so this file also tracks how each such *unrecognised command* ended.
 
 use super::{Conversation, Write};
 use crate::evidence::Fingerprint;
@@ -21,13 +18,14 @@ const LOOKUPS_MAX: usize = 100;
 
 #[derive(Debug)]
 pub(super) struct Read {
-    /// Its time is a step.
+    /// The read as the report shows it. `lookup.at` is a position in the transcript, called a *step*, because many
+    /// transcripts have no timestamps.
     pub lookup: Lookup,
-    /// A hash of the command, if the read is an unrecognised command. `None` also if the user has declared with
-    /// `--read-tool` that the command only reads.
+    /// A hash of the command, if the read is an unrecognised command.
     unrecognised_command: Option<Fingerprint>,
-    /// A hash of the tool's prefix, such as `mcp__shop` in `mcp__shop__search`.
+    /// A hash of the prefix that the tools of one MCP server share, such as `browser` in `browser_click`.
     server: Fingerprint,
+    /// The time in nanoseconds, if the transcript has it.
     pub start_timestamp: Option<u64>,
 }
 
@@ -36,8 +34,8 @@ impl Conversation {
     pub(super) fn add_read(&mut self, name_with_server: &str, tool: &ToolUse, origin: EntryOrigin) -> usize {
         self.memory_usage.text_bytes += memory::bytes_for_long_names([tool.tool_name.as_str()]);
 
-        // If `make` timed out and now runs again, any write hidden in it may happen twice. The user is told how often
-        // that occurred.
+        // If `make` timed out and now runs again, any write hidden in it may happen twice. Count such reruns, so that
+        // the import can warn about them.
         let unrecognised_command = unrecognised_command(tool);
         if let Some(command) = unrecognised_command {
             let had_timed_out = self.timed_out_commands.remove(&command);
@@ -58,11 +56,15 @@ impl Conversation {
         self.reads.len() - 1
     }
 
+    /// Records how a read ended.
+    ///
+    /// `result.is_error` is the log's own flag, and `result.outcome()` interprets the text. They can disagree: a search
+    /// of a log file may print "Request timed out" without failing. So a timeout or a success needs both to agree.
     pub(super) fn end_read(&mut self, index: usize, result: &ToolResult) {
         let read = &mut self.reads[index];
         let has_timed_out = result.is_error && result.outcome() == CallOutcome::TimedOut;
         if result.is_error {
-            // A timeout counts as a lost message, and any other error as a failure of the service.
+            // The lookup got no answer. A timeout counts as a lost message, and any other error as a failed service.
             read.lookup.found = if has_timed_out { Found::Lost } else { Found::Failed };
         }
 
@@ -70,23 +72,24 @@ impl Conversation {
         if has_timed_out {
             self.timed_out_commands.insert(command);
         } else if !result.is_error && result.outcome().is_success() {
-            // A successful command may change what the other tools of its server act on. For example, `browser_click`
-            // fails, the agent runs code with `browser_evaluate` to close a dialog, and clicks again. If no change were
-            // recorded between the two clicks, they would be reported as a possible duplicate.
+            // Record that the command may have changed something for the other tools of its server. For example,
+            // `browser_click` fails, the agent closes a dialog by running code with `browser_evaluate`, and it clicks
+            // again. That change explains the second click, which would otherwise look like a possible duplicate.
             self.changes.command_success_steps_by_server.entry(read.server).or_default().push(self.current_step);
         }
     }
 
     /// The reads by which the agent may have checked whether `first` took effect, before it sent `last`.
     pub(super) fn reads_between(&self, first: &Write, last: &Write) -> Vec<&Read> {
+        // A write's `sent_at` and `ended_at` are steps, like `lookup.at`.
         let first_end = first.call.ended_at().unwrap_or(first.call.sent_at);
         let start = self.reads.partition_point(|read| read.lookup.at < first_end);
         self.reads[start..].iter().take(LOOKUPS_MAX).take_while(|read| read.lookup.at < last.call.sent_at).collect()
     }
 }
 
-/// A hash of the command that a read runs. `None` if it runs none, or if nothing needs to be guessed, because the user
-/// has classified the command with `--read-tool` or `--write-tool`.
+/// A hash of the shell line or code that a read runs. `None` if it runs none, or if the user has declared what it does,
+/// as with `--read-tool`.
 fn unrecognised_command(tool: &ToolUse) -> Option<Fingerprint> {
     if !tool.is_shell_or_code() || tool.is_declared_read_or_write {
         return None;

@@ -16,6 +16,8 @@ use crate::import::failure::ResultConfirmation;
 use crate::import::task::CallOutcome;
 
 /// The outcome that replaces the success of `first`. `None` if it remains a success.
+///
+/// Neither call reported an error. `changes` records what else the agent did, such as editing a file.
 pub(super) fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<CallOutcome> {
     // Check the ids first, because they can prove an effect even if the result says "pending".
     if object_ids_show_effects(first, repeat) {
@@ -54,15 +56,18 @@ const fn is_same_turn(first: &Write, repeat: &Write) -> bool {
 /// Whether the ids in the two results show that the first call took effect.
 fn object_ids_show_effects(first: &Write, repeat: &Write) -> bool {
     let (Some(response), Some(repeat_response)) = (&first.call.response, &repeat.call.response) else { return false };
-    match response.same_object(repeat_response) {
-        // Both results have the same main id, such as ticket 7, so the first call had already made that ticket. But the
-        // other ids must agree too: results with one `authorId` and two `commentId`s describe two comments.
-        Some(true) => !response.differs_only_in_further_id(repeat_response),
-        // They name tickets 7 and 8. If the tool creates things, each call made one.
-        Some(false) => first.access == Access::Create,
-        // A result has no id.
-        None => false,
+    // Each result may have a *main id*, which is the import's guess at the id of the object that the call made.
+    let Some(has_same_main_id) = response.same_object(repeat_response) else { return false };
+    if !has_same_main_id {
+        // The results name tickets 7 and 8. If the tool creates things, each call made one.
+        return first.access == Access::Create;
     }
+
+    // If both results name ticket 7, the first call had already made that ticket. But if another id differs, the guess
+    // is in doubt. The shared id could be just the author's, and the differing one just a request's, so neither proves
+    // an effect.
+    let is_main_id_in_doubt = response.differs_only_in_further_id(repeat_response);
+    !is_main_id_in_doubt
 }
 
 /// Whether the repeat shows that a real success looks different from the empty or unclear result of `first`.
@@ -75,28 +80,28 @@ fn success_looks_different(first: &Write, repeat: &Write, changes: &Changes) -> 
         return true;
     }
 
-    // Neither result is a confirmation. That leaves a weaker sign: two calls that should answer alike did not. For
-    // example, `send_email` first returns `{}`, and then a short message. Two messages are compared by their wording.
+    // Neither result is a confirmation, but it is still suspicious if they differ. For example, `send_email` first
+    // returns `{}`, and then a short message. `Unclear` holds a hash of its message, so two messages can differ too.
     let results_differ = first.confirmation != repeat.confirmation;
-    is_same_turn(first, repeat) && results_differ && should_answer_alike(first, repeat)
+    is_same_turn(first, repeat) && results_differ && is_difference_suspicious(first, repeat)
 }
 
-/// Whether the two calls are expected to return the same result if both succeed.
-fn should_answer_alike(first: &Write, repeat: &Write) -> bool {
+/// The two calls got different results. Returns true if two successes should have given the same result.
+fn is_difference_suspicious(first: &Write, repeat: &Write) -> bool {
     if !first.is_shell_or_code() {
         // A tool that is named like a write, such as `send_email`, should answer alike each time. Other tools need not:
         // `browser_click` describes whichever page it leads to.
         return access::tool_name_writes(&first.tool_name);
     }
 
-    // If the repeat printed something, the first command is assumed to print something on success too.
-    // Known limit: that is wrong if only the first command discarded its output, as with `> /dev/null`.
     let first_printed_nothing = first.confirmation == Some(ResultConfirmation::Empty);
     if first_printed_nothing {
+        // The results differ, so the repeat printed something. A successful first command should have done so too.
+        // Known limit: that is wrong if only the first command discarded its output, as with `> /dev/null`.
         return true;
     }
 
-    // Otherwise the command lines must be equal. Adding `| tail -1` to a command changes its output, but not its write.
+    // A changed command line can explain the difference: adding `| tail -1` changes the output, but not the write.
     command_line(first) == command_line(repeat)
 }
 

@@ -80,6 +80,7 @@ impl Conversation {
     fn add_write(&mut self, parsed: ToolUse, origin: EntryOrigin, format: LogFormat) {
         let tool_call_index = self.tool_call_count() - 1;
         let tool_name: Arc<str> = parsed.tool_name.into();
+        // This later shows whether the agent called a tool again while its command still ran in the background.
         self.background.latest_call_by_tool_name.insert(Arc::clone(&tool_name), tool_call_index);
 
         let earlier_undo_count = self.undos.count_except(&tool_name);

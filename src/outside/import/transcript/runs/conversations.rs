@@ -13,6 +13,8 @@ use crate::import::transcript::content::{self, message_text};
 use crate::import::transcript::conversation::Conversation;
 use crate::import::transcript::{Entry, EntryOrigin};
 
+/// Builds one conversation from the steps of each trace.
+///
 /// A step of the kind `WriteSpan` or `FunctionSpan` was logged without saying whether it is a tool call. Here it is
 /// taken for one, so the caller must first drop those that are not.
 pub(super) fn one_per_trace(steps: &[TracedStep], options: &TrackedOptions) -> Vec<Conversation> {
@@ -30,7 +32,7 @@ fn conversation(
     options: &TrackedOptions,
 ) -> Conversation {
     // Exports list the newest step first, so the order in the file cannot be used.
-    planned_entries.sort_by_key(|planned| (planned.time, planned.step_start));
+    planned_entries.sort_by_key(|planned| (planned.sort_time, planned.step_start));
     // No single JSON array holds this conversation, as one would hold the messages of a chat.
     let container_id = None;
     let mut conversation = Conversation::new(trace, container_id);
@@ -53,7 +55,7 @@ enum EntryKind {
 /// Stands for a call, a result or a model's reply while they are sorted by time. The [`Entry`] is built afterwards.
 struct PlannedEntry {
     /// The step's start for a call, and its end otherwise. If the end is missing or too early, the start is used.
-    time: Option<u64>,
+    sort_time: Option<u64>,
     /// Orders the entries that have the same time.
     step_start: Option<u64>,
     step_index: usize,
@@ -63,7 +65,7 @@ struct PlannedEntry {
 impl TracedStep {
     fn planned_entries(&self, step_index: usize) -> Vec<PlannedEntry> {
         let planned = |time: Option<u64>, kind| PlannedEntry {
-            time: time.max(self.start),
+            sort_time: time.max(self.start),
             step_start: self.start,
             step_index,
             kind,

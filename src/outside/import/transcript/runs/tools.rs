@@ -13,42 +13,31 @@ use crate::import::tool::parse_named_arguments;
 
 impl TracedSteps {
     /// The names of the steps that count as tool calls. If one span counts, so do all others with its name.
-    ///
-    /// A general span counts if a model asked for that tool, and the tool has no marked step. Otherwise:
-    ///
-    /// | Span | The export marks some tools | The export marks none |
-    /// |---|---|---|
-    /// | `WriteSpan` | Counts if it failed | Counts |
-    /// | `FunctionSpan` | Does not count | Counts if it failed, and looks like a function call |
-    ///
-    /// This heuristic favours failed spans, because a failure may lead to a retry, and so to a duplicate.
     pub(super) fn tool_names(&self) -> HashSet<&str> {
-        let mut names = self.marked_tool_names();
-        let export_marks_tools = !names.is_empty();
+        let marked_tools = self.marked_tool_names();
+        let export_marks_tools = !marked_tools.is_empty();
 
-        let unmarked_requested_tools: Vec<&String> = self
-            .call_ids_by_requested_tool
-            .keys()
-            .filter(|tool| !names.iter().any(|name| is_named_after(name, tool)))
-            .collect();
-        let was_requested =
-            |step: &TracedStep| unmarked_requested_tools.iter().any(|tool| is_named_after(step.name(), tool));
+        // A model's output names the tools that it requested. If it requested `pay`, and no marked step has that name,
+        // a general span named `pay` is taken for the call.
+        let is_marked = |tool: &str| marked_tools.iter().any(|name| is_named_after(name, tool));
+        let unmarked_requested_tools: Vec<&String> =
+            self.call_ids_by_requested_tool.keys().filter(|tool| !is_marked(tool)).collect();
 
-        for step in &self.all {
-            let is_tool = match step.kind {
-                StepKind::WriteSpan => !export_marks_tools || step.has_error_level || was_requested(step),
-                StepKind::FunctionSpan => was_requested(step) || (!export_marks_tools && step.is_failed_function()),
-                _ => false,
-            };
-            if is_tool {
-                names.insert(step.name());
+        let tool_calls = self.all.iter().filter(|step| match step.kind {
+            StepKind::MarkedTool => true,
+            StepKind::WriteSpan | StepKind::FunctionSpan => {
+                step.looks_like_tool_call(export_marks_tools)
+                    || unmarked_requested_tools.iter().any(|tool| is_named_after(step.name(), tool))
             }
-        }
-        names
+            StepKind::Model | StepKind::Other | StepKind::Unknown => false,
+        });
+        tool_calls.map(TracedStep::name).collect()
     }
 
-    /// A tool may be logged both as a marked step and as a general span. To count its calls only once, its general
-    /// spans are kept only if it has no marked steps.
+    /// Keeps only the tool calls and the model's steps, which together make up the conversation.
+    ///
+    /// One call of `pay` may be logged both as a marked step and as a general span. To count it only once, a tool's
+    /// general spans are kept only if the tool has no marked steps.
     pub(super) fn drop_spans_that_are_not_tool_calls(&mut self) {
         let marked_tools = self.marked_tool_names();
         let tools_without_marked_steps: HashSet<String> =
@@ -65,17 +54,33 @@ impl TracedSteps {
 }
 
 impl TracedStep {
-    /// Whether the step failed, has arguments, and is named like a function, such as `sync_ledger`.
-    fn is_failed_function(&self) -> bool {
+    /// Guesses whether a general span is a tool call. The guess favours failed spans, because a failure may lead to a
+    /// retry, and so to a duplicate.
+    fn looks_like_tool_call(&self, export_marks_tools: bool) -> bool {
+        let is_named_like_write = self.kind == StepKind::WriteSpan;
+        let has_failed = self.has_error_level;
+        if export_marks_tools {
+            // This export would normally have marked a tool, so the span needs both signs.
+            return is_named_like_write && has_failed;
+        }
+        is_named_like_write || (has_failed && self.looks_like_function_call())
+    }
+
+    /// Whether the step has arguments, and a name such as `sync_ledger`. A name that the framework generates, such as
+    /// `ChannelWrite<my_node>`, does not count.
+    fn looks_like_function_call(&self) -> bool {
         let is_snake_case = self.name().contains('_') && !self.name().contains(['<', ' ']);
-        self.has_error_level && is_snake_case && !parse_named_arguments(self.input.value()).is_empty()
+        is_snake_case && !parse_named_arguments(self.input.value()).is_empty()
     }
 }
 
-/// Whether two names mean the same tool. Either may have a prefix: the step `execute_tool pay` matches the tool
-/// `pay`, and the step `pay` matches the tool `shop_pay`.
+/// Whether a step's name means the tool that a model requested.
 pub(super) fn is_named_after(step: &str, tool: &str) -> bool {
-    step.split(|letter: char| !letter.is_alphanumeric() && !"_-".contains(letter)).any(|part| part == tool)
-        || step.ends_with(tool)
-        || (!step.is_empty() && tool.ends_with(step))
+    // The tool's name may be one word of the step's: the step `pay (retry)` matches the tool `pay`.
+    let mut words_of_step = step.split(|letter: char| !letter.is_alphanumeric() && !"_-".contains(letter));
+    if words_of_step.any(|word| word == tool) {
+        return true;
+    }
+    // Either name may have a prefix that the other lacks, as with `shop_pay` and `pay`.
+    step.ends_with(tool) || (!step.is_empty() && tool.ends_with(step))
 }
