@@ -89,7 +89,7 @@ impl WhatIfQuestion {
     /// The change that answers this question about `run`.
     ///
     /// `selected` holds the circumstances that were chosen so far, as by earlier questions. The run's own spec may list
-    /// fewer, because it leaves out a crash or a rewording that its strategy has already.
+    /// fewer. For example, the spec omits a chosen crash if the strategy already includes that crash.
     ///
     /// `rewording` is how the model rewords its call in the lesson. Pass `None` if that does not suit the run's task,
     /// and a default rewording is used.

@@ -117,8 +117,8 @@ fn event_statement(trace: &Trace, event: &Event) -> Option<String> {
             note("S", format!("{} waits for an earlier request with its key", name(request)))
         }
         EventKind::Remembered => {
-            // A saved success comes from a pinned key's record or from a cache. The trace notes that a call ended
-            // without being sent only if the record answered it.
+            // A saved success comes from a pinned key's record or from a cache. Only a record leaves the step that
+            // `call_ended_unsent` finds.
             let is_from_record = steps::call_ended_unsent(trace, event.agent, at).is_some();
             note("A", if is_from_record { "answers from its record" } else { "uses a cached success" }.to_owned())
         }

@@ -89,7 +89,8 @@ pub(super) fn page_frames(schedule: &PlaybackSchedule) -> Vec<Frame> {
 
 /// The frames at the `required` playing times, and enough between them for smooth motion.
 fn sample(schedule: &PlaybackSchedule, mut required: Vec<Duration>) -> Vec<Frame> {
-    required.extend([Duration::ZERO, schedule.duration()].into_iter().chain(schedule.stop_playing_time()));
+    let speaker_pause_at = schedule.stop_playing_time();
+    required.extend([Duration::ZERO, schedule.duration()].into_iter().chain(speaker_pause_at));
     required.sort_unstable();
     required.dedup();
     let gaps = required.iter().zip(&required[1..]);
@@ -102,7 +103,7 @@ fn sample(schedule: &PlaybackSchedule, mut required: Vec<Duration>) -> Vec<Frame
         let frame = Frame {
             position,
             is_between_ticks: previous.is_some_and(|previous| previous.clock_time == position.clock_time),
-            waits_for_speaker: schedule.stop_playing_time() == Some(played),
+            waits_for_speaker: speaker_pause_at == Some(played),
         };
         let is_repeat = previous.is_some_and(|previous| schedule.looks_the_same(previous, position));
         if !is_repeat || frame.waits_for_speaker || frame.is_last() {

@@ -114,6 +114,8 @@ fn question_response(room: &mut RoomState, device: Option<DeviceId>, ip: IpAddr)
     http::json(StatusCode::OK, &body)
 }
 
+/// The open question, as a phone receives it. Among the fields of the JSON:
+///
 /// - `question` is the number of the round.
 /// - `premise` has the sentences that introduce the question.
 /// - `mine` is the index of the option that `device` chose.

@@ -164,7 +164,7 @@ impl SeatSite {
         let ticket = self.registry.lock().admit(device, ip, turn.purpose(), Instant::now())?;
         // All turns of a seat go to the same worker, which owns the seat.
         let worker = &self.workers[ticket.seat_id % self.workers.len()];
-        Ok(json_response(worker.play(ticket, turn).await?.into()))
+        Ok(json_response(worker.send_turn(ticket, turn).await?.into()))
     }
 }
 

@@ -117,8 +117,8 @@ impl SimDuration {
     /// The schema of a duration from `min` (0 or 1 ms) to `max`. The pattern has the exact limit for each unit.
     #[cfg(feature = "schema")]
     pub(super) fn schema_of(min: Self, max: Self) -> schemars::Schema {
-        // Here `1..=N` stands for a pattern that matches those numbers. From 0 to 2 h, the whole pattern is then
-        // `^(0*((1..=7200000)ms|(1..=7200)s|(1..=120)m|(1..=2)h)|0+(ms|s|m|h))$`.
+        // Here `<1 to N>` stands for a pattern that matches those numbers. From 0 to 2 h, the whole pattern is then
+        // `^(0*((<1 to 7200000>)ms|(<1 to 7200>)s|(<1 to 120>)m|(<1 to 2>)h)|0+(ms|s|m|h))$`.
         let mut alternatives = UNITS.map(|(unit, ms)| format!("({}){unit}", regex_from_one_to(max.0 / ms)));
         alternatives.reverse();
         let zero = if min.is_zero() { "|0+(ms|s|m|h)" } else { "" };

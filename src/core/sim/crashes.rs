@@ -1,10 +1,19 @@
 //! Crashes an agent, and resumes it after its downtime.
 //!
-//! An agent can crash twice: by the `crash` field of its strategy, and by the circumstance `agent-restarts`. The two
-//! downtimes never overlap, because overlapping crashes are merged before the run.
+//! An agent can crash twice. Its strategy can have a `crash` field, and the circumstance `agent-restarts` can give it
+//! an *additional* crash. The two downtimes never overlap, because overlapping crashes are merged before the run.
 //!
 //! An agent's *progress* is its memory of its attempts and its report. For example, an agent reports at 00:04 and
 //! crashes at 00:10. If that crash loses its progress, the agent runs the operation again.
+//!
+//! Only the next crash is *scheduled*, in `Agent::crashes_at`:
+//!
+//! | When the agent | The scheduled crash becomes |
+//! |---|---|
+//! | is created | The earlier of its crashes |
+//! | crashes | Its other crash, if that is still ahead |
+//! | reports | The next crash that loses its progress. Any other crash is *harmless* to an agent that has finished. |
+//! | gets work again after its report | The next crash, harmless or not |
 //!
 //! The simulator works on one *current* agent at a time, `self.agent`, and *parks* the others in a list. `self.rules`
 //! holds the run's circumstances, and its pinned or hashed keys. It is `None` if there are none.
@@ -21,7 +30,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     pub(super) fn crash_harness(&mut self) {
         let Some(crash) = self.current_crash() else { return };
         let until = self.now + crash.resume_after;
-        self.agent.crashes_at = self.first_crash_after_now();
+        self.agent.crashes_at = self.first_crash_strictly_after_now();
         self.agent.enter_phase(Phase::Down, until);
         // A crash ends the agent's *invocation*, its execution of the tool. Runs without `rules` track no invocations.
         if self.rules.is_some() {
@@ -33,7 +42,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     #[cold]
     pub(super) fn resume(&mut self) {
         let Some(crash) = self.current_crash() else { return };
-        // Only a `per-run` key can be lost. A key that is computed from the operation is simply computed again.
+        // A crash can lose only a `PerRun` key, which is a random key that the agent makes once, when it starts.
         let key_kept = crash.key == Survival::Kept || self.agent_spec.strategy.key != KeyPolicy::PerRun;
         let progress_kept = crash.progress == Survival::Kept;
         self.resume_with(key_kept, progress_kept);
@@ -59,11 +68,13 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
     }
 
-    /// The crash that the current agent is having, or resuming from.
+    /// The crash that the current agent is having, or resuming from. That is the additional crash during its downtime,
+    /// and otherwise the strategy's crash.
     fn current_crash(&self) -> Option<&'a Crash> {
         if let Some(crash) = self.additional_crash(self.agent_id) {
-            let downtime = Time::ZERO + crash.at..=Time::ZERO + crash.restarts_at();
-            if downtime.contains(&self.now) {
+            let crashes_at = Time::ZERO + crash.at;
+            let restarts_at = Time::ZERO + crash.restarts_at();
+            if (crashes_at..=restarts_at).contains(&self.now) {
                 return Some(crash);
             }
         }
@@ -78,7 +89,7 @@ impl<'a, R: Recorder> Run<'a, R> {
 
 // These methods maintain `Agent::crashes_at`, the time of the agent's next crash, or `Agent::NEVER`.
 impl<R: Recorder> Run<'_, R> {
-    /// A new agent has only its strategy's crash scheduled. If the circumstance's crash is earlier, that goes first.
+    /// A new agent has only its strategy's crash scheduled. If the additional crash is earlier, that goes first.
     #[cold]
     pub(super) fn schedule_additional_crashes(&mut self) {
         let agent_count = 1 + self.participants.others().len();
@@ -89,36 +100,36 @@ impl<R: Recorder> Run<'_, R> {
             // The agent's timer must fire in time for the crash.
             agent.wakes_at = agent.wakes_at.min(agent.crashes_at);
         }
+        // The event loop caches the earliest `wakes_at` of the parked agents, which may have changed.
         self.refresh_parked_timer();
     }
 
-    /// Called when the agent reports. A later crash that keeps its progress is harmless, because the agent still knows
-    /// that it has finished. So only a crash that loses its progress stays scheduled.
+    /// Schedules the next crash that loses the agent's progress. Call this when the agent reports.
     #[cold]
     pub(super) fn skip_harmless_crashes(&mut self) {
-        // Messages are handled before crashes. So if the agent reports at 00:04, a crash at 00:04 is still to come.
-        let is_due_now = self.agent.crashes_at <= self.now;
-        let is_harmful_crash_due = is_due_now && self.current_crash().is_some_and(loses_progress);
-        if !is_harmful_crash_due {
-            self.agent.crashes_at = self.first_crash_after_now_that(loses_progress);
+        // Keep such a crash if it is due now. If the agent reports at 00:04, a crash at 00:04 follows the report.
+        let is_crash_due_now = self.agent.crashes_at <= self.now;
+        if is_crash_due_now && self.current_crash().is_some_and(loses_progress) {
+            return;
         }
+        self.agent.crashes_at = self.first_crash_strictly_after_now_that(loses_progress);
     }
 
-    /// Called when an agent that has reported gets work again. All its later crashes matter once more.
+    /// Schedules the next crash, even if it was skipped as harmless. Call this when the agent gets work again.
     pub(super) fn reschedule_crashes(&mut self) {
-        // A crash at this very instant is left as it is: `min` keeps it if it is scheduled, and a skipped one stays
-        // skipped.
-        self.agent.crashes_at = self.agent.crashes_at.min(self.first_crash_after_now());
+        // The crash that is already scheduled may be due now, and then it still comes first.
+        self.agent.crashes_at = self.agent.crashes_at.min(self.first_crash_strictly_after_now());
     }
 
-    /// [`Agent::NEVER`] if the current agent has no crash ahead.
+    /// [`Agent::NEVER`] if the current agent has no crash ahead. A crash at this very instant is excluded, because it
+    /// may have happened already.
     #[cold]
-    pub(super) fn first_crash_after_now(&self) -> Time {
-        self.first_crash_after_now_that(|_| true)
+    pub(super) fn first_crash_strictly_after_now(&self) -> Time {
+        self.first_crash_strictly_after_now_that(|_| true)
     }
 
     #[cold]
-    fn first_crash_after_now_that(&self, is_relevant: fn(&Crash) -> bool) -> Time {
+    fn first_crash_strictly_after_now_that(&self, is_relevant: fn(&Crash) -> bool) -> Time {
         let crashes = self.agent_spec.strategy.crash.iter().chain(self.additional_crash(self.agent_id));
         let times = crashes.filter(|crash| is_relevant(crash)).map(|crash| Time::ZERO + crash.at);
         times.filter(|at| *at > self.now).min().unwrap_or(Agent::NEVER)

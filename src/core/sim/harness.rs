@@ -67,7 +67,8 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     pub(super) fn start_attempt(&mut self) {
-        // A run has `rules` if it has a circumstance, or a pinned or hashed key. They choose the arguments and key.
+        // A run has `rules` if it has a circumstance, or a pinned or hashed key.
+        // The rules choose the arguments and key.
         if let Some(rules) = self.rules {
             return self.start_attempt_with_rules(rules);
         }

@@ -31,9 +31,9 @@ pub(crate) mod gateway;
 mod input;
 mod intents;
 mod interner;
-mod journal;
 mod lookups;
 pub(crate) mod overwrites;
+mod recorder;
 mod step;
 mod tasks;
 mod upstream;
@@ -44,8 +44,8 @@ use faults::LiveFaults;
 pub use intents::CONFIRMATION;
 use interner::Interner;
 pub use interner::{Newest, Query};
-use journal::Journal;
-pub use journal::{Charge, Entry};
+use recorder::LiveRecorder;
+pub use recorder::{Charge, Entry};
 use tasks::TaskIdentity;
 pub use upstream::UpstreamOutcome;
 
@@ -175,7 +175,7 @@ pub struct Live {
     interner: Interner,
     /// Receives every event. It keeps the trace, and the ledger by which the run is judged: each charge that the store
     /// gains during the run, with its call and task.
-    journal: Journal,
+    recorder: LiveRecorder,
 
     // The clients and their calls.
     /// How many requests each agent has sent.
@@ -213,7 +213,7 @@ impl Live {
             faults,
             simulator: Simulator { store: ServiceStore::indexed_by_key(), ..Simulator::default() },
             interner: Interner::new(scenario.task.effect().clone()),
-            journal: Journal::new(trace, events_kept),
+            recorder: LiveRecorder::new(trace, events_kept),
             attempts: [0; Scenario::AGENTS_MAX],
             open_calls: BTreeMap::new(),
             open_lookups: BTreeMap::new(),
@@ -236,20 +236,20 @@ impl Live {
 
     /// A new trace already holds the scenario's arguments. This copies them to the interner, so both number them alike.
     fn copy_trace_args_to_interner(&mut self) {
-        let argument_set_count = self.journal.trace.args_known();
+        let argument_set_count = self.recorder.trace.args_known();
         for n in 0..argument_set_count {
-            self.interner.register_args(self.journal.trace.args(ArgsId(n)), ArgsId(n));
+            self.interner.register_args(self.recorder.trace.args(ArgsId(n)), ArgsId(n));
         }
     }
 
     /// The retained events.
     pub const fn trace(&self) -> &Trace {
-        &self.journal.trace
+        &self.recorder.trace
     }
 
     /// The number of events dropped from the trace.
     pub const fn dropped_events(&self) -> u64 {
-        self.journal.dropped_events
+        self.recorder.dropped_events
     }
 
     /// The number of requests that clients have sent.
@@ -259,7 +259,7 @@ impl Live {
 
     /// The arguments of a call. Calls are numbered from 1.
     pub fn call_args(&self, call: usize) -> &Args {
-        self.journal.trace.args(self.simulator.calls[call - 1].args)
+        self.recorder.trace.args(self.simulator.calls[call - 1].args)
     }
 
     /// The numbers of the calls that a fault has touched.
@@ -269,7 +269,7 @@ impl Live {
 
     /// The longest time that any request or copy was scheduled to take.
     pub const fn longest_request_delay(&self) -> SimDuration {
-        self.journal.longest_request_delay
+        self.recorder.longest_request_delay
     }
 
     /// The number of lookups that clients have sent.
@@ -289,12 +289,12 @@ impl Live {
 
     /// The number of requests that the service deduplicated.
     pub const fn replays(&self) -> u32 {
-        self.journal.tally.replays
+        self.recorder.tally.replays
     }
 
     /// The client's reported status and its time.
     pub fn report_so_far(&self) -> Option<(Time, Report)> {
-        self.journal.tally.report()
+        self.recorder.tally.report()
     }
 
     /// The time since the first request.
@@ -316,7 +316,7 @@ impl Live {
     }
 
     fn log_event(&mut self, agent: AgentId, what: EventKind) {
-        self.journal.record(Event { at: self.now, agent, what });
+        self.recorder.record(Event { at: self.now, agent, what });
     }
 
     /// Whether the run has reached a limit that stops every request. [`KEYS_MAX`] is not such a limit, because it only

@@ -5,6 +5,9 @@
 //!
 //! For example, a request takes 90 s and the person waits only 10 s. They find nothing, the agent sends a second
 //! request, and both take effect.
+//!
+//! An agent is *active* while it still has something to do, and the run cannot end until `active_agents` is zero.
+//! The person counts as one more active agent until they have decided.
 
 use super::Run;
 use super::agent::Phase;
@@ -25,8 +28,8 @@ impl<R: Recorder> Run<'_, R> {
             return;
         }
 
-        // The harness also reports unknown if it refuses a retry with another amount. The simulated person is not asked
-        // then, because neither "completed" nor "failed" says which amount is right.
+        // Do not ask if the agent has reported "unknown" because its retry changed a material argument, such as the
+        // amount. Neither "completed" nor "failed" would say which amount is right.
         let last_step = self.state.rules_state.harness_steps.last();
         let has_refused_changed_retry =
             last_step.is_some_and(|step| matches!(step.kind, StepKind::BlocksChangedCall(_)));
@@ -43,12 +46,12 @@ impl<R: Recorder> Run<'_, R> {
         }
         let Some(record) = &operation.record else { return };
 
-        // Remember the record's version. If another attempt starts during the wait, it may take effect unseen by the
-        // person. That attempt changes the version, and `resolve` then rejects a decision of "failed".
+        // Remember the record's version, which changes if another attempt starts. The record then rejects a decision
+        // of "failed", because that attempt may still take effect.
         operation.version_seen_by_person = Some(record.version(now));
         let at = now + wait;
         self.log_step(StepKind::WaitsForPerson(at));
-        // A run goes on while any agent is active. Count the person as an active agent until they have decided.
+
         self.active_agents += 1;
         // Every queued event needs a message id, but this one does not use it.
         let message = MessageId::from_index(0);
@@ -56,6 +59,7 @@ impl<R: Recorder> Run<'_, R> {
         self.state.queue.push(ScheduledEvent { at, agent: self.agent_id, message, what });
     }
 
+    /// Ends the person's wait. They read the ledger, and resolve the record.
     #[cold]
     pub(super) fn let_person_decide(&mut self) {
         self.active_agents -= 1;
@@ -69,18 +73,22 @@ impl<R: Recorder> Run<'_, R> {
         let resolution = if effect.is_some() { Resolution::Completed } else { Resolution::Failed };
         let is_accepted = record.resolve(resolution, version_seen, now);
         self.log_step(StepKind::PersonDecides { found: effect, is_accepted });
+        // Other agents on the same operation may be waiting for the record to show a result.
         self.wake_waiting_agents();
 
-        // After "failed", the operation must run again. An agent that is still in the phase `Reported` has to be told
-        // so. Any other agent has restarted during the wait, and runs the operation again by itself.
-        if is_accepted && resolution == Resolution::Failed && self.agent.phase == Phase::Reported {
+        // An agent that has restarted during the wait runs the operation again by itself.
+        let is_resolved_as_failed = is_accepted && resolution == Resolution::Failed;
+        let has_restarted = self.agent.phase != Phase::Reported;
+        if is_resolved_as_failed && !has_restarted {
             self.run_again();
         }
     }
 
     /// Makes an agent that has reported start its operation from the beginning.
+    ///
+    /// The scenario may plan a crash for after the report. If that crash erases the agent's memory, the agent will
+    /// start over, so it has stayed active. Any other crash was cancelled at the report, and is now scheduled again.
     fn run_again(&mut self) {
-        // Count the agent as active again. It is still active if it awaits a crash that will erase its memory.
         if self.agent.is_inactive() {
             self.active_agents += 1;
         }
@@ -88,7 +96,6 @@ impl<R: Recorder> Run<'_, R> {
         // An *invocation* is one execution of the tool, with all its retries. The agent starts a new invocation.
         self.end_invocation_and_log(StepKind::RunsAgain);
         self.agent.forget_attempts();
-        // A crash that keeps the agent's memory was cancelled at the report, as harmless. Now it matters again.
         self.reschedule_crashes();
         self.agent.enter_phase(Phase::Starting, self.now);
     }

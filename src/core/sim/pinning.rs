@@ -92,16 +92,18 @@ impl<'a, R: Recorder> Run<'a, R> {
             Some(record) => record,
         };
 
-        // Remember the key, so that a retry in this invocation does not replace it after a rejection.
+        // Note that this invocation has used the key. Its own retries then keep that key, even after a rejection.
         *self.invocation_mut() = Some(Invocation { known_key: Some(record.key), ..invocation });
         self.operation_mut().record.insert(record)
     }
 
-    /// The key for an operation that has no record yet. Any unique value would do. It is normally the *intent key*, a
-    /// hash of the operation ID and the arguments, so `pinned-key` shows the same key as `pinned-intent-key`.
+    /// The key for an operation that has no record yet.
+    ///
+    /// Any unique value would do. The simulator normally uses the *intent key*, a hash of the operation ID and the
+    /// arguments.
     fn first_key(&self) -> Key {
-        // Another agent may compute the intent key without pinning it. The two agents must not share a key by accident,
-        // because that would hide a duplicate.
+        // Another agent may send the intent key without using the record. A real pinned key is random, so it differs
+        // from that agent's key. The simulated key must differ too.
         let would_collide = self.rules.is_some_and(|rules| rules.key_sources().any(KeySource::is_unpinned_intent_key));
         if would_collide { self.unused_key() } else { Key::Intent(self.agent.args) }
     }
@@ -116,6 +118,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         OperationRecord::new(key, self.agent.args)
     }
 
+    /// Notes a new attempt in the record, and sends it with the record's `key` and `args`.
     fn send_saved_request(&mut self, pin: &PinOptions, key: Key, args: ArgsId) {
         let attempt = PendingAttempt {
             agent: self.agent_id,
@@ -128,12 +131,14 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
         self.log_step(StepKind::Sends(key, args));
 
-        // A harness is set to send only once if it expects a service without keys. If the service really stores none,
-        // the request carries no key.
-        let expects_no_key_support = pin.sends_once();
-        let omits_key = expects_no_key_support && !self.scenario.contract.stores_keys();
+        // A harness that sends only once is meant for a service without keys. Such a service may reject a request that
+        // has a key, so the key is omitted. The simulator assumes that the harness's author has read the contract:
+        // if the service does store keys, the key is sent.
+        let omits_key = pin.sends_once() && !self.scenario.contract.stores_keys();
         self.agent.args = args;
         self.send_attempt(if omits_key { None } else { Some(key) });
+
+        // The record has a new attempt in flight, which can change how long the other agents should wait.
         self.wake_waiting_agents();
     }
 
@@ -142,7 +147,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         let task = self.agent_spec.task;
         for (agent, spec) in self.state.agents.iter_mut().zip(self.participants.agents()) {
             if agent.phase == Phase::WaitingForRecord && spec.task == task {
-                // A wait that ends now wakes the agent.
+                // Move the end of the agent's wait to now.
                 agent.enter_phase(Phase::WaitingForRecord, self.now);
             }
         }

@@ -135,7 +135,8 @@ impl<R: Recorder> Run<'_, R> {
         let row = LedgerRow { look_alike_id: Some(look_alike_id), committed_at: Some(self.now), key };
         let charge = self.state.store.commit(row);
 
-        // If this run tracks the state of its operations, note the operation's first effect.
+        // If this run tracks the state of its operations, note the operation's first effect. A simulated person who
+        // checks the ledger finds it there.
         if let Some(operation) = self.state.rules_state.operations.get_mut(task.index()) {
             operation.first_effect.get_or_insert(charge);
         }

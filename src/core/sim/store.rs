@@ -153,10 +153,10 @@ impl ServiceStore {
     #[expect(clippy::inline_always, reason = "keeps the decision in registers on the hot path")]
     #[inline(always)]
     fn decide_in_progress(contract: &Contract, known: &KeyEntry, ends_at: Option<Time>) -> StoreDecision {
-        // A held request is re-examined when the first finishes or its lock expires.
         let lock_expires_at = contract.lock.limit().map(|duration| known.stored_at + duration);
         match contract.in_progress {
             InProgress::Conflict => StoreDecision::Refuse(Refusal::InProgress),
+            // The retry waits until the first request finishes or its lock expires, whichever is sooner.
             InProgress::Wait => StoreDecision::WaitForKey(ends_at.into_iter().chain(lock_expires_at).min()),
             InProgress::BothRun => StoreDecision::Process,
         }

@@ -88,6 +88,7 @@ pub(crate) fn first_difference<T: PartialEq>(
         match (one.next(), other.next()) {
             (None, None) => return None,
             (one, other) if one == other => {}
+            // Take the earlier of the two times, or the only one if a sequence has ended.
             (one, other) => return one.into_iter().chain(other).map(|(at, _)| at).min(),
         }
     }

@@ -163,7 +163,8 @@ impl Timeline {
         let agent = event.agent;
         let this_event = ActionSubject::Other(self.events_processed);
         match event.what {
-            // This charge was in the ledger before the run, so it has no request or task.
+            // This charge was in the ledger before the run, so it has no request or task. Its `args` and `nth` are
+            // placeholders.
             EventKind::Stood { charge } => {
                 let args = ArgsId::default();
                 self.add_charge(Charge { id: charge, at, request: None, key: None, task: None, agent, args, nth: 0 });

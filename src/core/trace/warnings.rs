@@ -129,8 +129,8 @@ impl Trace {
         None
     }
 
-    /// Like `unused_call_fault`. But a lookup has no lease, and the service's part counts as injected as soon as the
-    /// lookup reaches a running service, because a lag causes no error.
+    /// Like `unused_call_fault`, but a lookup has no lease. Its fault at the service can be a read lag, which causes no
+    /// error. So that fault counts as injected as soon as the lookup reaches a running service.
     fn unused_lookup_fault(&self, fault: &LookupFault) -> Option<String> {
         if *fault == LookupFault::none(fault.lookup) {
             return None;
@@ -181,7 +181,7 @@ impl Trace {
         Some(format!("The outage from {from} to {until} has no effect: nothing reaches the service in that time."))
     }
 
-    /// A fault can fix the length of the n-th random backoff. An entry for the third is unused if the run has only two.
+    /// A fault can set the length of the n-th random backoff. An entry for the third is unused if the run has only two.
     fn unused_pause(&self, entry: &FixedBackoff) -> Option<String> {
         let events = self.events();
         let neighbours = events.iter().zip(events.iter().skip(1));

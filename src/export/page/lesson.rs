@@ -112,7 +112,7 @@ pub(super) fn section_classes(app: &App) -> &'static str {
         (PageKind::Answer, _) => "answer",
         // A text slide looks like a title, unless it has a bar chart.
         (_, Some(Slide::Text { .. })) if bars(state.staging()).is_empty() => "title",
-        // This lesson opens with a conversation, in place of the explanation of its run.
+        // A first page can show a chat in place of the explanation of its run.
         _ if state.is_title_page() && state.staging().chat.is_some() => "plain opening",
         _ => "plain",
     }
@@ -209,15 +209,19 @@ pub(super) fn text(app: &App) -> Element {
     text.children(headline).children(sentences).children(source).children(speech::paragraph(app))
 }
 
-/// A question page shows its question. Any other page shows its own headline, or else the question that it answers, or
-/// else the lesson's title if it is the first of several pages, and is not a slide.
+/// A question page shows its question. Any other page shows the first of these that it has:
+///
+/// 1. Its own headline.
+/// 2. The question that it answers.
+/// 3. The lesson's title, if the page is the first of several and is not a slide.
 fn headline(app: &App) -> Option<&Text> {
     let state = app.lesson_state();
     let question = state.beat().question.as_ref().map(|question| &question.ask);
     if state.page().kind == PageKind::Question {
         return question;
     }
-    let shows_title = state.is_title_page() && !state.is_at_end() && app.slide().is_none();
+    let is_first_of_several = state.is_title_page() && !state.is_at_end();
+    let shows_title = is_first_of_several && app.slide().is_none();
     let title = if shows_title { Some(&state.lesson.title) } else { None };
     state.staging().headline.as_ref().or(question).or(title)
 }

@@ -1,6 +1,7 @@
-//! Repeats as text what the user and the model say on the stage of a lesson page, or explains a copy's label.
+//! A paragraph that helps to read the stage on a lesson page of the HTML export.
 //!
-//! A narrow stage shortens the words, and a screen reader cannot read the picture. For example:
+//! It usually repeats the model's words, because a narrow stage shortens them, and a screen reader cannot read the
+//! picture. For example:
 //!
 //! ```text
 //! Model: description: "March invoice", then description: "Invoice for March"
@@ -18,11 +19,13 @@ use crate::tui::app::App;
 
 const ARGUMENT_COLUMNS_MAX: usize = 60;
 
-/// The paragraph for the open page. It holds the first of these that the stage shows:
+/// The paragraph for the open page. A page has only one, so the first row that applies wins:
 ///
-/// 1. A chat between the user and the agent.
-/// 2. A copied request, whose label the paragraph explains: `1c` is a copy of request 1.
-/// 3. The model's calls.
+/// | The stage shows | The paragraph |
+/// |---|---|
+/// | A chat between the user and the agent | Repeats the chat |
+/// | A copy of a request, with a label such as `1c` | Explains the `c` |
+/// | The model's calls | Repeats those calls |
 pub(super) fn paragraph(app: &App) -> Option<Element> {
     // A slide has no stage.
     if app.slide().is_some() {
@@ -31,9 +34,11 @@ pub(super) fn paragraph(app: &App) -> Option<Element> {
 
     let staging = app.lesson_state().staging();
     if let Some(Chat { user, agent, .. }) = &staging.chat {
-        // The class `unseen` hides the paragraph from all but screen readers.
+        // The chat is the whole picture, so only screen readers need it again. `unseen` hides it from everyone else.
         return Some(element("p").class("unseen").text(format!("User: {user} Agent: {agent}")));
     }
+
+    // A page can hide columns of the stage to keep the audience guessing. The note must not give the copy away.
     let shows_whole_stage = staging.hide.is_empty();
     if shows_whole_stage && has_copied_request(app) {
         return Some(element("p").class("model").text("The letter c marks a copy, as in 1c."));
@@ -43,6 +48,8 @@ pub(super) fn paragraph(app: &App) -> Option<Element> {
     if calls.is_empty() || staging.hide.contains(&Pane::Agent) {
         return None;
     }
+
+    // A key is pinned to the operation ID, so show that all the wordings have the same ID.
     let has_pinned_key = app.trace().spec().key_source().pin_options().is_some();
     let operation_id = &app.trace().scenario().task.id;
     let speaker = if has_pinned_key { format!("Model, for {operation_id}: ") } else { "Model: ".to_owned() };
@@ -72,6 +79,7 @@ fn reworded_arguments(app: &App) -> Vec<String> {
         return Vec::new();
     };
 
+    // The harness logs the step `Called` whenever the model calls the tool.
     let steps_so_far = harness_steps::all(run).iter().take_while(|step| step.at <= app.at());
     let mut values: Vec<_> = steps_so_far
         .filter_map(|step| match step.kind {
@@ -79,6 +87,7 @@ fn reworded_arguments(app: &App) -> Vec<String> {
             _ => None,
         })
         .collect();
+    // A retry in the same words adds nothing.
     values.dedup();
     values.iter().map(|value| fit(&Text::new(&format!("{name}: {value}")), ARGUMENT_COLUMNS_MAX, "…")).collect()
 }

@@ -88,7 +88,7 @@ fn seek_and_capture_stage(app: &mut App, moment: PageMoment) -> Option<Film> {
 /// ```
 fn finished_section(app: &App) -> Element {
     let text = if app.lesson_state().page().kind == PageKind::Question {
-        // The ballot shows the question, so keep only the paragraph that repeats what is said on the stage.
+        // The ballot shows the question, so keep only the paragraph that repeats the model's words on the stage.
         element("div").class("text").children(speech::paragraph(app))
     } else {
         lesson::text(app).children(lesson::summary_facts(app))

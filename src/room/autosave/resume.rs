@@ -4,7 +4,7 @@
 //!
 //! | The saved workshop is | Then |
 //! |---|---|
-//! | from this lesson | It resumes, unless the lesson has a newer one |
+//! | from this lesson | It resumes, unless the lesson has a newer saved workshop |
 //! | from another lesson | It is kept, and resumes when the host starts that lesson again |
 //! | too old, damaged, or at odds with its own lesson | It is *set aside*: renamed, so that later starts ignore it |
 //!

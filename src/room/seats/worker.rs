@@ -67,7 +67,7 @@ impl Worker {
     }
 
     /// Returns the reply as JSON.
-    pub(super) async fn play(&self, ticket: TurnTicket, turn: Turn) -> Result<String, Rejection> {
+    pub(super) async fn send_turn(&self, ticket: TurnTicket, turn: Turn) -> Result<String, Rejection> {
         let (reply_to, replied) = oneshot::channel();
         self.0.send(Request { ticket, turn, reply_to }).map_err(|_| SEAT_FAILED)?;
         replied.await.map_err(|_| SEAT_FAILED)

@@ -27,7 +27,7 @@ const OPENINGS: [(&str, &str); 13] = [
 /// The same text in other words, or with a greeting or a label in front of it. `name` is the argument's name, and
 /// `noun` is the word for the task's effect, such as `ticket`.
 ///
-/// The first rule that applies, and changes how the text starts, wins:
+/// The first rule that applies, and changes the text's first two letters, wins:
 ///
 /// | Kind | Text | Result |
 /// |---|---|---|
@@ -37,7 +37,7 @@ const OPENINGS: [(&str, &str); 13] = [
 /// | Heading | Printer is jammed | Jammed printer |
 /// | Heading | Chairs for the Berlin office | Berlin office: chairs |
 /// | Heading | Slow login | Ticket: Slow login (a `subject` gets "Regarding:") |
-/// | Any | Help me (a message, which starts like "Hello!") | FYI: Help me |
+/// | Fallback | Help me (a message, for which "Hello!" would keep the "He") | FYI: Help me |
 pub(super) fn reworded(name: &str, text: &str, noun: &str) -> String {
     let mut candidates = vec![with_other_opening(text), with_sentences_swapped(text)];
     if is_message(name) {

@@ -9,7 +9,7 @@ use crate::model::fault::{Call, Copies, MessageDelivery, RequestDelivery};
 use crate::model::{FaultPlan, SimDuration};
 use crate::trace::{Delivery, Message, MessageId, Payload, Trace};
 
-/// The part of a fault plan that controls a message.
+/// The part of a fault plan that controls a message. A `Call` is only a number, of either a call or a lookup.
 #[derive(Clone, Copy)]
 pub(super) enum FaultTarget {
     Request(Call),
@@ -21,7 +21,6 @@ pub(super) enum FaultTarget {
         is_last: bool,
     },
     Response(Call),
-    /// `Call` is only a number, here that of the lookup.
     Lookup(Call),
     LookupResult(Call),
 }

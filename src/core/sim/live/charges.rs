@@ -32,18 +32,18 @@ impl Live {
     /// The rows of the ledger, one for each charge that was made in this run, in order. Charges from before the run
     /// have no row, so use [`Live::charge`] to find a charge by its id.
     pub fn charges(&self) -> &[Entry] {
-        &self.journal.ledger
+        &self.recorder.ledger
     }
 
     /// The number of charges per task. After the run ends, tasks that never took effect are included as zeros.
     pub fn charged_each(&self) -> &[u32] {
-        &self.journal.charges_per_task
+        &self.recorder.charges_per_task
     }
 
     /// A charge as a client sees it. Unlike a row of the ledger, it includes the arguments and the key's text.
     pub fn charge(&self, id: ChargeId) -> Option<Charge> {
         let ChargeRef { args, key, at } = self.charge_ref(id)?;
-        Some(Charge { id, args: args.clone(), key: key.map(|key| self.journal.trace.key_text(key)), at })
+        Some(Charge { id, args: args.clone(), key: key.map(|key| self.recorder.trace.key_text(key)), at })
     }
 
     pub(super) fn charge_ref(&self, id: ChargeId) -> Option<ChargeRef<'_>> {
@@ -51,7 +51,7 @@ impl Live {
         if let Some(PriorCharge(args)) = existing_charges.get(id.index()) {
             return Some(ChargeRef { args, key: None, at: Time::ZERO });
         }
-        let entry = self.journal.ledger.get(id.index() - existing_charges.len())?;
+        let entry = self.recorder.ledger.get(id.index() - existing_charges.len())?;
         Some(ChargeRef { args: self.call_args(entry.call as usize), key: entry.key, at: entry.at })
     }
 }

@@ -67,9 +67,9 @@ impl Live {
         let next_event = self.simulator.queue.soonest()?;
 
         // The last arrival is still queued, unless it is earlier than the head of the queue.
-        let is_request_in_flight = self.journal.last_scheduled_request_arrival >= next_event.at;
+        let is_request_in_flight = self.recorder.last_scheduled_request_arrival >= next_event.at;
         if is_request_in_flight {
-            return Some(self.journal.last_scheduled_request_arrival);
+            return Some(self.recorder.last_scheduled_request_arrival);
         }
 
         // A fault can put a message broker in front of the service. The broker waits for a response for a fixed time,

@@ -6,6 +6,9 @@
 //!
 //! A *schedule* can move an entry: `Every(3)` applies it to calls 3, 6 and so on. A fault can also be *armed*: chosen
 //! during the run, for the next call only.
+//!
+//! The scenario's plan is therefore only the starting point for two others: the plan that the simulator reads, and
+//! the plan that the user sees.
 
 mod shown;
 
@@ -66,7 +69,7 @@ impl Live {
         });
 
         if let Some(shown_in_trace) = self.faults.shown_in_trace.take_update() {
-            self.journal.trace.set_fault(shown_in_trace);
+            self.recorder.trace.set_fault(shown_in_trace);
         }
         if let Some(entry) = self.faults.simulator_plan().call_at_index(index) {
             let injects_something = *entry != CallFault::none(entry.call);
@@ -181,6 +184,7 @@ impl LiveFaults {
         self.shown_in_trace.set_armed_call(call, fault);
         // A fault without an entry, such as `none`, spares this call.
         let entry = fault.plan.calls.first()?;
+        // Reuse an equal entry, so that the plan does not grow.
         let is_equal_apart_from_call = |other: &CallFault| CallFault { call: entry.call, ..*other } == *entry;
         Some(find_or_push(&mut self.simulator_plan.calls, is_equal_apart_from_call, || *entry))
     }

@@ -35,8 +35,8 @@ impl Live {
         }
 
         // The simulator knows keys and arguments only by number.
-        let key = key.map(|text| self.interner.intern_key(text, &mut self.journal.trace));
-        let args = self.interner.intern_args(args, &mut self.journal.trace);
+        let key = key.map(|text| self.interner.intern_key(text, &mut self.recorder.trace));
+        let args = self.interner.intern_args(args, &mut self.recorder.trace);
         let call = u32::try_from(self.simulator.calls.len() + 1).unwrap_or(u32::MAX);
         self.attempts[agent.index()] += 1;
         let attempt = self.attempts[agent.index()];
@@ -140,12 +140,12 @@ impl Live {
         {
             return;
         }
-        self.journal.trace.amend(|observed| observed.notes.push(warning));
+        self.recorder.trace.amend(|observed| observed.notes.push(warning));
     }
 
     /// Marks the ledger as incomplete. The verdict is then unknown, unless a duplicate was seen.
     pub fn mark_unknown(&mut self) {
-        self.journal.trace.amend(|observed| observed.ledger_known = false);
+        self.recorder.trace.amend(|observed| observed.ledger_known = false);
     }
 
     /// Records the client's reported status.

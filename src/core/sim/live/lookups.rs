@@ -4,8 +4,8 @@
 //! `open_lookups` while its client waits. For example, a lookup arrives at 00:02 and finds two charges. They are saved
 //! with the open lookup, and the client gets them when the result arrives at 00:04.
 
-use super::journal::LookupSummary;
-use super::{Found, Full, Journal, LIST_MAX, Live, NO_CALL, Newest, OpenLookup, Outgoing, Query};
+use super::recorder::LookupSummary;
+use super::{Found, Full, LIST_MAX, Live, LiveRecorder, NO_CALL, Newest, OpenLookup, Outgoing, Query};
 use crate::model::AgentId;
 use crate::sim::Run;
 use crate::sim::queue::{LookupResult, ScheduledEvent};
@@ -51,17 +51,17 @@ impl Live {
     }
 
     /// Lets the simulator send or answer a lookup, and queues `LookupLost` if the lookup or its result is lost.
-    fn run_lookup_step(&mut self, lookup: MessageId, action: impl FnOnce(&mut Run<'_, Journal>)) {
-        // `self.journal` writes the trace. Tell it what the client will get, because the simulator itself finds only
+    fn run_lookup_step(&mut self, lookup: MessageId, action: impl FnOnce(&mut Run<'_, LiveRecorder>)) {
+        // `self.recorder` writes the trace. Tell it what the client will get, because the simulator itself finds only
         // the oldest match. There are no matches yet if the lookup is only being sent.
-        self.journal.client_lookup_result = self.open_lookups.get(&lookup).map(|open| {
+        self.recorder.client_lookup_result = self.open_lookups.get(&lookup).map(|open| {
             let Found { count, first: first_page } = &open.found;
             LookupSummary { first_match: first_page.first().copied(), has_several_matches: *count > 1 }
         });
         // Only a write request has a call number.
         self.run_step(NO_CALL, action);
 
-        if self.journal.step_losses.has_lost_message && self.open_lookups.contains_key(&lookup) {
+        if self.recorder.step_losses.has_lost_message && self.open_lookups.contains_key(&lookup) {
             self.outgoing.push_back(Outgoing::LookupLost { lookup });
         }
     }

@@ -1,21 +1,21 @@
-//! Lends the simulated network and service to a run with real clients, one *step* at a time.
+//! Uses the simulated network and service in a run with real clients.
 //!
-//! A step sends its events to the [`Journal`], which here is the recorder that keeps the trace and the ledger. For
-//! example, call 2 reaches the service:
+//! Real clients decide when to send, so the simulator cannot run from start to end. It runs in *steps*. A step is one
+//! action, such as sending a request or handling its arrival. Its events go to the [`LiveRecorder`], which keeps the
+//! trace and the ledger. For example, in this step call 2 reaches the service:
 //!
-//! 1. The journal is told the call and its task, so that it can label a charge.
-//! 2. The service makes a charge, and the network loses the response. The journal notes that in `step_losses`.
+//! 1. The recorder is told the call and its task, so that it can label a charge.
+//! 2. The service makes a charge, and the network loses the response. The recorder notes that in `step_losses`.
 //! 3. [`Outgoing::Lost`] tells the lab, which holds the client's connection, that no response will come.
 
-use super::{Journal, Live, Outgoing};
+use super::{Live, LiveRecorder, Outgoing};
 use crate::model::{Participants, TaskId};
 use crate::sim::Run;
 
 impl Live {
     /// Runs one step of `call`. `action` performs it on a temporary [`Run`], which has the network and the service.
-    pub(super) fn run_step<T>(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
-        // If this step makes a charge, it joins the task of the charge that it repeats. Any other charge starts a task,
-        // unless the run has reached the limit from `limit_tasks`.
+    pub(super) fn run_step<T>(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, LiveRecorder>) -> T) -> T {
+        // A charge that repeats an earlier charge belongs to the same task. Otherwise, it normally starts a new task.
         let task = self.task_to_charge(call);
         self.run_step_for_task(call, task, action)
     }
@@ -25,18 +25,18 @@ impl Live {
         &mut self,
         call: u32,
         task: TaskId,
-        action: impl FnOnce(&mut Run<'_, Journal>) -> T,
+        action: impl FnOnce(&mut Run<'_, LiveRecorder>) -> T,
     ) -> T {
-        #[expect(clippy::disallowed_methods, reason = "it omits circumstances and pinned keys, but this run has none")]
+        #[expect(clippy::disallowed_methods, reason = "a live run has no spec, so its scenario is its whole input")]
         let participants = Participants::new(&self.scenario);
         let charges_before = self.charges().len();
-        self.journal.begin_step(call, task);
+        self.recorder.begin_step(call, task);
 
         let fault_plan = self.faults.simulator_plan();
         // This table tells the service which calls have equal or similar arguments.
         let args_classes = &self.interner.args_classes;
         let seed = self.scenario.seed;
-        let mut run = Run::new(&participants, args_classes, fault_plan, seed, &mut self.simulator, &mut self.journal);
+        let mut run = Run::new(&participants, args_classes, fault_plan, seed, &mut self.simulator, &mut self.recorder);
 
         // Each step has a new `Run`, so carry over the time and the numbering of messages.
         run.now = self.now;
@@ -49,19 +49,25 @@ impl Live {
             self.remember_charged_task(call, task);
         }
 
+        self.keep_lost_response(call);
         self.announce_if_call_lost(call);
         result
     }
 
-    /// After a step, tells the lab if a client waits in vain. For example, the step has lost the response, and no
-    /// copy of the request is in flight. The lost response is kept in case the client reconnects.
-    fn announce_if_call_lost(&mut self, call: u32) {
-        let Some(open) = self.open_calls.get_mut(&call) else { return };
-        if let Some(lost_in_this_step) = self.journal.step_losses.response {
-            open.lost_response = Some(lost_in_this_step);
+    /// Keeps a response that the step has lost, so that it can be resent if the client reconnects.
+    fn keep_lost_response(&mut self, call: u32) {
+        if let Some(open) = self.open_calls.get_mut(&call)
+            && let Some(response) = self.recorder.step_losses.response
+        {
+            open.lost_response = Some(response);
         }
-        // Whether the step lost the request or a response, a copy in flight can still bring a response.
-        if self.journal.step_losses.has_lost_message && !self.is_in_flight(call) {
+    }
+
+    /// Tells the lab if a client waits in vain: the step has lost a message of its call, and no other message in
+    /// flight, such as a copy of the request, can still bring a response.
+    fn announce_if_call_lost(&mut self, call: u32) {
+        let is_client_waiting = self.open_calls.contains_key(&call);
+        if is_client_waiting && self.recorder.step_losses.has_lost_message && !self.is_in_flight(call) {
             self.outgoing.push_back(Outgoing::Lost { call });
         }
     }

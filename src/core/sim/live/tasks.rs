@@ -55,7 +55,7 @@ impl Live {
     /// The task for a charge that repeats no earlier one. That is a new task, if [`Live::limit_tasks`] allows another.
     pub(super) fn task_of_unrelated_charge(&self) -> TaskId {
         // At the limit, one more charge counts as a duplicate of the latest.
-        let task_count = self.journal.charges_per_task.len();
+        let task_count = self.recorder.charges_per_task.len();
         let is_at_limit = self.grouping.task_limit.is_some_and(|max| task_count >= max);
         if is_at_limit && let Some(latest) = self.charges().last() {
             return latest.task;
@@ -79,12 +79,12 @@ impl Live {
 
     /// Records how many tasks never took effect. Call it once, after the last charge.
     pub fn mark_missing(&mut self, missing: usize) {
-        let tasks = self.journal.charges_per_task.len() + missing;
+        let tasks = self.recorder.charges_per_task.len() + missing;
         // With a single task, the empty ledger shows already that it is missing.
         if missing > 0 && tasks > 1 {
             self.warn(&format!("{missing} of {tasks} tasks never took effect."));
-            self.journal.charges_per_task.resize(tasks, 0);
-            self.journal.trace.amend(|observed| observed.tasks_missing = missing);
+            self.recorder.charges_per_task.resize(tasks, 0);
+            self.recorder.trace.amend(|observed| observed.tasks_missing = missing);
         }
     }
 
@@ -115,7 +115,7 @@ impl Live {
             // Calls to a real service are one task if they share either their key or their arguments.
             [key.map(TaskIdentity::Key), Some(TaskIdentity::Args(args))]
         } else {
-            let customer = payee(self.journal.trace.args(args).map());
+            let customer = payee(self.recorder.trace.args(args).map());
             [Some(TaskIdentity::Customer(customer)), None]
         };
         identities.into_iter().flatten()

@@ -14,7 +14,7 @@ mod effects;
 
 use std::collections::BTreeMap;
 
-use super::{Journal, Live, Outgoing};
+use super::{Live, LiveRecorder, Outgoing};
 use crate::model::AgentId;
 use crate::model::fault::ServiceOutcome;
 use crate::sim::Run;
@@ -29,8 +29,8 @@ pub(super) struct Upstream {
     calls_by_request: BTreeMap<MessageId, u32>,
 }
 
-/// The simulated network and service, during one call of `Live::run_step`. The `Journal` gets their events.
-type Step<'a> = Run<'a, Journal>;
+/// The simulated network and service, while `Live::run_step` runs. The `LiveRecorder` gets their events.
+type Step<'a> = Run<'a, LiveRecorder>;
 
 /// How the upstream responded to a request. The first three variants are successes other than a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,7 +71,7 @@ impl Live {
     #[must_use]
     pub fn with_upstream(mut self) -> Self {
         // The scenario's contract describes only the mock. What the upstream promises about keys is unknown.
-        self.journal.trace.amend(|observed| observed.promise_known = false);
+        self.recorder.trace.amend(|observed| observed.promise_known = false);
         Self { upstream: Some(Upstream::default()), ..self }
     }
 

@@ -30,7 +30,7 @@ impl<R: Recorder> Run<'_, R> {
 
         // Suppose that a crash is planned for 00:20, and that the agent's memory would survive it. A report at 00:04
         // has cancelled that crash as harmless. If the turn repeats at 00:10, the crash matters again.
-        self.agent.crashes_at = self.first_crash_after_now();
+        self.agent.crashes_at = self.first_crash_strictly_after_now();
         self.agent.enter_phase(Phase::Down, self.now);
         self.log_event(self.agent_id, EventKind::HarnessCrashed { until: self.now });
 

@@ -64,7 +64,8 @@ impl EventValidator<'_> {
                 self.check_next_charge(charge)?;
                 self.check_key(key)?;
                 // A run of a real client states `nth`, the charge's number within its task. Such a run can have as many
-                // tasks as charges. Any other run has at most one task per agent.
+                // tasks as charges, so charge 3 belongs to task 0, 1 or 2.
+                // Any other run has at most one task per agent.
                 if let Some(nth) = nth {
                     check_range("nth", nth, 1..=charge.number())?;
                     check_range("task", task.0, 0..=charge.number() - 1)

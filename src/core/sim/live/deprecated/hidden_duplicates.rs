@@ -59,7 +59,7 @@ impl Live {
             }
         }
         for ((task, _route), object_ids) in &ids_by_task_and_route {
-            let counted_effects = self.journal.charges_per_task[task.index()] as usize;
+            let counted_effects = self.recorder.charges_per_task[task.index()] as usize;
             if object_ids.len() > counted_effects {
                 return true;
             }
@@ -89,7 +89,8 @@ impl Live {
                 return false;
             }
             // Calls are numbered from 1 in sending order. If 3 calls had been sent when this call failed, a task that
-            // starts with call 4 came after the failure, and may be the retry. It is enough to check the newest task.
+            // starts with call 4 came after the failure, and may be the retry. It is enough to check the newest task
+            // on the same route.
             let newest_task_start = newest_task_starts.get(&self.route(ended.call));
             newest_task_start.is_some_and(|first_call| *first_call > ended.calls_sent_before_end)
         });

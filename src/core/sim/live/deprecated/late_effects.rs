@@ -1,14 +1,14 @@
 //! Deprecated: guesses which request caused an effect that a real service shows only later.
 //!
-//! The caller counts the service's effects, for example by listing its orders. A *candidate* is a request that may have
-//! an effect which that count does not show yet, perhaps because the listing failed. If the count later grows
-//! by one, `made_late` credits the new effect to the likeliest candidate.
+//! The *caller* is the proxy that uses this API. It counts the service's effects, for example by listing its orders.
+//! A *candidate* is a request that may have an effect which that count does not show yet, perhaps because the listing
+//! failed. If the count later grows by one, `made_late` credits the new effect to the likeliest candidate.
 //!
 //! A wrong guess can hide a duplicate. Suppose that task A has a charge, and task B has none. The new effect is
 //! credited to B, but it may be A's second charge. Either of two signs then makes the verdict unknown:
 //!
 //! - The guess is *weak*. For example, the orders were listed after B's success, and B's order was not among them.
-//! - B has a *rival*: a request of A is a likely candidate too.
+//! - B has a *rival*: a request of A may have an uncounted effect too.
 //!
 //! All these rules are heuristics, kept for compatibility.
 
@@ -41,8 +41,8 @@ pub(super) enum Reason {
     SuccessWithoutEffect,
     /// It succeeded as a repeat of a request that has a charge. The service may have replayed it, or run it again.
     PossibleReplay,
-    /// There is no evidence for this request. But a trace must name a request for every effect, so this request is
-    /// credited if no other candidate is left.
+    /// It is the request that was answered last or, until there is a response, the first request. Nothing points to
+    /// it, but a trace must name a request for every effect. It is credited only if no other candidate is left.
     Fallback,
 }
 
@@ -63,10 +63,12 @@ impl Live {
             }
             has_weak_guess |= self.is_weak_guess(candidate);
             self.commit_new_effect(candidate.request, candidate.call);
-            credited_tasks.extend(self.charged_task_of(candidate.call));
+            if let Some(task) = self.charged_task_of(candidate.call) {
+                credited_tasks.insert(task);
+            }
         }
 
-        if has_weak_guess || credited_tasks.iter().any(|task| self.has_likely_rival(*task)) {
+        if has_weak_guess || credited_tasks.iter().any(|task| self.has_rival(*task)) {
             self.mark_unknown_because(TASK_UNCERTAIN);
         }
     }
@@ -101,13 +103,15 @@ impl Live {
             Reason::SuccessWithoutEffect => true,
             // Nothing points to B's request at all.
             Reason::Fallback => true,
-            // B's request repeats a request that has a charge, and may have taken effect again.
+            // A repeat normally belongs to a charged task, and has returned above. It gets here only if the caller has
+            // assigned it to another task than its original. That guess is trusted.
             Reason::PossibleReplay => false,
         }
     }
 
-    /// Whether a likely candidate remains for a task that has a charge, other than the `credited` task.
-    fn has_likely_rival(&self, credited: TaskId) -> bool {
+    /// Whether the effect that went to `credited` could be a duplicate in another task. That task must have both a
+    /// charge and a likely candidate.
+    fn has_rival(&self, credited: TaskId) -> bool {
         let mut charged_tasks =
             self.heuristics.likely_candidates.iter().filter_map(|candidate| self.charged_task_of(candidate.call));
         charged_tasks.any(|task| task != credited)
@@ -139,6 +143,7 @@ impl Heuristics {
         }
     }
 
+    /// Replaces the fallback. Each request becomes the fallback when it is answered.
     pub(super) fn set_fallback(&mut self, request: MessageId, call: u32) {
         self.add_candidate(Candidate { request, call, reason: Reason::Fallback });
     }

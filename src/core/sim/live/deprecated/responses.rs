@@ -30,7 +30,7 @@ enum Effects {
     Known(u32),
     /// The caller counts effects, but could not this time. A later count can still show them.
     CountFailed,
-    /// The caller never counts, and the response does not tell.
+    /// The caller never counts, and the response is not taken as proof. This makes the verdict unknown.
     InDoubt { reason: &'static str },
 }
 
@@ -38,6 +38,16 @@ impl Effects {
     const fn is_at_least_one(self) -> bool {
         matches!(self, Self::Known(1..))
     }
+}
+
+/// The charge in the ledger that matches a response.
+#[derive(Clone, Copy)]
+enum MatchingCharge {
+    /// The request has just made this charge.
+    Own(ChargeId),
+    /// The request has no known effect of its own, but its response may replay this charge.
+    Earlier(ChargeId),
+    None,
 }
 
 impl Live {
@@ -55,13 +65,12 @@ impl Live {
             None if self.heuristics.caller_counts_effects => Effects::CountFailed,
             None => self.infer_effects(call, outcome),
         };
-        self.record_effects(request, call, effects, outcome);
-
-        // The charge that the response may name: its own, or the one that it replays.
-        let charge = match effects {
-            Effects::Known(_) | Effects::CountFailed => self.own_or_replayed_charge(call, outcome),
-            Effects::InDoubt { .. } => None,
-        };
+        self.record_effects(request, call, effects);
+        // A replay shows that its original took effect, even if the replay's own effects are in doubt.
+        if outcome == UpstreamOutcome::Replayed && !effects.is_at_least_one() {
+            self.record_original_if_before_run(request, call);
+        }
+        let charge = self.matching_charge(call, outcome, effects);
 
         // Only a count can show a late effect.
         if self.heuristics.caller_counts_effects
@@ -72,14 +81,14 @@ impl Live {
         // A late effect without any candidate is credited to the last answered request, which is now this one.
         self.heuristics.set_fallback(request, call);
 
-        let response = response_in_trace(outcome, effects, charge);
+        let response = response_in_trace(outcome, charge);
         self.send_upstream_response(request, call, response)
     }
 
     /// The number of new effects, judged by the response alone.
     fn infer_effects(&self, call: u32, outcome: UpstreamOutcome) -> Effects {
         match outcome {
-            // An error may hide an effect. Rejections and replays get the same doubt, as in earlier releases.
+            // Without a count, no response is trusted to prove that nothing happened. These three share one warning.
             UpstreamOutcome::Refused(_) | UpstreamOutcome::Failed | UpstreamOutcome::Replayed => {
                 Effects::InDoubt { reason: FAILURE_MAY_HAVE_EFFECT }
             }
@@ -94,7 +103,7 @@ impl Live {
     }
 
     /// Adds the request's effects to the ledger, or makes the verdict unknown if they are in doubt.
-    fn record_effects(&mut self, request: MessageId, call: u32, effects: Effects, outcome: UpstreamOutcome) {
+    fn record_effects(&mut self, request: MessageId, call: u32, effects: Effects) {
         match effects {
             Effects::Known(count) => {
                 for _ in 0..count {
@@ -104,12 +113,26 @@ impl Live {
             Effects::InDoubt { reason } => self.mark_unknown_because(reason),
             Effects::CountFailed => {}
         }
+    }
 
-        // If the service replays its response to a request from before this run, the ledger lacks the original effect.
-        if outcome == UpstreamOutcome::Replayed && !effects.is_at_least_one() && self.original_predates_run(call) {
+    /// Adds the original effect of a replayed call to the ledger, if that effect was made before this run.
+    fn record_original_if_before_run(&mut self, request: MessageId, call: u32) {
+        if self.original_predates_run(call) {
             let predates_run = true;
             self.commit_upstream(request, call, predates_run);
             self.warn("The service replayed an earlier response. The earlier effect is counted.");
+        }
+    }
+
+    fn matching_charge(&self, call: u32, outcome: UpstreamOutcome, effects: Effects) -> MatchingCharge {
+        // Do not guess at a replay if no later count can reveal a second effect.
+        if matches!(effects, Effects::InDoubt { .. }) {
+            return MatchingCharge::None;
+        }
+        match self.own_or_replayed_charge(call, outcome) {
+            Some(charge) if effects.is_at_least_one() => MatchingCharge::Own(charge),
+            Some(charge) => MatchingCharge::Earlier(charge),
+            None => MatchingCharge::None,
         }
     }
 
@@ -147,7 +170,7 @@ impl Live {
 }
 
 /// Why a request may still have a late effect. `None` if no such effect is expected.
-fn reason_for_late_effect(outcome: UpstreamOutcome, effects: Effects, charge: Option<ChargeId>) -> Option<Reason> {
+fn reason_for_late_effect(outcome: UpstreamOutcome, effects: Effects, charge: MatchingCharge) -> Option<Reason> {
     let has_count_failed = effects == Effects::CountFailed;
     let suggests_new_effect =
         matches!(outcome, UpstreamOutcome::Done | UpstreamOutcome::New | UpstreamOutcome::Unclear);
@@ -155,23 +178,23 @@ fn reason_for_late_effect(outcome: UpstreamOutcome, effects: Effects, charge: Op
         // Even a 500 may hide an effect, which only a count would have shown.
         return if has_count_failed { Some(Reason::CountUnavailable) } else { None };
     }
-    if charge.is_none() {
-        // The request has succeeded, but the ledger has nothing for it yet.
-        return Some(if has_count_failed { Reason::CountUnavailable } else { Reason::SuccessWithoutEffect });
-    }
-    if effects.is_at_least_one() {
+    match charge {
         // The effect has already appeared.
-        return None;
+        MatchingCharge::Own(_) => None,
+        // The service may have replayed that charge, or made another that is not visible yet.
+        MatchingCharge::Earlier(_) => Some(Reason::PossibleReplay),
+        MatchingCharge::None if has_count_failed => Some(Reason::CountUnavailable),
+        MatchingCharge::None => Some(Reason::SuccessWithoutEffect),
     }
-    // The charge is an earlier one. The service may have replayed it, or made another that is not visible yet.
-    Some(Reason::PossibleReplay)
 }
 
-/// The response that the trace shows. If it names a charge that this request did not add, it is shown as a replay.
-fn response_in_trace(outcome: UpstreamOutcome, effects: Effects, charge: Option<ChargeId>) -> Response {
-    // A `New` response cannot be a replay, so it names no charge if its own is not in the ledger yet.
-    let is_new_but_uncounted = outcome == UpstreamOutcome::New && !effects.is_at_least_one();
-    let named_charge = if is_new_but_uncounted { None } else { charge };
-    let is_replay = named_charge.is_some() && !effects.is_at_least_one();
+/// The response that the trace shows.
+fn response_in_trace(outcome: UpstreamOutcome, charge: MatchingCharge) -> Response {
+    let can_be_replay = outcome != UpstreamOutcome::New;
+    let (named_charge, is_replay) = match charge {
+        MatchingCharge::Own(charge) => (Some(charge), false),
+        MatchingCharge::Earlier(charge) if can_be_replay => (Some(charge), true),
+        MatchingCharge::Earlier(_) | MatchingCharge::None => (None, false),
+    };
     outcome.response(named_charge, is_replay)
 }

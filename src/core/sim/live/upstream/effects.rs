@@ -26,13 +26,13 @@ impl Live {
 
     fn commit_to_task(&mut self, request: MessageId, call: u32, task: TaskId, already_existed: bool) {
         let sent = self.sent_call(call);
-        // The simulator's `commit` knows only new charges. So the journal, which writes the trace, adds this flag to
+        // The simulator's `commit` knows only new charges. So the recorder, which writes the trace, adds this flag to
         // the event. Every upstream commit sets the flag afresh.
-        self.journal.is_earlier_charge = already_existed;
+        self.recorder.is_earlier_charge = already_existed;
         self.run_step_for_task(call, task, |step| step.commit(AgentId::default(), request, sent));
 
         // Remember the new charge, so that a response or a later replay can name it.
-        if let Some(entry) = self.journal.ledger.last() {
+        if let Some(entry) = self.recorder.ledger.last() {
             self.upstream_charges.insert((entry.task, entry.key), entry.charge);
         }
     }

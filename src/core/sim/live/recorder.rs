@@ -2,7 +2,7 @@
 //! The trace is bounded, but the ledger counts every charge.
 //!
 //! The live run uses the simulator one *step* at a time. The simulator knows nothing of real clients, and reports what
-//! happens as events, so the journal translates in both directions. Suppose that call 2 reaches the service:
+//! happens as events, so the recorder translates in both directions. Suppose that call 2 reaches the service:
 //!
 //! 1. The live run tells `begin_step` that this is call 2, and that it belongs to task 0.
 //! 2. The simulator commits a charge. `record` adds the task to that event, and the charge to the ledger.
@@ -52,7 +52,7 @@ pub(super) struct LookupSummary {
 }
 
 #[derive(Debug)]
-pub(super) struct Journal {
+pub(super) struct LiveRecorder {
     pub(super) trace: Trace,
     /// The most events that the trace keeps, apart from `RESERVED_EVENTS`.
     events_max: usize,
@@ -70,6 +70,7 @@ pub(super) struct Journal {
     call: u32,
     task: TaskId,
     /// Whether the step's charge was made earlier without being observed, and a real service has only replayed it.
+    /// The charge is recorded now, because that replay is the first evidence of it.
     pub(super) is_earlier_charge: bool,
     /// The result of the client's own query, which the trace shows in place of the simulator's result. The simulator
     /// finds only the oldest match, whereas a client can ask for a list. `None` if the client has disconnected.
@@ -85,7 +86,7 @@ pub(super) struct StepLosses {
     pub(super) response: Option<Payload>,
 }
 
-impl Journal {
+impl LiveRecorder {
     pub(super) fn new(trace: Trace, events_max: usize) -> Self {
         Self {
             trace,
@@ -148,7 +149,7 @@ impl Journal {
     }
 }
 
-impl Recorder for Journal {
+impl Recorder for LiveRecorder {
     fn record(&mut self, mut event: Event) {
         if self.trace.has_ended() {
             // Disconnects after the end are not part of the run.
