@@ -124,7 +124,7 @@ pub fn workshop_position(app: &App) -> String {
     app.workshop_position()
 }
 
-/// Makes the join screen of a workshop show a message until it is first closed.
+/// Makes the join screen of a workshop show a message until that screen is first closed.
 pub fn set_join_notice(app: &mut App, notice: JoinNotice) {
     app.set_join_notice(notice);
 }

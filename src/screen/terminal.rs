@@ -121,8 +121,8 @@ impl fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
-/// How long the terminal may take to reply to the start-up queries. An earlier exit waits this long, or the reply would
-/// appear at the shell prompt.
+/// How long the terminal may take to reply to the start-up queries. A program that quits sooner waits for the rest of
+/// this time, or the reply would appear at the shell prompt.
 const QUERY_TIMEOUT: Duration = Duration::from_millis(300);
 
 const CANNOT_START: &str = "The TUI cannot start";

@@ -53,7 +53,7 @@ impl App {
             _ => {}
         }
 
-        // A place's *depth* is its index in the stack of open screens. The command closes every place above this one.
+        // A place's *depth* is its index in the stack of open screens. The command closes every place above `depth`.
         let depth = self.top_depth_after(command);
         if self.has_edits_above(depth) {
             return Some(Risk::DiscardsEdits);
@@ -97,6 +97,7 @@ impl App {
         } else if self.has_edits() {
             Some("Press q again to quit and close the edited run.")
         } else if self.is_autoplaying() {
+            // The pages turn by themselves, so no speaker can lose their place.
             None
         } else if self.is_mid_talk() {
             Some("Press q again to quit and lose your place in the lesson.")

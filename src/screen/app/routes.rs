@@ -111,7 +111,8 @@ impl App {
             ..
         } = &self.analysis;
         match view {
-            // A lesson page is drawn as a run, a summary or a comparison. `drawn_view()` says which.
+            // A lesson page is drawn as a run, a summary or a comparison. `drawn_view()` says which, and never
+            // returns `LessonPage`.
             PlaceView::LessonPage => self.draw_view(frame, area, self.drawn_view(), input),
             PlaceView::Run => run::view::draw(frame, area, &self.run_input(&self.page_input(input))),
             PlaceView::Summary => summary::view::draw(frame, area, &self.page_input(input)),

@@ -17,6 +17,7 @@ impl App {
     /// to a run that ends at 34 s moves the clock to 34 s.
     pub(super) fn switch_run_keeping_clock(&mut self, cell: Cell) {
         self.player.pause();
+        // A cell has no run if its simulation exceeds the event limit.
         if self.place.grid.run(cell).is_none() {
             return self.report_too_many_events();
         }
@@ -65,7 +66,7 @@ impl App {
     pub(super) fn replace_grid(&mut self, mut grid: Grid) -> Result<(), TooManyEvents> {
         // The new grid knows whether the recorded run is selected, but gets that run only from `inherit_recorded_run`.
         let selects_recorded_run = grid.shows_seen;
-        // A cell has no run if its simulation exceeds the event limit. A recorded run needs no simulation.
+        // A recorded run needs no simulation, so it cannot exceed the event limit.
         if !selects_recorded_run && grid.run(grid.chosen).is_none() {
             return Err(TooManyEvents);
         }

@@ -77,10 +77,12 @@ fn a_capital_with_its_own_meaning_never_acts_as_the_lowercase_letter() {
 
 #[test]
 fn the_first_page_of_the_help_has_about_a_dozen_keys_one_per_action() {
+    const KEYS_MAX: usize = 14;
+
     for context in Context::VARIANTS {
         let basics: Vec<Action> =
             bindings(*context).filter(|row| row.is_on_first_help_page).map(|row| row.action).collect();
-        assert!(basics.len() <= 14, "{} in {context:?}", basics.len());
+        assert!(basics.len() <= KEYS_MAX, "{} in {context:?}", basics.len());
         for (index, action) in basics.iter().enumerate() {
             assert!(!basics[..index].contains(action), "{action:?} twice in {context:?}");
         }
@@ -103,7 +105,7 @@ fn the_main_keys_work_without_latin_letters() {
     }
 }
 
-/// The event for a key's name in the table.
+/// The event for a key's name in the table. It tries every key with every modifier until the name matches.
 fn event_named(name: &str) -> KeyEvent {
     use KeyCode::{BackTab, Backspace, Char, Delete, Down, End, Enter, Esc, F, Home, PageDown, PageUp, Tab, Up};
     let named = [KeyCode::Left, KeyCode::Right, Up, Down, Home, End, PageUp, PageDown, Enter, Esc, Tab, BackTab];
@@ -180,8 +182,9 @@ fn markdown_table<'a>(title: &str, rows: impl Iterator<Item = (&'a str, &'a str)
     let mut table = format!("\n| {} | |\n|---|---|\n", retryscope_core::model::text::capital(title));
     let mut rows = rows.peekable();
     while let Some((keys, help)) = rows.next() {
-        let pair = rows.peek().and_then(|(other_keys, other_help)| Some((*other_keys, paired_help(help, other_help)?)));
-        if let Some((other_keys, help)) = pair {
+        if let Some(&(other_keys, other_help)) = rows.peek()
+            && let Some(help) = paired_help(help, other_help)
+        {
             rows.next();
             writeln!(table, "| {} / {} | {help} |", code(keys), code(other_keys)).unwrap();
         } else {

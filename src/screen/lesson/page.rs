@@ -1,6 +1,7 @@
 //! The text of a lesson page: headline, sentences, links and presenter notes.
 //!
-//! A page's *stop* is a point at which its run waits for the speaker.
+//! Most functions add sections to a [`TextBlock`], which is later fitted to the available rows. A section's priority
+//! says whether it may be dropped. An *expandable* section has a short form, and a longer one that is used if it fits.
 
 mod comparison;
 mod instructions;
@@ -29,7 +30,7 @@ use crate::widgets::text_block::{SectionPriority, TextBlock, wrap_prose};
 /// The most rows of a note on the audience's screen. The presenter's terminal shows all of it.
 pub(crate) const NOTE_ROWS: usize = 4;
 
-/// How to show a link such as `]  Questions from the audience`, in which `]` is the key to press.
+/// How to show a *link* on the last page: a key to press, and a label that says where the key leads.
 #[derive(Clone, Copy)]
 pub(super) enum LinkStyle {
     /// Always shown, and clickable.
@@ -44,6 +45,7 @@ pub(crate) fn add_text(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scen
     match (lesson.page().kind, &lesson.beat().question) {
         (PageKind::Answer, Some(question)) if !input.is_playing_answer => {
             question::add_answer(text, input, question, columns);
+            // An answer can be the lesson's last page, which offers the lesson as a file. Otherwise this adds nothing.
             text.add(SectionPriority::Required, handout_notice(input, columns));
         }
         // The question stays on screen while the run that answers it plays.
@@ -55,7 +57,7 @@ pub(crate) fn add_text(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scen
             add_score_and_links(text, input, columns, LinkStyle::Button);
         }
     }
-    add_stepped_caption(text, input, scene, columns);
+    add_event_caption(text, input, scene, columns);
 }
 
 /// The line that says how to vote on the open question, if there is anything to say.
@@ -67,7 +69,8 @@ pub(crate) fn voting_line(input: &PageInput<'_>, columns: usize) -> Option<Line<
     if line.width() == 0 { None } else { Some(line) }
 }
 
-/// The sentence that replaces the page's text while its run plays. A tall headline has three rows.
+/// The sentence that replaces the page's text while its run plays. It is drawn as a headline, which may take
+/// three rows if `allows_tall_headline` is set.
 pub(crate) fn text_while_playing(
     allows_tall_headline: bool,
     input: &PageInput<'_>,
@@ -78,20 +81,21 @@ pub(crate) fn text_while_playing(
     let mut text = TextBlock::default();
     text.allows_tall_headline = allows_tall_headline;
     let appearance = input.view.appearance;
-    // The sentence has no background before the stop, is a full headline at the stop, and is grey afterwards.
+    // The run may have a *stop*, at which it waits for the speaker. The headline has no background before the stop,
+    // is highlighted at the stop, and is grey afterwards.
     match input.stop {
         StopProgress::NotReached => headline::add_quiet(&mut text, appearance, sentence, columns),
         StopProgress::Waiting => headline::add(&mut text, appearance, sentence, columns),
         StopProgress::Passed => headline::add_past(&mut text, appearance, sentence, columns),
     }
     text.add_optional_space();
-    add_stepped_caption(&mut text, input, scene, columns);
+    add_event_caption(&mut text, input, scene, columns);
     Some(text)
 }
 
 /// Describes the current event if the user has stepped the clock. A page that hides a part of the stage gets no
 /// description, which could give that part away.
-fn add_stepped_caption(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scene<'_>, columns: usize) {
+fn add_event_caption(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scene<'_>, columns: usize) {
     if input.has_user_moved_clock && input.lesson.staging().hide.is_empty() {
         let [one_row, two_rows] = [1, 2].map(|rows| {
             let (_role, lines) = caption::lines(scene, columns, rows);
@@ -101,20 +105,29 @@ fn add_stepped_caption(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scen
     }
 }
 
-/// Adds the page's headline, and returns whether it has one. A title page without one gets the lesson's title, unless
-/// it is a slide or the lesson's only page.
+/// Adds the page's headline, and returns whether it has one.
 pub(crate) fn add_headline(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) -> bool {
     let lesson = input.lesson;
-    let has_more_pages = !lesson.is_at_end();
-    let shows_lesson_title = lesson.is_title_page() && has_more_pages && lesson.staging().slide.is_none();
     let words = match &lesson.staging().headline {
         Some(headline) => headline,
-        None if shows_lesson_title => &lesson.lesson.title,
+        None if uses_lesson_title_by_default(lesson) => &lesson.lesson.title,
         None => return false,
     };
     headline::add(text, input.view.appearance, words, columns);
     text.add_optional_space();
     true
+}
+
+/// Whether the lesson's title is the page's headline if the author has not written one.
+fn uses_lesson_title_by_default(lesson: &LessonState) -> bool {
+    if !lesson.is_title_page() {
+        return false;
+    }
+    // The title introduces the pages that follow, so a lesson of one page does without it.
+    let is_only_page = lesson.is_at_end();
+    // A slide can have a title of its own.
+    let is_slide = lesson.staging().slide.is_some();
+    !is_only_page && !is_slide
 }
 
 /// Adds the page's headline, its sentences and its source.
@@ -166,8 +179,8 @@ pub(super) fn add_score_and_links(text: &mut TextBlock, input: &PageInput<'_>, c
     }
 }
 
-/// Tells the audience that their phones can save the lesson as a file. Only the closing pages of the main lesson
-/// have this notice.
+/// Tells the audience that their phones can save the lesson as a file. The result is empty except on the main
+/// lesson's last page and on its last table of all runs.
 pub(crate) fn handout_notice(input: &PageInput<'_>, columns: usize) -> Vec<Line<'static>> {
     let (role, notice) = match input.lesson_on_screen().and_then(LessonState::announced_handout) {
         Some(HandoutStatus::Preparing) => (StyleRole::Text, "This lesson is being prepared as a file to save."),

@@ -211,6 +211,7 @@ impl Phones {
 
     /// Tells the server whether it may offer the lesson as a file yet, and tells the lesson whether that file is ready.
     fn sync_handout(&self, lesson: &mut LessonState) {
+        // The file stays on offer if the speaker turns back.
         lesson.has_reached_ending |= lesson.is_on_handout_page();
         self.is_handout_offered.store(lesson.has_reached_ending, Ordering::Relaxed);
         lesson.handout = self.handout_export.as_ref().and_then(|export| match export.get() {

@@ -2,7 +2,7 @@
 //!
 //! A *workshop's* host leads an audience through a quiz, the lesson, the game's levels and a second quiz. The host's
 //! screen is the *projector*. Each question has two *rounds* of voting, before and after a discussion.
-//! The server knows each round by a number.
+//! The server stores votes under a *round number*, which identifies both the question and the round.
 //!
 //! Questions and votes go through [`Ballot`](super::voting::Ballot). Everything else that the phones need is in a
 //! [`Broadcast`]. A [`Checkpoint`] lets the workshop resume after a restart.
@@ -64,22 +64,23 @@ impl Checkpoint {
         self.lesson.has_same_option_counts_as(lesson)
     }
 
-    /// Whether the positions that were inferred from an old save file can be trusted.
+    /// Whether `questions` includes every question that the host had asked.
     ///
-    /// An old save file does not say where in the lesson its questions were. [`QuestionBeats::of_rounds`] infers the
-    /// positions from the saved votes, and so misses any question on which nobody voted.
+    /// This is needed for an old save file, which has no list of its questions. The list is then rebuilt from the saved
+    /// votes, and so misses any question on which nobody voted.
     pub fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
         questions.has_every_asked_question(&self.lesson)
     }
 
-    /// Finds the saved page again after pages were added to `lesson` or removed from it. `saved` has the positions of
-    /// the questions before that edit.
+    /// Updates the saved page number after pages were added to `lesson` or removed from it. `saved` says where the
+    /// questions were before that edit.
     pub fn follow_moved_pages(&mut self, saved: &QuestionBeats, lesson: &LessonState) {
         self.lesson.follow_moved_pages(saved, lesson);
     }
 }
 
-/// The text about saved workshops on the screen with the room's address.
+/// A notice for the host, for example that a saved workshop has resumed. It appears on the screen that tells the
+/// audience how to join.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct JoinNotice {
     /// Whether a saved workshop has resumed. The screen then offers to start afresh.
@@ -117,8 +118,7 @@ pub struct Broadcast {
     pub withholds_lesson: bool,
     /// The two round numbers of each question of the open quiz.
     pub quiz_rounds: Vec<[u32; 2]>,
-    /// The right way to vote on each question of the first and the second quiz. `None` until the second quiz has shown
-    /// its results.
+    /// The right answers of the first and the second quiz. `None` until the second quiz has shown its results.
     pub correct_answers: Option<[Vec<CorrectAnswer>; 2]>,
 }
 
@@ -166,7 +166,7 @@ impl fmt::Display for StillId {
 /// The right answer to a quiz question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CorrectAnswer {
-    /// The number of the question's first round.
+    /// Identifies the question by the round number of its first vote.
     pub round: u32,
     /// The index of the right option.
     pub option: usize,

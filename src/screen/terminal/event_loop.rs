@@ -4,8 +4,7 @@
 //! `ControlFlow::Quit(0)`, and the loop returns the exit status 0.
 //!
 //! The inbox also delivers signals, and the terminal's replies to the *start-up queries*, such as whether its
-//! background is light. [`ProgramExtensions`] holds further methods of the program, which the released trait cannot
-//! gain.
+//! background is light. The trait `Program` is released, so its newer methods are in [`ProgramExtensions`].
 
 use std::time::{Duration, Instant};
 

@@ -32,6 +32,7 @@ impl App {
 
     /// An action counts as risky unless it is listed as safe, so a new action cannot reveal the answer by oversight.
     fn risk_of_action_to_hidden_answer(&self, lesson: &LessonState, action: Action) -> Option<Risk> {
+        // Going back from a quiz's results has another risk: it would reopen the last vote.
         let is_on_results = lesson.page().kind == PageKind::Results;
         let goes_back = matches!(action, Action::PageBack | Action::Chapter(Back));
         if goes_back && is_on_results && self.has_voting_audience() {
@@ -41,7 +42,7 @@ impl App {
         let are_notes_shown = self.notes;
         let is_safe = match action {
             // Turning the page is how the speaker reveals the answer on purpose.
-            // A quiz opens over the question, and returns to it afterwards.
+            // Starting a quiz leaves the lesson on this question.
             Action::PageForward | Action::PageBack | Action::Quiz | Action::QuizBefore | Action::QuizAfter => true,
             // In a lesson, a jump may land after the answer. A quiz has no answer pages to land on yet.
             Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.is_quiz_hiding_answers(),

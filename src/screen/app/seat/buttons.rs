@@ -3,6 +3,10 @@
 //! The large *main* buttons come first: the moves of a game or the settings of a fix, and then the screen's own keys.
 //! The *bottom row* has keys such as undo, hint and back. If a key is unavailable, a main button is left out,
 //! but a button of the bottom row stays in its place, disabled.
+//!
+//! The buttons also protect against an accidental double tap. If the first tap wins a level, the buttons change at
+//! once, and the second tap lands on a new button. If that button were "next", the player would never see the result.
+//! So "next" is put after the level's other buttons, and the last move of a game stays in its place, disabled.
 
 use super::SeatInput;
 use crate::app::{App, EscapeEffect, PlaceView};
@@ -16,7 +20,7 @@ use crate::screens::game::state::GameState;
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct SeatButton {
-    /// Its key, or the name of its setting.
+    /// The name of the key that it presses, such as `Esc`, or of the setting that it changes.
     pub caption: String,
     pub label: String,
     /// What a press sends.
@@ -48,27 +52,32 @@ impl SeatButton {
 
 pub(super) fn for_screen(app: &App) -> Vec<SeatButton> {
     let context = app.context_for_input();
-    let groups = match context {
+    // The keys that get a button on this screen.
+    let screen_keys = match context {
         Context::Advice if app.shows_advice_result() => ADVICE_PAGES,
         Context::Run if app.is_watching_replay() => REPLAY,
         _ => keys::buttons::for_context(context),
     };
 
     let mut buttons = match context {
+        // The player is fixing an agent by changing its settings.
         Context::FixIt => setting_buttons(app),
-        // The order is reversed so that "next" comes last. A double tap could otherwise hit it, and skip the result.
+        // The fix has worked. `after_fix` starts with "next", so reverse it to put "next" last.
         Context::FixSolved => game::buttons::after_fix().iter().rev().map(SeatButton::from_game_button).collect(),
-        _ => app.visible_game_state().map(|state| game_buttons(state, groups.bottom_row)).unwrap_or_default(),
+        _ => app.visible_game_state().map(|state| game_buttons(state, screen_keys.bottom_row)).unwrap_or_default(),
     };
-    let main_keys = groups.main.iter().map(|button| key_button(app, context, button));
+    let main_keys = screen_keys.main.iter().map(|button| key_button(app, context, button));
     buttons.extend(main_keys.filter(|button| button.is_enabled));
     buttons.extend(
-        groups.bottom_row.iter().map(|button| SeatButton { is_main: false, ..key_button(app, context, button) }),
+        screen_keys.bottom_row.iter().map(|button| SeatButton { is_main: false, ..key_button(app, context, button) }),
     );
 
-    if app.overlay.is_none() && app.escape_effect() == Some(EscapeEffect::Back(PlaceView::Levels)) {
-        // The button for Esc already says "levels", so drop the button for `Action::Challenges`, which says the same.
-        buttons.retain(|button| Some(button.caption.as_str()) != keys::key_of(Action::Challenges));
+    // Avoid two buttons that both say "levels". Esc leads to the levels only if it has no overlay to close first.
+    let escape_leads_to_levels =
+        app.overlay.is_none() && app.escape_effect() == Some(EscapeEffect::Back(PlaceView::Levels));
+    if escape_leads_to_levels {
+        let levels_key = keys::key_of(Action::Challenges);
+        buttons.retain(|button| Some(button.caption.as_str()) != levels_key);
     }
     buttons
 }
@@ -86,7 +95,7 @@ fn key_button(app: &App, context: Context, (key, usual_label): &KeyButton) -> Se
 }
 
 fn is_available(app: &App, action: Action) -> bool {
-    // An overlay, such as the help, takes the keys itself, so the rules of the screen below do not apply.
+    // The buttons of an overlay, such as the help, always work. The checks below are for the screen that it covers.
     if app.overlay.is_some() {
         return true;
     }
@@ -107,15 +116,15 @@ fn escape_label(app: &App) -> Option<&'static str> {
 }
 
 /// The buttons of a game, without those that the bottom row already has.
-///
-/// A double tap on the move that ends the game must not hit "next", which would skip the result. So that move keeps its
-/// place, disabled, and "next" (`PageForward`) comes last.
 fn game_buttons(state: &GameState, bottom_row: &[KeyButton]) -> Vec<SeatButton> {
     let mut moves = game::buttons::available(state);
     moves.retain(|button| bottom_row.iter().all(|(key, _)| *key != button.key));
+    // Put "next" last.
     moves.sort_by_key(|button| button.action == Action::PageForward);
 
     let mut buttons: Vec<SeatButton> = moves.iter().map(SeatButton::from_game_button).collect();
+    // If the game is over, its last move keeps its place, and catches a second tap. That is needed only if another
+    // button would take the place.
     if let Some((index, final_move)) = game::buttons::final_move_button(state)
         && index < buttons.len()
     {

@@ -9,17 +9,19 @@ use crate::screens::help::view::HelpInput;
 
 impl App {
     pub(in crate::app) fn help_input(&self) -> HelpInput<'_> {
-        // A *context* names a set of key bindings, such as the lesson's. It selects the help's instructions.
-        let context_below_help = self.active_key_context();
-        // These are the bindings of that context. The lesson's title page adds keys to pick a run.
-        let bindings_below_help = keys::bindings(self.context_of_listed_keys());
+        // The help has instructions and a list of keys. Both normally come from the same `Context`. The exception is
+        // the lesson's title page, which has the lesson's instructions, but also lists the keys that pick a run.
+        let context_of_instructions = self.active_key_context();
+        let bindings = keys::bindings(self.context_of_listed_keys());
+
+        let is_screen_covered = self.modal.is_some();
         HelpInput {
             appearance: self.appearance(),
             trace: self.trace(),
-            context: context_below_help,
-            bindings: bindings_below_help.filter(|binding| self.is_listed_in_help(binding)).collect(),
+            context: context_of_instructions,
+            bindings: bindings.filter(|binding| self.is_listed_in_help(binding)).collect(),
             escape_help: self.escape_help(),
-            has_timeline: self.shows_run_screen() && self.modal.is_none(),
+            has_timeline: self.shows_run_screen() && !is_screen_covered,
             is_quiz_hiding_answers: self.lesson_or_quiz.is_quiz_hiding_answers(),
         }
     }
@@ -29,13 +31,14 @@ impl App {
             return false;
         }
         match binding.action {
+            // The key that opens the lesson is of no use if the lesson is already open.
             Action::Lesson => !self.is_on_lesson_page(),
-            // These are refused on the first or the last page, but the help should be the same on every page.
+            // These are listed even if there is no page to turn to, so that the help is the same on every page.
             Action::PageForward | Action::PageBack | Action::Chapter(_) => true,
             Action::Close if self.escape_effect().is_none() => false,
             action => {
-                // If a screen such as Why was opened from a lesson page, PgDn and PgUp return to that page. Their usual
-                // action is then not listed.
+                // If a screen such as Why was opened from a lesson page, PgDn and PgUp return to that page. The
+                // binding's description would then be wrong.
                 let leads_to_lesson_instead =
                     matches!(binding.main_key(), "PgDn" | "PgUp") && self.is_side_screen_of_page();
                 !leads_to_lesson_instead && self.refusal_reason(action).is_none()

@@ -16,7 +16,7 @@ use crate::widgets::lines::{capped_u16, skip_rows, write_all};
 /// A paragraph, and an amount to repeat below it in large type if there is room.
 pub(super) struct Block {
     pub(super) lines: Vec<Line<'static>>,
-    pub(super) large_amount: Option<(String, StyleRole)>,
+    pub(super) amount_in_large_type: Option<(String, StyleRole)>,
     /// A block that is still to come keeps its rows, so that nothing moves when it appears.
     pub(super) is_shown: bool,
 }
@@ -30,7 +30,7 @@ pub(super) fn draw_blocks(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, 
     let spaced_rows = if has_gaps { text_rows + gaps } else { text_rows };
 
     // Either every large amount is drawn, or none.
-    let mut amounts = blocks.iter().filter_map(|block| block.large_amount.as_ref());
+    let mut amounts = blocks.iter().filter_map(|block| block.amount_in_large_type.as_ref());
     let rows_with_amounts = spaced_rows + amounts.clone().count() * usize::from(QUARTER_LETTER_SIZE.height);
     let shows_amounts = !scene.appearance.ascii
         && rows_with_amounts <= height
@@ -41,7 +41,7 @@ pub(super) fn draw_blocks(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, 
     for block in blocks.iter().take_while(|block| block.is_shown) {
         write_all(frame, rest, &block.lines);
         rest = skip_rows(rest, block.lines.len());
-        if shows_amounts && let Some((text, role)) = &block.large_amount {
+        if shows_amounts && let Some((text, role)) = &block.amount_in_large_type {
             let amount_area = Rect { width: large_width(text), ..rest };
             let style = scene.appearance.style(*role);
             letters::draw_centered(frame, amount_area, scene.appearance, QUARTER_LETTER_SIZE, text, style);

@@ -1,7 +1,13 @@
 //! The user's request and the agent's reply, as far as they have been typed.
 //!
-//! If a page plays for 5 s of real time, the request is typed in the first 450 ms. The agent then says `working...`,
-//! and its reply is typed in the last 350 ms.
+//! The typing follows real time, not the simulated clock. If a page plays for 5 s, and ends with the agent's report:
+//!
+//! | Real time | Request | Reply |
+//! |---|---|---|
+//! | The first 450 ms | Being typed | Hidden |
+//! | In between | Complete | `working...` |
+//! | The last 350 ms | Complete | Being typed |
+//! | Afterwards | Complete | Complete |
 
 use std::time::Duration;
 
@@ -48,22 +54,24 @@ pub(super) fn message_blocks(scene: &Scene<'_>, chat: &Chat, area: Rect) -> [Blo
 }
 
 fn reply_state(scene: &Scene<'_>) -> ReplyState {
-    // These two are simulated times. `report_time` is `None` until the agent has reported.
+    // These three are simulated times. `report_time` is `None` until the agent has reported.
     let now = scene.snapshot.at;
+    let page_end = visible_end(scene);
     let report_time = scene.snapshot.report.map(|(at, _)| at);
 
     let Some(playback) = scene.playback_position else {
-        // The page is a still picture. `visible_end` is the latest time that it may show. On a question page, that time
-        // is always `now`, so the reply is shown.
-        let is_reply_still_to_come = report_time.is_none() && now < visible_end(scene);
-        return if is_reply_still_to_come { ReplyState::Working { dots: 3 } } else { ReplyState::Complete };
+        // The page is not playing, so nothing is being typed. The lesson's author wrote the reply, and the end of the
+        // page always shows it. If the user steps back from there to before the report, the agent is working again.
+        let shows_reply = now >= page_end || report_time.is_some();
+        return if shows_reply { ReplyState::Complete } else { ReplyState::Working { dots: 3 } };
     };
 
-    // Most pages end with the agent's report. Some play on afterwards, for example until a late request arrives.
-    let plays_on_after_report = report_time.is_some_and(|at| at < visible_end(scene));
+    // Some pages play on after the report, for example until a late request arrives. Typing the reply at the end would
+    // be too late, so it appears all at once when the agent reports.
+    let has_reported_before_page_end = report_time.is_some_and(|at| at < page_end);
     if playback.played <= REQUEST_TYPING {
         ReplyState::Hidden
-    } else if plays_on_after_report {
+    } else if has_reported_before_page_end {
         ReplyState::Complete
     } else if playback.remaining > REPLY_TYPING {
         ReplyState::Working { dots: (playback.played.subsec_millis() / DOT_INTERVAL_MS) as usize }
@@ -75,10 +83,11 @@ fn reply_state(scene: &Scene<'_>) -> ReplyState {
 fn message(scene: &Scene<'_>, name: &str, name_role: StyleRole, text: &str, area: Rect) -> Block {
     let name = Line::styled(format!(" {name} "), scene.appearance.filled(name_role));
     let text = wrap_styled(scene.appearance, StyleRole::Title, text, usize::from(area.width).saturating_sub(1));
-    Block { lines: [vec![name], text].concat(), large_amount: None, is_shown: true }
+    Block { lines: [vec![name], text].concat(), amount_in_large_type: None, is_shown: true }
 }
 
-/// Keeps the part of a message that has been typed after `elapsed`, if all of it takes `total`.
+/// Keeps the part of a message that has been typed after `elapsed`, if all of it takes `total`. For example,
+/// after 150 ms of 450 ms, a text of 30 columns keeps its first 10.
 fn truncate_to_typed_part(message: &mut Block, elapsed: Duration, total: Duration) {
     // The first line is the name, `User` or `Agent`.
     let text = &mut message.lines[1..];

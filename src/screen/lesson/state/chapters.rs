@@ -2,7 +2,7 @@
 //!
 //! The optional *advanced chapters* follow the main lesson. If the speaker picks one from a list, it is a *detour*,
 //! after which the lesson returns to its summary page. If the speaker gets there with "next chapter", the advanced
-//! chapters follow each other in order.
+//! chapters follow each other in order. Pressing "next chapter" during a detour continues that detour.
 
 use std::ops::Range;
 
@@ -49,7 +49,7 @@ impl LessonState {
         self.pages.iter().position(|page| self.chapter_of(*page) == Some(chapter))
     }
 
-    /// The results of a quiz belong to no chapter.
+    /// The chapter of a page, for jumping. `None` for the results of a quiz, so that no chapter starts there.
     fn chapter_of(&self, page: Page) -> Option<usize> {
         (page.kind != PageKind::Results).then(|| self.lesson.beats[page.beat].chapter)
     }

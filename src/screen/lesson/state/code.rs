@@ -16,8 +16,7 @@ use super::{LessonState, PageKind};
 use crate::explain::code::CodeView;
 
 impl LessonState {
-    /// The page's code. A question page has code only if its staging asks for some, because the default code could give
-    /// the answer away.
+    /// The page's code. Questions, quiz results and slides have none, unless their staging asks for code.
     pub(crate) fn page_code(&self, trace: &Trace, snapshot: &Snapshot<'_>) -> Option<CodeView> {
         let scenario = trace.scenario();
         let policy = trace.spec().policy();
@@ -30,38 +29,46 @@ impl LessonState {
         let code = match &staging.code {
             Some(Code::Own(listing)) => CodeView::from_lesson_listing(listing),
             Some(Code::Service) => CodeView::for_service(trace, snapshot, self.previous_contract(&scenario.contract)),
-            // `Code::Harness`. The enum is non-exhaustive.
-            Some(_) => CodeView::for_harness(trace, snapshot, self.latest_run_with_other_policy(&policy).as_ref()),
-            None if self.shows_diff_by_default(&policy) => {
-                CodeView::for_harness(trace, snapshot, self.latest_run_with_other_policy(&policy).as_ref())
+            // The page asks for the harness, or gets it by default.
+            requested_code => {
+                let shows_diff = requested_code.is_some() || self.gets_automatic_diff(&policy);
+                let diff_base = if shows_diff { self.latest_run_with_other_policy(&policy) } else { None };
+                CodeView::for_harness(trace, snapshot, diff_base.as_ref())
             }
-            None => CodeView::for_harness(trace, snapshot, None),
         };
 
-        // A note on a flaw, such as `no key`, must not mention keys before the lesson does.
+        // Generated code points out flaws with notes such as `no key`. Hide them until the audience knows about keys.
         Some(if self.has_introduced_keys() { code } else { code.without_flaw_notes() })
     }
 
-    /// Whether the page may mention idempotency keys. A lesson waits until its first run with a key, if it has such a
-    /// run. A quiz never waits.
+    /// Whether the page may mention idempotency keys. A lesson may do so from its first run with a key onwards. A quiz,
+    /// or a lesson that has no such run, may do so on every page.
     pub(crate) fn has_introduced_keys(&self) -> bool {
         let first_with_key = self.lesson.beats.iter().position(|beat| beat.scenario.strategy.key != KeyPolicy::None);
         self.is_quiz_in_any_phase() || first_with_key.is_none_or(|index| index <= self.page().beat)
     }
 
-    /// Whether a page that does not ask for code shows the harness as a diff from the previous policy.
-    fn shows_diff_by_default(&self, current: &Policy) -> bool {
-        // If any page asks for code, only such pages get a diff. The runs of a quiz are unrelated, so they get none.
-        let lesson_asks_for_code = self.beat_stagings.iter().any(|stagings| stagings.page.code.is_some());
-        if lesson_asks_for_code || self.is_reviewing_quiz() {
+    /// Whether the harness is shown as a diff without the author asking for it. This is so for a policy that the lesson
+    /// has just introduced.
+    fn gets_automatic_diff(&self, current: &Policy) -> bool {
+        // An author who asks for code anywhere in the lesson has chosen where the diffs go.
+        let author_asks_for_code = self.beat_stagings.iter().any(|stagings| stagings.page.code.is_some());
+        if author_asks_for_code {
             return false;
         }
+        // The runs of a quiz are unrelated to each other.
+        if self.is_reviewing_quiz() {
+            return false;
+        }
+        !self.has_returned_to_policy(current)
+    }
 
-        // Only a new policy gets a diff. If four pages use the policies A, B, B and A, both pages with B get a diff,
-        // and the last page does not.
-        let mut policies_before_switch =
-            self.runs_latest_first().map(|run| run.policy()).skip_while(|policy| policy == current);
-        policies_before_switch.all(|policy| policy != *current)
+    /// Whether the lesson used the `current` policy before, left it, and has now come back to it. If four pages use the
+    /// policies A, B, B and A, this is true only on the fourth.
+    fn has_returned_to_policy(&self, current: &Policy) -> bool {
+        let policies = self.runs_latest_first().map(|run| run.policy());
+        let mut before_latest_change = policies.skip_while(|policy| policy == current);
+        before_latest_change.any(|policy| policy == *current)
     }
 
     fn latest_run_with_other_policy(&self, current: &Policy) -> Option<RunSpec> {

@@ -49,7 +49,7 @@ pub struct Score {
     /// How many questions the lesson has.
     pub all: usize,
     /// Three totals of hands plus phone votes: `ALL_FIRST_ROUNDS`, `BEFORE_DISCUSSION` and `AFTER_DISCUSSION`. The last
-    /// two cover only the questions that had a second round.
+    /// two cover only the questions that had a second round. The name is released.
     pub hands: [u32; 3],
     /// The right votes among each of those three totals.
     pub hands_right: [u32; 3],

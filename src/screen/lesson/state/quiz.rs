@@ -17,8 +17,8 @@ use crate::lesson::workshop::WorkshopQuiz;
 impl LessonState {
     /// Opens a lesson as a quiz: all questions first, then the results, then each answer.
     pub fn quiz(lesson: Lesson) -> Self {
-        // A `Talk` is a `Lesson` plus its staging, which hides the columns that would give the answers away. So if this
-        // lesson is a built-in quiz, use that quiz's `Talk`.
+        // A built-in quiz has staging that hides the revealing parts of each run. A bare `Lesson` has lost that
+        // staging, so look for the built-in `Talk`, which holds both the lesson and its staging.
         let mut built_in = quizzes().into_iter().filter_map(|json| Talk::from_json(json).ok());
         let talk = built_in.find(|talk| talk.lesson == lesson).unwrap_or_else(|| lesson.into());
         Self::quiz_of_talk(talk)
@@ -30,6 +30,7 @@ impl LessonState {
         quiz
     }
 
+    /// One of a workshop's two quizzes. The room votes by phone, and the quiz counts as already opened (`begun`).
     pub(crate) fn of_workshop(talk: Talk, which: WorkshopQuiz) -> Self {
         Self { room: true, phones: true, begun: true, workshop_quiz: Some(which), ..Self::quiz_of_talk(talk) }
     }
@@ -56,16 +57,18 @@ impl LessonState {
         let question_beats = self.lesson.beats.iter().enumerate().filter(|(_, beat)| beat.question.is_some());
         let mut pages: Vec<Page> = question_beats.map(|(index, _)| Page { beat: index, kind }).collect();
         if let Some(&last) = pages.last() {
-            pages.push(Page { kind: PageKind::Results, ..last });
+            // Every page needs a beat, so the results borrow the beat of the last question.
+            pages.push(Page { beat: last.beat, kind: PageKind::Results });
         }
         pages
     }
 
-    /// Whether this is a quiz on its questions or its results, before the review of the answers has started.
+    /// Whether a quiz is being taken. Only in that phase do the pages start with a question and end with the results.
     pub(crate) fn is_quiz_hiding_answers(&self) -> bool {
         matches!(self.pages[..], [Page { kind: PageKind::Question, .. }, .., Page { kind: PageKind::Results, .. }])
     }
 
+    /// Whether a quiz is being reviewed. Only in that phase do the pages start with the results.
     pub(super) fn is_reviewing_quiz(&self) -> bool {
         self.pages[0].kind == PageKind::Results
     }
@@ -74,14 +77,14 @@ impl LessonState {
         self.is_quiz_hiding_answers() || self.is_reviewing_quiz()
     }
 
-    /// Whether a quiz has reached its results. Reaching them ends the voting on every question, so the quiz stays
-    /// finished if the host turns back to a question. For an ordinary lesson, the return value is meaningless.
+    /// Whether a quiz has reached its results. Call this only on a quiz.
     pub(crate) fn is_quiz_finished(&self) -> bool {
-        self.page().kind != PageKind::Question || self.polls.iter().all(|poll| poll.is_closed)
+        let is_past_questions = self.page().kind != PageKind::Question;
+        // Reaching the results closes every poll, so the quiz stays finished if the host turns back to a question.
+        is_past_questions || self.polls.iter().all(|poll| poll.is_closed)
     }
 
-    /// How many of the answers to each question were right. Unlike in `answer_counts`, a skipped question counts as
-    /// wrong if one person has finished the quiz alone.
+    /// The score of each question, such as 7 right answers of 10.
     pub(crate) fn quiz_scores(&self) -> Vec<QuestionScore> {
         question_scores(self.answer_counts(), self.is_quiz_finished())
     }

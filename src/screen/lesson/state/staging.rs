@@ -116,6 +116,7 @@ impl LessonState {
                 texts.extend(narration);
                 texts.extend(parties.each().map(|(party, job)| Text::new(&format!("{party}: {job}."))));
             }
+            // Use the listing's title, so that the page's text is not empty.
             Some(Slide::Code) if narration.is_empty() => {
                 let title = match &staging.code {
                     Some(Code::Own(speakers_listing)) => speakers_listing.title.clone(),

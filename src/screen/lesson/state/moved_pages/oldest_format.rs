@@ -5,7 +5,7 @@
 //!
 //! The oldest format has no such list, so it is inferred from the votes. But if nobody voted on beat 2, that gives
 //! `[5]`, and the second question's votes would go to the first. The list is therefore checked against the file's
-//! *checkpoint*, which has the open page and says which answers were revealed.
+//! *checkpoint*, which has the number of the page on screen, and says which answers were revealed.
 
 use std::collections::BTreeSet;
 
@@ -23,14 +23,13 @@ impl QuestionBeats {
 
     /// Whether a list from [`Self::of_rounds`] has every question that was asked before the checkpoint was saved.
     ///
-    /// The asked questions are those with a revealed answer, plus the one that was being voted on, if any. For example,
-    /// in a lesson with questions at beats 2, 5 and 9:
+    /// It compares the length of the list with the number of questions asked. Some examples:
     ///
-    /// | Listed beats | Revealed answers | Saved page | Questions asked | Result |
+    /// | Listed beats | Revealed answers | Is a further question open? | Asked | Result |
     /// |---|---|---|---|---|
-    /// | `[2]` | 1 | Text after the first answer | 1 | `true` |
-    /// | `[2, 5]` | 1 | The question of beat 5 | 2 | `true` |
-    /// | `[5]` | 1 | The question of beat 5 | 2 | `false` |
+    /// | `[2]` | 1 | No | 1 | `true` |
+    /// | `[2, 5]` | 1 | Yes, at beat 5 | 2 | `true` |
+    /// | `[5]` | 1 | Yes, at beat 5 | 2 | `false` |
     pub(crate) fn has_every_asked_question(&self, checkpoint: &LessonCheckpoint) -> bool {
         let Self(listed_beats) = self;
         let lists_every_question_of_lesson = listed_beats.len() == checkpoint.question_count();
@@ -38,15 +37,22 @@ impl QuestionBeats {
             return true;
         }
 
-        // Each beat has one page, and each answer adds a page. After one answer, a vote on beat 5 is on page 6.
+        // An open question matters only if it has votes, and it is then the last in the list.
+        let has_open_question = listed_beats.last().is_some_and(|beat| seems_to_be_open_question(*beat, checkpoint));
         let revealed_count = checkpoint.revealed_question_count();
-        let may_be_voting_on_last_listed =
-            listed_beats.last().is_some_and(|last_beat| last_beat + revealed_count == checkpoint.page);
-
-        // If in doubt, count that vote. Rejecting a good list is safer than giving votes to the wrong question.
-        let asked_count = if may_be_voting_on_last_listed { revealed_count + 1 } else { revealed_count };
+        let asked_count = if has_open_question { revealed_count + 1 } else { revealed_count };
         listed_beats.len() == asked_count
     }
+}
+
+/// Guesses from the saved page number whether the room was still voting on the question at `beat`.
+///
+/// Each beat has one page, and each answer adds a page. So after one answer, an open question at beat 5 is on page 6.
+///
+/// The guess can be wrong: if beat 5 is the lesson's first question, page 6 is its answer. A good list is then
+/// rejected, which is safer than giving votes to the wrong question.
+fn seems_to_be_open_question(beat: usize, checkpoint: &LessonCheckpoint) -> bool {
+    checkpoint.page == beat + checkpoint.revealed_question_count()
 }
 
 #[cfg(test)]

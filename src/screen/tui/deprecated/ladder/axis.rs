@@ -25,13 +25,14 @@ use super::scale::{Scale, UNITS_PER_COLUMN, label_columns, mul_div};
 /// Maps times to horizontal positions. A dot is half a column.
 ///
 /// A longer period, such as an attempt or a wait, is never drawn narrower than a shorter one, apart from one column of
-/// rounding. Each fold is made wide enough for that when the axis is built.
+/// rounding. For example, a folded hour is at least as wide as a wait of 30 s.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Axis {
+    /// The scale outside the folds: a duration, called its `step`, and its width. An example is 7 s in 12 columns.
     scale: Scale,
     /// In time order.
     folds: Vec<Fold>,
-    /// The distance between labelled times.
+    /// The time from one label to the next, normally a round duration such as 10 s.
     label_step: SimDuration,
     end: Time,
     pub columns: u16,
@@ -45,7 +46,7 @@ const TAIL_MIN: u64 = 3;
 const TAIL_MAX: u64 = 12;
 
 impl Axis {
-    /// An axis of the given width for a run of which only the idle periods are known. It has at most one fold.
+    /// An axis of the given width with at most one fold. `idle` has the run's longest gaps between events.
     pub fn new(idle: &IdlePeriods, columns: u16) -> Self {
         Self::at_least(idle, SimDuration::ZERO, columns)
     }
@@ -61,19 +62,20 @@ impl Axis {
     }
 
     fn fitting(intervals: &Intervals, columns: u16) -> Self {
+        // If the run ends with the agent's report, the tail gets a fifth of the axis to show the status.
         let tail_columns =
             if intervals.ends_with_report { (u64::from(columns) / 5).clamp(TAIL_MIN, TAIL_MAX) } else { TAIL_MIN };
         Self::folded(intervals, columns, tail_columns)
             .unwrap_or_else(|| Self::unfolded(intervals, columns, tail_columns))
     }
 
-    /// [`folds::fit`] widens the folds until no period is narrower than a shorter one.
+    /// An axis with folds.
     ///
     /// `None` if the run has no long gap, if folding would gain too little, or if even the folded run does not fit.
     fn folded(intervals: &Intervals, columns: u16, tail_columns: u64) -> Option<Self> {
         let end = intervals.end;
         let (scale, folds) = folds::fit(intervals, u64::from(columns).saturating_sub(tail_columns))?;
-        // This scale's step comes from the run's gaps, and may be 7 s. The labels need a round step of their own.
+        // `scale.step` may be an odd duration such as 7 s, so choose a round one for the labels.
         Some(Self { scale, folds, label_step: scale.label_step(end), end, columns })
     }
 
@@ -82,26 +84,29 @@ impl Axis {
         let duration = end.since(Time::ZERO);
         let total_columns = u64::from(columns);
 
-        // The *typical gap* between events is usually one message's time in flight, so it needs room for a label. A run
-        // of 10 s with a typical gap of 2 s needs 5 × 12 = 60 columns. Of 68 columns, that leaves 8 to spare, which go
-        // to the tail, within its limits.
+        // The tail gets the columns that the run does not need. The run needs `MESSAGE_COLUMNS` (12) for each typical
+        // gap between events, so that a message has room for its label. A run of 10 s with a typical gap of 2 s
+        // therefore needs 60 columns.
         let needed_columns = duration.as_ms() * MESSAGE_COLUMNS / intervals.typical_gap.as_ms();
         let tail_columns = total_columns.saturating_sub(needed_columns).clamp(tail_columns_min, TAIL_MAX);
 
-        // This scale's step is already chosen to suit the labels.
+        // `Scale::fitting` picks a round step that has room for a label, so the labels use the same step.
         let scale = Scale::fitting(duration, total_columns.saturating_sub(tail_columns));
         Self { scale, folds: Vec::new(), label_step: scale.step, end, columns }
     }
 
-    /// Each fold is narrower than its gap by a `saved` width, so everything after it moves left by that much.
+    /// The position of a time, in units.
+    ///
+    /// Each fold moves the later times left by the width that it has `saved`. For example, a gap of 100 columns that is
+    /// folded to 15 saves 85. The times within that gap are spread evenly over the 15 columns.
     fn units_from_start(&self, at: Time) -> u64 {
         let at = at.min(self.end);
         let full_scale = |at: Time| self.scale.units_of(at.since(Time::ZERO));
         let mut saved = 0;
         for fold in self.folds.iter().take_while(|fold| fold.gap.from < at) {
             if at < fold.gap.until {
-                let inside = mul_div(fold.width, at.since(fold.gap.from).as_ms(), fold.gap.duration().as_ms());
-                return full_scale(fold.gap.from) - saved + inside;
+                let units_into_fold = mul_div(fold.width, at.since(fold.gap.from).as_ms(), fold.gap.duration().as_ms());
+                return full_scale(fold.gap.from) - saved + units_into_fold;
             }
             saved += fold.saved;
         }
@@ -117,15 +122,19 @@ impl Axis {
         u16::try_from(self.dot(at) / DOTS_PER_COLUMN).unwrap_or(u16::MAX)
     }
 
-    /// The earliest time at a dot.
+    /// The earliest time at a dot. This is the inverse of [`Self::dot`].
     pub fn time(&self, dot: u64) -> Time {
         let units_from_start = dot.min(DOTS_PER_COLUMN * u64::from(self.columns)) * UNITS_PER_DOT;
         let mut saved = 0;
         for fold in &self.folds {
             let start = self.scale.units_of(fold.gap.from.since(Time::ZERO)) - saved;
-            let Some(inside) = units_from_start.checked_sub(start) else { break };
-            if inside < fold.width {
-                return fold.gap.from + SimDuration::ms(mul_div(fold.gap.duration().as_ms(), inside, fold.width));
+            if units_from_start < start {
+                break;
+            }
+            let units_into_fold = units_from_start - start;
+            if units_into_fold < fold.width {
+                return fold.gap.from
+                    + SimDuration::ms(mul_div(fold.gap.duration().as_ms(), units_into_fold, fold.width));
             }
             saved += fold.saved;
         }
@@ -141,6 +150,7 @@ impl Axis {
     /// skipped if its label would be too close to the previous label.
     pub fn marks(&self) -> Vec<(u16, Time)> {
         let step = self.label_step.as_ms().max(1);
+        // With one fold from 4 s to 3,600 s, the unfolded parts run from 0 to 4 s, and from 3,600 s to the end.
         let unfolded_starts = std::iter::once(Time::ZERO).chain(self.folds.iter().map(|fold| fold.gap.until));
         let unfolded_ends = self.folds.iter().map(|fold| fold.gap.from).chain([self.end]);
         let mut marks: Vec<(u16, Time)> = Vec::new();

@@ -14,6 +14,8 @@
 //!
 //! A cell has only one colour. Where lines cross, a *strong* line sets that colour. The strong lines are the requests
 //! that the agent sent. Every other line, such as a response or the network's copy of a request, is *weak*.
+//!
+//! A line is *dashed* if a recorded run observed only one end of its message.
 
 mod line;
 
@@ -58,8 +60,7 @@ pub struct Cell {
     pub end: Option<Glyph>,
 }
 
-/// A line's position, colour and direction, with its width rounded down to whole cells. Two lines with the same shape
-/// look alike, so only one of them needs to be drawn.
+/// The look of a line. Two lines with the same shape nearly coincide, so only one of them needs to be drawn.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Shape {
     start_x: u64,
@@ -108,11 +109,10 @@ impl Band {
 
     fn draw_line(&mut self, line: &Line, axis: &Axis, until: Time) {
         let is_copy = matches!(line.message.payload, Payload::Request { copy_of: Some(_), .. });
-        let offsets: &[u64] = if is_copy { &[0, COPY_OFFSET] } else { &[0] };
-        for offset in offsets {
+        let x_offsets: &[u64] = if is_copy { &[0, COPY_OFFSET] } else { &[0] };
+        for offset in x_offsets {
             line.for_each_point(axis, until, |point| {
-                // A dashed line draws about two dots, and then skips as many. It shows a message of which
-                // only one end was observed.
+                // A dashed line draws about two dots, and then skips as many.
                 let rough_distance_along_line = point.x + point.y;
                 let is_between_dashes = line.is_dashed && rough_distance_along_line % (2 * DASH_LENGTH) >= DASH_LENGTH;
                 if !is_between_dashes {
@@ -129,8 +129,12 @@ impl Band {
         let Some(cell) = self.cell(point.x, point.y) else { return };
         cell.update_time_slope_and_colour(line, &point);
 
-        // A point usually sets one bit. On a vertical line, it can set the bits of all four dots in its column.
-        let new_dots = if point.fills_cell_height { column_bits(&point).iter().sum() } else { dot_bit(&point) };
+        // On a vertical line, one point can stand for all four dots of its column.
+        let new_dots = if point.fills_cell_height {
+            column_bits(&point).iter().fold(0, |bits, bit| bits | bit)
+        } else {
+            dot_bit(&point)
+        };
         cell.dots |= new_dots;
         if line.is_strong() {
             cell.strong |= new_dots;
@@ -149,33 +153,48 @@ impl Band {
     }
 }
 
+/// How a new point ranks against the dots that its cell already has.
+enum Precedence {
+    /// The point is weak, and the cell has a strong dot. The cell keeps its time, slope and colour.
+    Yields,
+    /// The point is the first of its strength in the cell, and sets all three.
+    TakesOver,
+    /// The cell has other dots of the same strength. It gets the earliest time, and the colour that is drawn last.
+    Shares,
+}
+
 impl Cell {
     /// A cell can show many dots, but has only one time, slope and colour. This updates them for a point that is about
     /// to be drawn.
     fn update_time_slope_and_colour(&mut self, line: &Line, point: &Point) {
-        // A weak line yields to a strong line, and a strong line ignores the weak ones.
+        let slope = line.ascii_symbol(point.y % CELL_HEIGHT);
+        match self.precedence_of(line, point) {
+            Precedence::Yields => {}
+            Precedence::TakesOver => *self = Self { at: point.at, slope, role: Some(line.role), ..*self },
+            Precedence::Shares => {
+                self.at = self.at.min(point.at);
+                // A line usually has several dots in a cell. Its first dot sets the colour and the slope, and further
+                // dots of that colour leave them alone.
+                let is_new_colour = self.role != Some(line.role);
+                if is_new_colour {
+                    self.slope = slope;
+                    self.role = Some(line.role);
+                }
+            }
+        }
+    }
+
+    fn precedence_of(&self, line: &Line, point: &Point) -> Precedence {
         let has_strong_line = self.strong != 0;
         if has_strong_line && !line.is_strong() {
-            return;
-        }
-        // A weak line gets here only if all the dots are weak.
-        let dots_of_same_strength = if line.is_strong() { self.strong } else { self.dots };
-
-        // The point replaces whatever was drawn on its own dot, so only the other dots compete with it.
-        let competing_dots = dots_of_same_strength & !dot_bit(point);
-        let slope = line.ascii_symbol(point.y % CELL_HEIGHT);
-        if competing_dots == 0 {
-            *self = Self { at: point.at, slope, role: Some(line.role), ..*self };
-            return;
+            return Precedence::Yields;
         }
 
-        // Among equals, as when two weak lines cross, the cell keeps the earliest time and the colour that was drawn
-        // last. The slope changes only with the colour.
-        self.at = self.at.min(point.at);
-        if self.role != Some(line.role) {
-            self.slope = slope;
-            self.role = Some(line.role);
-        }
+        let weak_dots = self.dots & !self.strong;
+        let dots_of_same_strength = if line.is_strong() { self.strong } else { weak_dots };
+        // An earlier dot in the very same position is painted over, so it does not count.
+        let other_dots = dots_of_same_strength & !dot_bit(point);
+        if other_dots == 0 { Precedence::TakesOver } else { Precedence::Shares }
     }
 }
 

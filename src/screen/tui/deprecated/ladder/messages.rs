@@ -8,20 +8,21 @@ use crate::theme::StyleRole;
 
 /// The style of a message. A lost message stands out, and so does a delayed request or response.
 pub fn role(trace: &Trace, message: &Message) -> StyleRole {
-    // In a recorded run, only one end of a message may have been observed.
+    // A message is *unseen* if a recorded run observed only one of its ends.
     if trace.is_unseen(message.id) {
         return StyleRole::Dim;
     }
     let Some(arrives_at) = message.arrives_at() else { return StyleRole::Lost };
 
-    // Real latencies vary, so in a recorded run `is_on_time` tolerates a little over twice the usual latency. A slow
-    // message is late only if it exceeds that tolerance. A simulated run has no tolerance.
+    // A message that is not on time is either early or late.
     let is_slower_than_usual = arrives_at - message.sent_at > trace.scenario().network.latency;
     let is_late = is_slower_than_usual && !trace.is_on_time(message);
     let is_from_first_agent = message.agent.index() == 0;
     match message.payload {
+        // The network's copy of a request keeps the colour of a request, however long it takes.
         Payload::Request { copy_of: None, .. } | Payload::Response { .. } if is_late => StyleRole::Late,
         Payload::Request { .. } if is_from_first_agent => StyleRole::Request,
+        // The requests of any further agent get another colour.
         Payload::Request { .. } => StyleRole::Other,
         Payload::Response { answer: Response::Success { .. }, .. } => StyleRole::Response,
         Payload::Response { .. } => StyleRole::Bad,
@@ -34,7 +35,8 @@ pub fn role(trace: &Trace, message: &Message) -> StyleRole {
 /// The messages to draw, of those that were sent by `until`, in order.
 ///
 /// A long run has too many messages to draw. [`Axis::thinned`] therefore divides the axis into buckets, and takes a
-/// sample of a few messages from each bucket.
+/// sample of a few messages from each bucket. To find the messages of a bucket, it needs a function that counts the
+/// messages up to a given time.
 pub(super) fn visible_messages<'a>(trace: &'a Trace, axis: &Axis, until: Time) -> impl Iterator<Item = &'a Message> {
     /// The width of a bucket in Braille dots, of which a column has two.
     const BUCKET_DOTS: usize = 1;
@@ -42,12 +44,13 @@ pub(super) fn visible_messages<'a>(trace: &'a Trace, axis: &Axis, until: Time) -
     let count_sent_until = |at| trace.sent_until(at);
     let sent_count = count_sent_until(until);
     let mut indices = axis.thinned(sent_count, BUCKET_DOTS, count_sent_until);
-    if indices.len() < sent_count {
-        // The sample may have missed the lost and delayed messages, so add a second sample of only those.
-        let faulty = trace.irregular_messages();
-        let count_faulty_until = |at| faulty.partition_point(|id| trace.message(*id).sent_at <= at);
-        let sample = axis.thinned(count_faulty_until(until), BUCKET_DOTS, count_faulty_until);
-        indices.extend(sample.into_iter().map(|position| faulty[position].index()));
+    let has_dropped_messages = indices.len() < sent_count;
+    if has_dropped_messages {
+        // The sample may have missed the *irregular* messages, such as lost or delayed ones. Sample those separately.
+        let irregular_ids = trace.irregular_messages();
+        let count_irregular_until = |at| irregular_ids.partition_point(|id| trace.message(*id).sent_at <= at);
+        let sample = axis.thinned(count_irregular_until(until), BUCKET_DOTS, count_irregular_until);
+        indices.extend(sample.into_iter().map(|position| irregular_ids[position].index()));
         indices.sort_unstable();
         indices.dedup();
     }

@@ -2,6 +2,8 @@
 //!
 //! A cell is 2 dots wide and 4 high. Every `x` and `y` counts dots from the top left, and time runs to the right. For
 //! example, in a band of two rows, a request leaves at `y` 0 and arrives at `y` 7. Its response runs from 7 back to 0.
+//!
+//! A *step* is a vertical distance from the sender, in dots. Both of those messages go from step 0 to step 7.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::{Message, Payload, Trace};
@@ -29,7 +31,7 @@ impl Point {
 pub(super) struct Line {
     pub(super) message: Message,
     pub(super) start: Time,
-    /// The arrival time, or the halfway point of a lost message.
+    /// The time at which the line ends: when the message arrives, or when a lost message is halfway across.
     pub(super) end: Time,
     /// How long the message takes to reach the other side, or would take if it were not lost.
     transit_ms: u64,
@@ -76,7 +78,7 @@ impl Line {
         self.width < height
     }
 
-    /// Visits the points up to `until`. It steps along the line's longer dimension, so that the line has no holes.
+    /// Visits the points up to `until`. It walks along the line's longer dimension, so that the line has no holes.
     pub(super) fn for_each_point(&self, axis: &Axis, until: Time, mut visit: impl FnMut(Point)) {
         let end = self.end.min(until);
         if self.is_steep() {
@@ -87,56 +89,61 @@ impl Line {
             let at = axis.time(x).max(self.start).min(end);
             visit(Point::dot(x, self.y(at), at));
         }
+        // The loop uses the earliest time at each `x`, so its last point may stop short of the end of the line.
         visit(Point::dot(axis.dot(end), self.y(end), end));
     }
 
-    /// Walks from the sender to the receiver. A *step* is the vertical distance from the sender, in dots.
+    /// Walks from the sender to the receiver, one row of cells at a time.
+    ///
+    /// In a long run, most messages take less time than one dot stands for, so their lines are vertical. To save work,
+    /// a solid line that crosses a cell vertically gets one point for the whole cell, instead of four.
     fn for_each_steep_point(&self, axis: &Axis, end: Time, mut visit: impl FnMut(Point)) {
-        let mut x = self.start_x;
-        let end_x = axis.dot(end);
         for cell_index in 0..=self.bottom_y / CELL_HEIGHT {
             let first_step = cell_index * CELL_HEIGHT;
             let last_step = self.bottom_y.min(first_step + CELL_HEIGHT - 1);
 
-            // Most lines of a long run are vertical, so one point covers a whole cell if it can.
-            let leaves_cell_at = self.time_of_step(last_step);
-            let has_left_cell = leaves_cell_at <= end;
-            let crosses_cell_vertically = has_left_cell && (x == end_x || x == axis.dot(leaves_cell_at));
-            if crosses_cell_vertically && !self.is_dashed {
+            let x_before_cell = self.x_of_step(axis, first_step.saturating_sub(1));
+            let is_vertical = x_before_cell == self.x_of_step(axis, last_step);
+            let crosses_whole_cell = self.time_of_step(last_step) <= end;
+            if crosses_whole_cell && is_vertical && !self.is_dashed {
                 let at = self.time_of_step(first_step);
-                visit(Point { x, y: self.y_of_step(first_step), at, fills_cell_height: true });
+                visit(Point { x: x_before_cell, y: self.y_of_step(first_step), at, fills_cell_height: true });
                 continue;
             }
 
             for step in first_step..=last_step {
                 let at = self.time_of_step(step);
                 if at > end {
-                    break;
+                    return;
                 }
-                // Once `x` has reached `end_x`, the rest of the line is vertical, which saves the lookup.
-                if x != end_x {
-                    x = axis.dot(at);
-                }
-                visit(Point::dot(x, self.y_of_step(step), at));
+                visit(Point::dot(self.x_of_step(axis, step), self.y_of_step(step), at));
             }
         }
     }
 
+    /// The time at which the message reaches a step. It moves at a constant speed.
     fn time_of_step(&self, step: u64) -> Time {
         self.start + SimDuration::ms((self.transit_ms * step).checked_div(self.bottom_y).unwrap_or(0))
+    }
+
+    fn x_of_step(&self, axis: &Axis, step: u64) -> u64 {
+        // A vertical line needs no lookup on the axis.
+        if self.width == 0 { self.start_x } else { axis.dot(self.time_of_step(step)) }
     }
 
     fn y_of_step(&self, step: u64) -> u64 {
         if self.message.is_outbound() { step } else { self.bottom_y - step }
     }
 
-    /// The `y` of the message at an instant.
+    /// The `y` of the message at an instant. A message that takes no time is always at its receiver.
     pub(super) fn y(&self, at: Time) -> u64 {
         let elapsed_ms = at.since(self.start).as_ms();
         let step = (elapsed_ms * self.bottom_y).checked_div(self.transit_ms).unwrap_or(self.bottom_y);
         self.y_of_step(step.min(self.bottom_y))
     }
 
+    /// The character for a terminal without Braille. A steep line shows its direction, and a shallow line shows
+    /// whether it passes through the top, the middle or the bottom of the cell.
     pub(super) fn ascii_symbol(&self, y_in_cell: u64) -> &'static str {
         if self.is_steep() {
             return if self.message.is_outbound() { "\\" } else { "/" };

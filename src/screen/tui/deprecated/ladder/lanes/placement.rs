@@ -6,6 +6,9 @@
 //! ```text
 //! 1===========t2======
 //! ```
+//!
+//! There are two passes. The first moves marks a little to the right, as above. If a word still runs into the next mark
+//! after that, the lane is *crowded*, and the second pass drops words. A mark's `end()` is the first column after it.
 
 use super::{Axis, Mark};
 use crate::theme::Glyph;
@@ -35,6 +38,7 @@ pub(super) fn place_marks(axis: &Axis, mut marks: Vec<Mark>) -> Vec<Mark> {
 /// `first_free` is too far away, the mark stays in the column of its time, and overlaps the previous mark.
 fn start_column(axis: &Axis, mark: &Mark, first_free: u16) -> u16 {
     let lane_width = axis.columns;
+    // The whole mark must fit in the lane.
     let rightmost_start = lane_width.saturating_sub(mark.width());
     let ideal_start = axis.column(mark.at).min(rightmost_start);
     if ideal_start >= first_free {
@@ -45,24 +49,27 @@ fn start_column(axis: &Axis, mark: &Mark, first_free: u16) -> u16 {
     if first_free <= furthest_start { first_free } else { ideal_start }
 }
 
-/// Removes each word that runs into a later mark, working from right to left. The mark's glyph stays, if it has one.
+/// Drops each word that runs into a later mark, working from right to left. Its glyph stays, if it has one.
 ///
-/// Once a word has been removed, the lane counts as *crowded*. From there leftwards, even a short word stays only if a
-/// blank column follows it. That keeps the remaining attempt numbers apart:
+/// After the first such word, each further word also needs a blank column after it, so that the remaining numbers stay
+/// apart. In this example, attempts 4 and 5 are in the same column:
 ///
 /// ```text
-/// before   1234567   and an 8 in the same column as the 7
-/// after    1 3 5 8
+/// before   1 234
+///              5
+/// after    1 2 5
 /// ```
 ///
-/// The first mark, such as attempt 1, always stays whole.
+/// The 4 is dropped because it overlaps the 5, and the 3 because no blank column follows it. The 2 then has room.
 fn drop_overlapping_words(marks: Vec<Mark>) -> Vec<Mark> {
-    let Some(first) = marks.first().cloned() else { return marks };
+    // The first mark, such as attempt 1, always stays whole, so set it aside.
+    let mut marks = marks.into_iter();
+    let Some(first) = marks.next() else { return Vec::new() };
 
     let mut kept = Vec::new();
     let mut leftmost_taken = u16::MAX;
     let mut is_crowded = false;
-    for mut mark in marks.into_iter().rev() {
+    for mut mark in marks.rev() {
         let needed_end = if is_crowded { mark.end() + 1 } else { mark.end() };
         if !mark.word.is_empty() && needed_end > leftmost_taken {
             is_crowded = true;
@@ -75,12 +82,12 @@ fn drop_overlapping_words(marks: Vec<Mark>) -> Vec<Mark> {
     }
     kept.reverse();
 
-    // The loop favours later marks, so it may have removed the word of the first mark. Clear the columns that the first
-    // mark needs, which also removes any remains of that mark. Then put it back whole.
-    if is_crowded {
+    // If space is short, the other marks make room for the first.
+    let first_word_overlaps = !first.word.is_empty() && first.end() > leftmost_taken;
+    if is_crowded || first_word_overlaps {
         kept.retain(|mark| is_clear_of(mark, &first));
-        kept.insert(0, first);
     }
+    kept.insert(0, first);
     kept
 }
 
