@@ -53,6 +53,7 @@ impl Lab {
         let address = listener.local_addr()?;
         let server_thread = start_thread(engine.clone(), move |engine| {
             if let Some(proxy) = proxy.clone() {
+                // The engine asks this task for the final count of each run.
                 tokio::spawn(proxy.serve_count_requests());
             }
             tokio::spawn(router::serve(listener, engine.clone(), proxy));
@@ -66,7 +67,7 @@ impl Lab {
     }
 }
 
-/// The server thread. Dropping it stops the thread and its child processes.
+/// The server thread. Dropping it stops the thread, and any MCP server that its tasks have started.
 #[derive(Debug)]
 pub(super) struct ServerThread {
     stop: Option<oneshot::Sender<()>>,

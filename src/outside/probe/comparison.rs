@@ -9,8 +9,12 @@
 //! | `served_by` | a, b, c | a, d | *changed by a retry* |
 //! | `currency` | EUR, EUR, EUR | EUR, EUR | neither |
 //!
-//! The other clue is the *object id*, a guess at the order's id that goes by names alone. It is the outermost field
-//! with a name such as `id` or `order_id`, or else the `Location` header.
+//! To compare two responses, the probe then tries three clues in this order:
+//!
+//! 1. A top-level field named `id`. If it differs, there are normally two orders.
+//! 2. The distinguishing fields.
+//! 3. The *object id*, which is a looser guess at the order's id. It is the outermost field with a name such as `id` or
+//!    `order_id`, or else the `Location` header.
 
 use std::collections::BTreeSet;
 
@@ -29,7 +33,7 @@ pub(super) enum ResultRelation {
     Unclear,
 }
 
-/// The roles of the fields in one service's responses.
+/// The roles of the fields in one service's responses. A field is named by its *path* within the body.
 #[derive(Debug, Default)]
 pub(super) struct ResponseComparison {
     /// The paths of the fields that change with each order, and stay the same on a retry.
@@ -69,8 +73,8 @@ impl ResponseComparison {
             separate.len() > 1 && neighbours(separate).all(|(one, next)| one.has_different_object_id(next));
         let retry_changes_object_id = neighbours(repeated).any(|(one, next)| one.has_different_object_id(next));
 
-        // If a retry changes the object id but keeps a distinguishing field, the id belongs to the response and not to
-        // the order. For example, `/receipts/a` becomes `/receipts/b`, while `order_number` stays 7.
+        // Suppose that a retry changes the `Location` from `/receipts/a` to `/receipts/b`. If `order_number` stays 7,
+        // each response simply has its own receipt. Without such a field, the retry may have made a second order.
         let has_distinguishing_field = !distinguishing.is_empty();
         let object_id_is_per_response = retry_changes_object_id && has_distinguishing_field;
         Self { distinguishing, changed_by_retry, has_unique_object_ids, object_id_is_per_response }
@@ -87,31 +91,48 @@ impl ResponseComparison {
 
     /// Whether two responses describe the same order.
     pub(super) fn compare_results(&self, one: &Reply, other: &Reply) -> ResultRelation {
-        // `{"id": 7}` and `{"id": 8}` are two orders. A top-level `id` is trusted more than any other object id, even
-        // if a retry was seen to change it, because that retry may have made a duplicate.
-        if one.fields.differs_at(&other.fields, TOP_LEVEL_ID_PATH) && !self.has_nested_order_id() {
+        if self.top_level_id_shows_two_orders(one, other) {
             return ResultRelation::Different;
         }
 
-        // Suppose that `order_number` and `invoice_number` are distinguishing.
+        // In the examples below, the distinguishing fields are an order number and an invoice number.
         let some_agree = self.distinguishing.iter().any(|path| one.fields.agrees_at(&other.fields, path));
         let some_differ = self.distinguishing.iter().any(|path| one.fields.differs_at(&other.fields, path));
         match (some_agree, some_differ) {
+            // Both numbers agree.
             (true, false) => ResultRelation::ProbablySame,
-            // Both numbers differ, which only an equal object id outweighs.
+            // Both numbers differ, so there are two orders, unless the object ids show that there is only one.
             (false, true) => match self.compare_object_ids(one, other) {
                 ResultRelation::ProbablySame => ResultRelation::ProbablySame,
                 ResultRelation::Different | ResultRelation::Unclear => ResultRelation::Different,
             },
-            // Order 7 with two invoice numbers is a tie, which an id of the response cannot break.
-            (true, true) if self.object_id_is_per_response => ResultRelation::Unclear,
-            // The fields are tied or absent.
-            (true, true) | (false, false) => self.compare_object_ids(one, other),
+            // One number agrees and the other differs, so the object id has to break the tie.
+            (true, true) => {
+                if self.object_id_is_per_response {
+                    // An id that retries can change is too weak for that, even if it is equal this time.
+                    ResultRelation::Unclear
+                } else {
+                    self.compare_object_ids(one, other)
+                }
+            }
+            // There are no distinguishing fields to compare.
+            (false, false) => self.compare_object_ids(one, other),
         }
     }
 
+    /// True for `{"id": 7}` and `{"id": 8}`.
+    fn top_level_id_shows_two_orders(&self, one: &Reply, other: &Reply) -> bool {
+        if !one.fields.differs_at(&other.fields, TOP_LEVEL_ID_PATH) {
+            return false;
+        }
+        // In `{"id": "msg_2", "order": {"id": 7}}`, the order's id is nested, so a new top-level `id` proves nothing.
+        let is_order_id_nested =
+            self.distinguishing.iter().any(|path| path.ends_with(ID_PATH_SUFFIX) && path != TOP_LEVEL_ID_PATH);
+        !is_order_id_nested
+    }
+
     /// An equal id proves nothing if all orders share it, as with `shop_id`. A different id proves nothing if even a
-    /// replay gets a new one.
+    /// retry gets a new one.
     fn compare_object_ids(&self, one: &Reply, other: &Reply) -> ResultRelation {
         if one.has_same_object_id(other) && self.has_unique_object_ids {
             ResultRelation::ProbablySame
@@ -120,12 +141,6 @@ impl ResponseComparison {
         } else {
             ResultRelation::Unclear
         }
-    }
-
-    /// Whether a nested `id` distinguishes the orders, as in `{"id": "msg_2", "order": {"id": 7}}`. The top-level `id`
-    /// may then belong to the message, so a change in it proves nothing.
-    fn has_nested_order_id(&self) -> bool {
-        self.distinguishing.iter().any(|path| path.ends_with(ID_PATH_SUFFIX) && path != TOP_LEVEL_ID_PATH)
     }
 
     /// Whether two responses are equal, apart from the fields that a retry was seen to change.

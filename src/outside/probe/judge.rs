@@ -1,4 +1,4 @@
-//! Turns observations into a status per check. No clock and no I/O.
+//! Gives each check of the probe a status, from the recorded requests, responses and counts. It does no I/O.
 //!
 //! A *trial* is one experiment of a check, such as a request and its retry. Some checks reuse a key for a changed
 //! request. A *control* sends that request under a fresh key, to show that the service accepts it at all.
@@ -108,7 +108,7 @@ type RuleResult<T = ()> = Result<T, Finding>;
 /// The result of a check, as the report shows it.
 pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
     let worst = worst_finding(check, observations);
-    // A failure stands even if the count has turned out to be unreliable.
+    // The judging ignores an unreliable count, so a failure never rests on one, and always stands.
     if worst.status == Status::Fail {
         return worst;
     }
@@ -137,6 +137,7 @@ pub(super) fn fails_without_count(check: Check, observations: &Observations) -> 
 /// Returns the key's position in the order of first use, starting at 0.
 pub(super) fn suspect_key_position(trial: &Trial, observations: &Observations) -> Option<usize> {
     let judge = Judge { observations, comparison: &observations.learn_comparison(), trial, counted_effects: None };
+    // Each operation has one key, and its requests are judged as a trial of their own.
     let operations = trial.split_by_key();
     let duplicated =
         operations.iter().position(|operation| judge.narrowed_to(operation).ensure_no_duplicate().is_err());
@@ -155,7 +156,11 @@ fn judge_trials(check: Check, observations: &Observations, effects_of: impl Fn(&
     let trials = observations.trials_of(check);
     let comparison = &observations.learn_comparison();
     let mut worst = Finding::new(Status::Skipped, "not run");
-    for (index, trial) in trials.iter().enumerate().filter(|(_, trial)| trial.first().role != Role::Control) {
+    for (index, trial) in trials.iter().enumerate() {
+        // A control gets no finding of its own. It is evidence for the trial before it.
+        if trial.first().role == Role::Control {
+            continue;
+        }
         let judge = Judge { observations, comparison, trial, counted_effects: effects_of(trial) };
         // If a trial has a control, that is the next trial. Checks without a control ignore this argument.
         let next_trial = trials.get(index + 1);
@@ -171,6 +176,8 @@ fn judge_trials(check: Check, observations: &Observations, effects_of: impl Fn(&
 #[derive(Clone, Copy)]
 struct Judge<'a> {
     observations: &'a Observations,
+    /// Tells whether two responses describe the same order. It has learnt from the first checks which fields identify
+    /// an order: those that differ between orders, but stay the same on a retry.
     comparison: &'a ResponseComparison,
     trial: &'a Trial,
     /// The trial's number of effects. `None` without a reliable count.
@@ -195,6 +202,7 @@ impl Judge<'_> {
             Check::Restart => self.judge_later_retry("after the restart"),
             Check::AfterError => self.judge_after_error(),
             Check::NewKey => self.judge_new_key(),
+            // If a request without a key succeeds, the probe may send another body without a key, to see if it is lost.
             Check::MissingKey if self.trial.has_role(Role::OtherBody) => self.judge_two_keyless_requests(control),
             Check::MissingKey => Ok(self.judge_one_keyless_request()),
             Check::ChangedBody => self.judge_changed_body(control),
@@ -210,9 +218,15 @@ impl Judge<'_> {
         if let ExchangeResult::NotSent(problem) = &self.trial.last().result {
             return Err(unknown(format!("a request was not sent: {problem}")));
         }
-        // A rate limit spoils the trial, unless more effects than keys have proved a duplicate anyway.
-        if self.trial.last().is_rate_limited() && !self.counted_more_than(self.trial.split_by_key().len() as u64) {
-            return Err(unknown("the service answered 429; lift its rate limit for the probe, or raise --lock-wait"));
+        // A rate limit spoils the trial, unless the count has proved a duplicate anyway.
+        if self.trial.last().is_rate_limited() {
+            let keys_used = self.trial.split_by_key().len() as u64;
+            let has_duplicate = self.counted_more_than(keys_used);
+            if !has_duplicate {
+                return Err(unknown(
+                    "the service answered 429; lift its rate limit for the probe, or raise --lock-wait",
+                ));
+            }
         }
         Ok(())
     }
@@ -232,7 +246,7 @@ impl Judge<'_> {
         }
     }
 
-    /// The finding if the first request, whose key was unused, got no success, which leaves the trial nothing to test.
+    /// If even the first request of a trial fails, there is nothing to test, so the finding is unknown.
     fn first_request_failed_finding(&self) -> Finding {
         Self::finding_for_failed_operation(self.trial.first())
     }
@@ -244,8 +258,13 @@ impl Judge<'_> {
 
     /// Whether `reply` provably describes the same operation as `original`.
     ///
-    /// "Order 7, payment 1" and "Order 7, payment 2" can be `ProbablySame`, although the new number could belong to a
-    /// second effect. So proof also takes equal ids, or equal content.
+    /// `ProbablySame` is not enough, because it may rest on the order number alone:
+    ///
+    /// | `original` | `reply` | Proof? |
+    /// |---|---|---|
+    /// | `{"id": 7, "paymentId": 1}` | `{"id": 7, "paymentId": 2}` | No, there may be a second payment. |
+    /// | `{"id": 7, "state": "new"}` | `{"id": 7, "state": "paid"}` | Yes, all ids agree. |
+    /// | "Created order 7" | "Created order 7" | Yes. A text has no id fields, but the content is the same. |
     fn proves_same_operation(&self, reply: &Reply, original: &Reply) -> bool {
         self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame
             && (reply.agrees_on_all_ids(original) || reply.has_same_content(original))

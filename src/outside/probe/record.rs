@@ -247,6 +247,7 @@ impl<'a> Builder<'a> {
             ExchangeResult::Reply(reply) => reply,
             ExchangeResult::HungUp | ExchangeResult::TimedOut => return None,
             ExchangeResult::Broken(_) => return Some(Response::Broken { refused: false }),
+            // Here, `refused` means that the connection was refused.
             ExchangeResult::NotSent(_) => return Some(Response::Broken { refused: true }),
         };
 
@@ -263,6 +264,7 @@ impl<'a> Builder<'a> {
             self.record(EventKind::Refused { refusal, request });
             Some(Response::Refused(refusal))
         } else {
+            // This is any other error, such as a 500 or an MCP error.
             self.record(EventKind::Failed { request, replayed: reply.is_marked_replay });
             Some(Response::Error { replayed: reply.is_marked_replay })
         }

@@ -108,8 +108,8 @@ impl Reply {
     }
 
     /// Whether the service declined the request, for a reason other than a rate limit, a timeout or its own failure.
-    /// This does not imply `proves_no_effect`, and does not exclude [`Self::is_retry_later_error`]: "409, in
-    /// progress" is both a refusal and a request to come back later.
+    /// For example, 400 and 409 are refusals, but 429 and 500 are not. A refusal can be temporary, as with "409, in
+    /// progress", and does not by itself prove that there was no effect.
     pub(super) fn is_refusal(&self) -> bool {
         match self.failure {
             None | Some(FailureReason::ServerError(_) | FailureReason::InternalError | FailureReason::Timeout) => false,

@@ -36,10 +36,6 @@ pub struct CheckResult {
 
 impl CheckResult {
     /// Checks a run. With `strict`, warnings are failures.
-    ///
-    /// The check fails if a request is still in flight at the horizon, and would change the verdict. That is only a
-    /// warning if the scenario sets its own horizon or has an `expect`, because its author may have meant to stop
-    /// early.
     pub fn of(file: Text, run: Trace, strict: bool) -> Self {
         let has_explicit_horizon = run.scenario().horizon != Scenario::HORIZON;
         Self::of_file(file, run, CheckOptions { strict, has_explicit_horizon })
@@ -55,12 +51,14 @@ impl CheckResult {
         let is_recording_complete = record::is_complete(&run);
         if !is_recording_complete {
             why.push("the record stops before the end of the run".to_owned());
-            // The missing part of the recording may have further effects.
+            // The missing part of the recording may have further effects, so mark the ledger as unknown.
             run.amend(|observed| observed.ledger_known = false);
         }
         why.extend(run.unmet_expectations());
 
         let mut warnings = run.all_warnings();
+        // A request that is still in flight at the horizon fails the check, if it would change the verdict. That is
+        // only a warning if the file sets a horizon or has an `expect`, because its author may mean to stop early.
         if let Some(late) = caveat::late_request(&run) {
             let problem = late.sentences().join(" ");
             if has_explicit_horizon || run.scenario().expect.is_some() {
@@ -76,7 +74,8 @@ impl CheckResult {
         {
             why.extend(observed.notes.iter().map(|note| note.trim_end_matches('.').to_owned()));
         }
-        // A false failure has one effect, so it passes the default check. With `expect`, the outcome was checked above.
+        // Without `expect`, only the effects are checked. A client that charged once but reported failure would pass
+        // unnoticed, so warn about it.
         if run.scenario().expect.is_none() && run.worst() == OutcomeKind::FalseFailure {
             warnings.push("The client reported failure, but its task took effect.".to_owned());
         }
@@ -99,6 +98,7 @@ impl CheckResult {
         clauses.join(if has_several_tasks_or_agents { "; " } else { ", " })
     }
 
+    /// A clause for each task, such as `duplicate, charges=2`.
     fn task_clauses(&self) -> Vec<String> {
         if self.run.unknown_verdict_reason().is_some() {
             return vec!["verdict unknown".to_owned()];
@@ -109,7 +109,8 @@ impl CheckResult {
         }
     }
 
-    /// Each agent's report. `flagged` adds `(WRONG: …)` if the ledger contradicts it.
+    /// A clause for each agent, such as `agent 2 on task-43 reported: completed`. `flagged` adds `(WRONG: …)` if the
+    /// ledger contradicts the report. A recording of a real client may have no report at all.
     fn agent_clauses(&self) -> Vec<String> {
         match self.run.agent_results().as_slice() {
             [_] if self.run.misses_report() => vec!["no report observed".to_owned()],
@@ -137,11 +138,16 @@ impl CheckResult {
         }
     }
 
-    /// Shortens [`Self::why`] for a line that already states the counts. For example, if two tasks were each charged
-    /// twice, a single "expected exactly-once" replaces both of their reasons.
+    /// Shortens [`Self::why`] for a line that already states the counts. All reasons of the form "task-42 is duplicate,
+    /// charges=2, expected exactly-once" are replaced by a single "expected exactly-once".
     fn brief_reasons(&self) -> Vec<&str> {
         let mut reasons: Vec<&str> = self.why.iter().map(String::as_str).collect();
-        let wrong_counts = self.reasons_that_only_restate_counts();
+        if !self.was_checked_for_exactly_once() {
+            return reasons;
+        }
+
+        // In such a run, every unmet expectation is a wrong count. `of_file` has copied these texts into `why`.
+        let wrong_counts = self.run.unmet_expectations();
         if !wrong_counts.is_empty() {
             reasons.retain(|reason| !wrong_counts.iter().any(|wrong_count| wrong_count == reason));
             reasons.insert(0, "expected exactly-once");
@@ -149,14 +155,18 @@ impl CheckResult {
         reasons
     }
 
-    /// The entries of [`Self::why`] which say that a task did not take effect exactly once. That released field holds
-    /// only text, so they are computed again.
-    fn reasons_that_only_restate_counts(&self) -> Vec<String> {
-        let run = &self.run;
-        let reasons_say_more_than_counts = run.scenario().expect.is_some()
-            || run.unknown_verdict_reason().is_some()
-            || !run.spec().unsimulated_circumstances().is_empty();
-        if reasons_say_more_than_counts { Vec::new() } else { run.unmet_expectations() }
+    /// Whether the run was judged by the default rule, that each task takes effect exactly once.
+    fn was_checked_for_exactly_once(&self) -> bool {
+        // The file's own `expect` replaces that rule.
+        if self.run.scenario().expect.is_some() {
+            return false;
+        }
+        // A recording with too little evidence fails with "the verdict is unknown" instead.
+        if self.run.unknown_verdict_reason().is_some() {
+            return false;
+        }
+        // The simulator leaves out a circumstance that needs too many agents, and the run fails for that instead.
+        self.run.spec().unsimulated_circumstances().is_empty()
     }
 
     /// One line of JSON, including the run. `file` is the unsanitised path.

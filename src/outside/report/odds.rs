@@ -170,6 +170,7 @@ fn write_row(out: &mut String, row: &Row) -> std::fmt::Result {
 
     for (kind, interval) in OutcomeKind::ALL.iter().zip(&row.kinds) {
         let Interval { share, low, high } = interval;
+        // A sample can miss a rare outcome, so even a share of zero is printed, for its upper bound.
         if row.is_sampled() {
             writeln!(out, "  {:<16}{:>14}   {} to {}", kind.words(), percent(*share), percent(*low), percent(*high))?;
         } else if *share != 0.0 {

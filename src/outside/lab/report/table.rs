@@ -200,7 +200,7 @@ fn faults_by_advice(runs: &[RunSummary]) -> Vec<(&Advice, Vec<&str>)> {
 
 /// Says how the lab knows the tasks and the effects, as in "Evidence: tasks identified by key, effects counted".
 ///
-/// The table has only one such line, so one run has to stand for all.
+/// The table has only one such line, so it shows the weakest evidence, preferably of a run with an expected count.
 fn evidence_line(runs: &[RunSummary]) -> Option<String> {
     let mut candidates: Vec<_> = runs.iter().filter(|run| run.result.attempts > 0).collect();
 

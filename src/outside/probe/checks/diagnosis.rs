@@ -67,6 +67,9 @@ impl Runner<'_> {
     ///
     /// Sends a request, and then two copies in turn while that request is running. If the first copy is refused and the
     /// second runs, the service has a bug: it frees the key when it refuses a copy.
+    ///
+    /// In this *staggered* trial, the copies start at 25 % and 55 % of the response time. It is repeated if the
+    /// requests do not overlap as planned.
     pub(super) async fn diagnose_race(&mut self) {
         for _ in 0..STAGGERED_TRIALS_MAX {
             if !judge::needs_staggered_trial(&self.observations)

@@ -7,8 +7,10 @@
 //! `finish_single_operation_trial` stores it for judging and starts an empty one.
 //!
 //! A service *locks* a key while it handles a request, so a retry may get "409, in progress" at first. The probe
-//! therefore resends for a limited time, normally until the *final answer*: the result, or this service's way of saying
-//! "already done". The `replay` check runs first and learns those responses, so it needs stopping rules of its own.
+//! therefore resends for a limited time, until it gets a *final answer*. There are two kinds:
+//!
+//! - The *result*, such as "201, order 7".
+//! - A *lasting refusal*, which waiting will not change, such as "409, already done".
 //!
 //! A [`Template`] builds the requests. A check that needs another URL or body has its own, in `self.target.variants`.
 
@@ -21,7 +23,7 @@ use crate::probe::reorder::reorder;
 use crate::probe::reply::Reply;
 use crate::probe::runner::Runner;
 use crate::probe::target::std_duration;
-use crate::probe::template::Template;
+use crate::probe::template::{Request, Template};
 use crate::probe::transport::SyncPoint;
 use crate::probe::trial::{Exchange, Role};
 use crate::probe::{Check, Error};
@@ -49,26 +51,34 @@ impl Runner<'_> {
             return Err(Error::FirstRequest { response: first.result.to_string() });
         }
 
-        // Stop only at the result itself. This early, even a plain 409 may come from the lock.
+        // Resend until the result comes. So soon after the first request, any refusal may come from the lock.
         self.retry_until(&request, |retry| got_result(retry, original)).await;
         self.count_now().await;
+        self.retry_again_in_case_key_is_forgotten(&request, original).await;
 
-        // A service may recognise one retry and then forget the key, so retry a few more times. The lock has had time
-        // to end by now, so a refusal such as "409, already done" also counts as an answer.
-        for _ in 1..REPLAY_RETRIES {
-            // A duplicate already decides the check. So does a key that has stayed locked for the whole wait.
-            let has_duplicate = self.current_trial_effects().is_some_and(|effects| effects > 1);
-            if has_duplicate || !got_result_or_lasting_refusal(self.current_trial.last(), original) {
-                break;
-            }
-            self.retry_until(&request, |retry| got_result_or_lasting_refusal(retry, original)).await;
-            self.count_now().await;
-        }
-
-        // A duplicate may show in the count much later than the first effect did.
+        // Wait a little longer for a duplicate. If one shows this late, all further trials wait that long too.
         self.calibrate_for_slow_duplicates().await;
         self.finish_single_operation_trial(Check::Replay).await;
         Ok(())
+    }
+
+    /// Sends the remaining retries of `replay`, because a service may recognise one retry and then forget the key.
+    async fn retry_again_in_case_key_is_forgotten(&mut self, request: &Request, original: &Reply) {
+        let remaining_retries = REPLAY_RETRIES - 1;
+        for _ in 0..remaining_retries {
+            // A duplicate already decides the check.
+            if self.current_trial_effects().is_some_and(|effects| effects > 1) {
+                return;
+            }
+            // Give up if the previous retry never got a final answer, as when the key stays locked.
+            let previous_retry = self.current_trial.last();
+            if !got_final_answer(previous_retry, original) {
+                return;
+            }
+
+            self.retry_until(request, |retry| got_final_answer(retry, original)).await;
+            self.count_now().await;
+        }
     }
 
     pub(super) async fn concurrent(&mut self) {
@@ -87,7 +97,8 @@ impl Runner<'_> {
             }
 
             // To arrive together, the copies wait for each other. The rounds alternate between waiting before the first
-            // byte of the request and waiting before its last byte.
+            // byte of the request and waiting before its last byte, because a service may lock the key either before
+            // or after it reads the body.
             let sync_point = if round.is_multiple_of(2) { SyncPoint::FirstByte } else { SyncPoint::LastByte };
             let operation = self.target.template.new_operation();
             let request = self.target.template.request(&operation);
@@ -109,10 +120,10 @@ impl Runner<'_> {
         }
     }
 
-    /// Corrects the service's response time after a round of copies.
+    /// Lowers the estimate of how long the service takes for a new order, if this round of copies was faster.
     ///
-    /// Suppose that the very first request took 900 ms, because the service was warming up. If every successful copy
-    /// took at most 40 ms, use 40 ms. Go by the slowest copy, because the others may have been mere replays.
+    /// Suppose that the very first request took 900 ms, because the service was warming up. The successful copies now
+    /// take 5 ms and 40 ms. The new estimate is 40 ms, because the faster copy may have been a mere replay.
     fn update_shortest_response_time(&mut self) {
         let successes = self.current_trial.exchanges.iter().filter(|copy| copy.success().is_some());
         if let Some(handler_time) = successes.map(Exchange::duration).max() {
@@ -142,8 +153,8 @@ impl Runner<'_> {
             sleep(TIME_TO_STORE_RESPONSE).await;
             *request.http.body_mut() = reorder(request.http.body());
 
-            // The service may take the reordered JSON for another payload, and refuse it with a 422. That is not its
-            // way of saying "already done", so it is no final answer, but further retries would be just as pointless.
+            // The service may take the reordered JSON for another payload, and refuse it with a 422. Stop retrying
+            // at that refusal too.
             let is_payload_refused = |retry: &Exchange| retry.is_refused() && !retry.is_retry_later_error();
             self.retry_until_final_answer_or(Role::Retry, &request, self.lock_wait(), is_payload_refused).await;
         }
@@ -207,8 +218,8 @@ fn got_result(retry: &Exchange, original: &Reply) -> bool {
     reply.has_same_content(original) || (reply.is_success() && !is_interim(reply, original))
 }
 
-/// A *lasting refusal* is one that waiting will not change, such as "409, already done".
-fn got_result_or_lasting_refusal(retry: &Exchange, original: &Reply) -> bool {
+/// Whether a retry of the `replay` check got the result or a lasting refusal.
+fn got_final_answer(retry: &Exchange, original: &Reply) -> bool {
     got_result(retry, original) || retry.reply().is_some_and(|reply| is_lasting_refusal(reply, original))
 }
 

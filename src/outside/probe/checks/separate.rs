@@ -84,12 +84,12 @@ impl Runner<'_> {
 
     /// Resends while the service says "come back later", to see how it handles the request in the end.
     async fn send_under_used_key(&mut self, role: Role, request: &Request) {
+        // Stop at a result, at the service's usual "409, already done", or when `also_stops_on` returns true.
         let also_stops_on = |exchange: &Exchange| match role {
             // The service should refuse another body, so there is no better response to wait for.
             Role::OtherBody => true,
             _ => !exchange.is_retry_later_error(),
         };
-        // Stop at a result, at the service's usual "409, already done", or when `also_stops_on` returns true.
         self.retry_until_final_answer_or(role, request, self.lock_wait(), also_stops_on).await;
     }
 

@@ -34,39 +34,42 @@ pub(in crate::probe) fn causes(
 struct Diagnosis<'a> {
     findings: &'a BTreeMap<Check, Finding>,
     observations: &'a Observations,
-    /// After a duplicate, the probe repeats one completed request many times. This says which of those repeats ran the
-    /// handler again, if that is known.
+    /// After a duplicate, the probe completes one more request, and sends many *repeats* of it: first several at once,
+    /// and then one by one. This says which repeats the service carried out again, if that is known.
     repeat_pattern: Option<RepeatPattern>,
 }
 
 impl Diagnosis<'_> {
     fn cause(&self, check: Check, defect: Defect) -> Cause {
-        // If each worker process of the service ran the request once, each has its own key store. Any check can then
-        // get a duplicate by reaching a second worker.
+        // Suppose that the service has two worker processes, and each carried out the request once. They do not share
+        // their keys, which explains a duplicate in any check.
         if defect == Defect::Duplicate && self.repeat_pattern == Some(RepeatPattern::OncePerWorker) {
             return Cause::SeparateStores;
         }
         // If a simpler check failed in the same way, use the cause of that check.
-        if let Some(source) = self.underlying_check(check, defect)
-            && let Some(source_defect) = self.findings[&source].defect
+        if let Some(simpler_check) = self.underlying_check(check, defect)
+            && let Some(its_defect) = self.findings[&simpler_check].defect
         {
-            return self.cause(source, source_defect);
+            return self.cause(simpler_check, its_defect);
         }
 
+        // Start with the cause that this check alone suggests, and test it against the other evidence.
         let suggested = self.suggested_cause(check, defect);
-        // If repeats were refused while a request ran, the service does read the key. Its mistake is to forget the key
-        // afterwards. The repeats have shown this cause directly, so it needs no test of plausibility.
+        // If a repeat was refused while another repeat was running, the service does not ignore the key after all. It
+        // locks the key during a request, but forgets it afterwards.
         if suggested == Cause::KeyIgnored && self.repeat_pattern == Some(RepeatPattern::AllRunUnlessLocked) {
             return Cause::LockedButNotStored;
         }
+        // Name no cause that the evidence contradicts, such as an ignored key although some repeats were replayed.
         if !self.is_plausible(suggested, check, defect) {
             return Cause::Unidentified;
         }
-        // A race suggests that two copies claimed the key at once, but a refused copy may have freed it instead.
+        // Two simultaneous requests both ran. Either both took the key at once (`ClaimNotAtomic`), or the service
+        // unlocked the key when it refused a third request. `race_cause` tries to tell which.
         if suggested == Cause::ClaimNotAtomic
-            && let Some(race) = self.failed_trial(check)
+            && let Some(trial) = self.failed_trial(check)
         {
-            return race_cause(race, self.observations);
+            return race_cause(trial, self.observations);
         }
         suggested
     }

@@ -11,13 +11,13 @@
 //! | No count | "Created order 7" | "Created order 8" | A duplicate |
 //! | No count | `{"id": 7}` | `{"id": 7}` | No duplicate |
 //!
-//! A number in a response need not be an order number. The probe learns which values identify an order from its first
-//! checks: such a value differs between orders, and stays the same on the retries of the `replay` check. Two results
-//! then have one of three relations:
+//! The probe learns from its first checks which values identify an order. Such a value differs between orders, and
+//! stays the same on a retry. Two results then have one of three relations:
 //!
-//! - `ProbablySame`: such a value agrees, as in "Created order 7" and "Created order 7".
-//! - `Different`: such a value differs, as in "Created order 7" and "Created order 8".
-//! - `Unclear`: no such value decides, as in `{"ok": true}` and `{"ok": true}`.
+//! - `ProbablySame`: an identifying value agrees, as in `{"id": 7}` and `{"id": 7}`.
+//! - `Different`: an identifying value differs, as in `{"id": 7}` and `{"id": 8}`.
+//! - `Unclear`: no known value decides. The service may always answer `{"ok": true}`. Or it ignores keys, so that the
+//!   number in "Created order 7" changes on every retry, and the probe never learns that it identifies the order.
 
 use super::{Defect, Judge, RuleResult, fail};
 use crate::evidence;
@@ -48,37 +48,32 @@ impl Judge<'_> {
         self.any_two_results(|one, other| self.comparison.compare_results(one, other) == ResultRelation::Different)
     }
 
-    /// Catches a service that ignores keys, and answers "Created order 7", "Created order 8" and so on. Its number
-    /// never stays the same on a retry, so the probe cannot learn that it identifies an order, and the results are
-    /// `Unclear`.
-    ///
-    /// This function therefore assumes that a changing number is an order number, unless it is a recognised timestamp
-    /// or trace id.
+    /// Whether two `Unclear` results still look like two orders, as "Created order 7" and "Created order 8" do.
     fn changing_numbers_suggest_duplicate(&self) -> bool {
-        // `estimate` counts one effect for each different id or number, but none for a later result that is marked with
-        // `Idempotent-Replayed: true`.
+        // Some results prove no further effect, whatever their numbers, such as one with `Idempotent-Replayed: true`.
+        // `estimate` allows for those, which the comparison of pairs below does not.
         let responses = self.observations.final_successes(self.trial).map(|reply| &reply.evidence);
         let fewest_effects = evidence::estimate(responses).min;
         if fewest_effects < 2 {
             return false;
         }
 
-        // The estimate does not say which results differ. Find such a pair, and check that it is `Unclear`. In a pair
-        // that is `ProbablySame`, another value shows that there is only one order, so the new number is harmless.
+        // `names_another_object` takes a changed number for a new order, unless it is a timestamp or a trace id.
         self.any_two_results(|one, other| {
-            self.comparison.compare_results(one, other) == ResultRelation::Unclear
-                && one.differs_in_id_or_only_in_numbers(other)
+            self.comparison.compare_results(one, other) == ResultRelation::Unclear && one.names_another_object(other)
         })
     }
 
     /// Whether two results give different ids for the order.
     fn is_id_changed(&self, one: &Reply, other: &Reply) -> bool {
-        // An id can change in a field, or in a text, as from "Created order 7" to "Created order 8". Texts with
-        // different wording do not count, such as "Created order 7" and "Already done 8 s ago".
+        if self.comparison.compare_results(one, other) != ResultRelation::Different {
+            return false;
+        }
+        // The difference must be in an id field, or in the numbers of two otherwise equal texts. For example, the 8 in
+        // "Already done 8 s ago" is not a new id for "Created order 7".
         let id_field_differs = one.has_different_object_id(other);
         let are_equal_apart_from_numbers = one.evidence.same_wording(&other.evidence);
-        (id_field_differs || are_equal_apart_from_numbers)
-            && self.comparison.compare_results(one, other) == ResultRelation::Different
+        id_field_differs || are_equal_apart_from_numbers
     }
 
     /// Whether any pair of the results under this key satisfies `predicate`.

@@ -1,4 +1,4 @@
-//! The audit of a history: one effect for each key, and the original result for each retry.
+//! Judges the probe's `history` check. Each key must have one effect, and each retry must get the original result.
 //!
 //! A *history* is one experiment, or *trial*, that interleaves the requests of several *operations*, each under a key
 //! of its own. For example, it sends A, hangs up on B, retries A and retries B. That must give two effects, and the
@@ -9,9 +9,6 @@
 //! - A *hang-up* (`Role::Abandoned`): the probe does not wait for the response.
 //! - A *changed body* (`Role::OtherBody`): it sends another payload under a used key.
 //! - A *copy* (`Role::Copy`): it repeats a request that is still running.
-//!
-//! `self.counted_effects` is the number of effects of the whole history, or `None` if they were not counted reliably. A
-//! rule returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
 use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
 use crate::probe::comparison::ResultRelation;
@@ -20,6 +17,7 @@ use crate::probe::trial::{ExchangeResult, Role, Trial};
 impl Judge<'_> {
     pub(super) fn judge_history(&self) -> Finding {
         let operations = self.trial.split_by_key();
+        // `Err` only means that a rule has decided early, so both kinds of finding are reported alike.
         let (Ok(finding) | Err(finding)) = self.audit(&operations);
         Finding {
             summary: format!("{} (--seed {})", finding.summary, self.observations.seed),
@@ -30,13 +28,13 @@ impl Judge<'_> {
 
     /// A judge for the requests of one operation.
     ///
-    /// The count does not say which operation had which effects. If there is a count, the new judge assumes one effect,
-    /// so it can find fault only with the responses, as when they have two different ids.
+    /// `counted_effects` is the total for the whole history, or `None` without a reliable count. A total cannot be
+    /// split by operation, so the new judge assumes one effect if there is a count, and checks only the responses.
     pub(super) fn narrowed_to<'a>(&'a self, operation: &'a Trial) -> Judge<'a> {
         Judge { trial: operation, counted_effects: self.counted_effects.map(|_| 1), ..*self }
     }
 
-    /// Applies the rules in the order of the harm that they find.
+    /// Applies the rules in the order of the harm that they find. The first broken rule returns its finding as `Err`.
     fn audit(&self, operations: &[Trial]) -> RuleResult<Finding> {
         self.ensure_no_operation_ran_twice(operations)?;
         // A service that refuses this payload under every new key would seem to have stuck keys or lost writes.
@@ -88,6 +86,7 @@ impl Judge<'_> {
         }
         for operation in operations {
             let judge = self.narrowed_to(operation);
+            // A retry that gets a bare `{"ok": true}` instead of `{"id": 7}` does not tell the client its order.
             judge.ensure_retry_has_id()?;
             // After a hang-up, there is no response to compare, so only a count can prove a single effect. If there is
             // no count, `harmless_history` gives a warning.
@@ -139,28 +138,33 @@ impl Judge<'_> {
 
     /// Guesses which mistake in the service made the history fail.
     ///
-    /// The probe has already shortened the history, by removing steps for as long as it still failed. So a disturbance
-    /// that is left is probably needed for the failure.
+    /// The probe has already shortened the history, by removing steps for as long as it still failed. So each key or
+    /// disturbance that is left is probably needed for the failure.
     fn history_cause(&self, defect: Defect, operation_count: usize) -> Cause {
         let has_several_keys = operation_count > 1;
         let has_changed_body = self.trial.has_role(Role::OtherBody);
         let has_hang_up = self.trial.has_role(Role::Abandoned);
         let has_copies = self.trial.has_role(Role::Copy);
 
-        // If two possible causes are left, blame neither. Copies under a single key are the exception: the match below
-        // blames a changed body or a hang-up before them.
-        let has_disturbance = has_changed_body || has_hang_up || has_copies;
-        if (has_several_keys && has_disturbance) || (has_changed_body && has_hang_up) {
-            return Cause::Unidentified;
+        // If the failure needs several keys and no disturbance, the keys interfere with each other.
+        if has_several_keys {
+            let has_disturbance = has_changed_body || has_hang_up || has_copies;
+            if has_disturbance {
+                // Either the other keys or the disturbance could be to blame.
+                return Cause::Unidentified;
+            }
+            return if defect == Defect::Duplicate { Cause::KeysEvicted } else { Cause::SharedState };
         }
 
+        // There is only one key, so blame a disturbance. Copies are blamed only if no other disturbance is left.
+        if has_changed_body && has_hang_up {
+            // Either could be to blame.
+            return Cause::Unidentified;
+        }
+        if has_changed_body {
+            return Cause::RefusalFreesOrOverwritesKey;
+        }
         match defect {
-            // Only ordinary requests are left, so the keys interfere with each other.
-            Defect::Duplicate if has_several_keys => Cause::KeysEvicted,
-            _ if has_several_keys => Cause::SharedState,
-
-            // Only one key is left, so a disturbance is to blame.
-            _ if has_changed_body => Cause::RefusalFreesOrOverwritesKey,
             Defect::Duplicate if has_hang_up => Cause::HangUpReleasesKey,
             Defect::StuckKey if has_hang_up => Cause::LockNotReleased,
             Defect::LostWrite if has_hang_up => Cause::RecordedBeforeCommit,

@@ -18,6 +18,7 @@ impl Judge<'_> {
 
         // Any success that is not marked as a replay may have run the handler, so those must all have one result.
         let mut unmarked = self.trial.successes().filter(|reply| !reply.is_marked_replay);
+        // If every success is marked as a replay, the probe has not seen the original.
         let Some(original) = unmarked.next() else { return Err(unknown(NEEDS_COUNT)) };
         // An unreadable response, such as a body that cannot be decoded, proves nothing.
         let has_one_result =

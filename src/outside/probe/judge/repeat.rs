@@ -65,7 +65,7 @@ impl Judge<'_> {
     /// `control` sends a new key to the second instance, to show that it works and that its effects are counted.
     fn judge_retry_at_second_instance(&self, control: Option<&Trial>) -> RuleResult<Finding> {
         self.ensure_no_duplicate()?;
-        // The probe always sends the control after this trial, so `None` is not expected.
+        // The probe always sends the control after this trial, so this error is only a fallback.
         let control = control.ok_or_else(|| self.first_request_failed_finding())?;
         if control.first().success().is_none() {
             return Ok(unknown(format!(

@@ -31,9 +31,10 @@ impl Judge<'_> {
     pub(super) fn judge_replay(&self) -> RuleResult<Finding> {
         let original = self.ensure_first_succeeded_with_effect()?;
         self.ensure_no_duplicate()?;
+        // A failure reads "the retry of a completed request got 500".
+        let which_retry = "of a completed request";
         // Each kind of 409 is a refusal. Only "409, in progress" is also a *retry-later error*, which is not final
         // and so ends the check here. The other two go on to `judge_refused_retry`.
-        let which_retry = "of a completed request";
         self.ensure_retry_got_final_answer(which_retry)?;
         if let Some(refusal) = self.trial.last().reply().filter(|reply| reply.is_refusal()) {
             return Ok(self.judge_refused_retry(refusal, original));

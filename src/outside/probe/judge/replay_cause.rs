@@ -31,8 +31,8 @@ impl Judge<'_> {
             return Some(Cause::HandlerRunsOnRefusal);
         }
 
-        // The retries got a 409 and then order 8. So the key was locked for a while, but no response was stored. Any
-        // failure of the first retry is read this way.
+        // Suppose that the retries got a 409 and then order 8. The key was locked for a while, but no response was
+        // stored. Any failure of the first retry is read this way.
         let Some(reply) = first_retry.success() else { return Some(Cause::ResponseNeverStored) };
 
         if self.looks_like_replay(first_retry) {

@@ -36,7 +36,7 @@ impl Judge<'_> {
         let reply = second.success().ok_or_else(|| Self::finding_for_failed_operation(second))?;
 
         // For example, `{"id": 1}` and `{"id": 2}`, or "order 1" and "order 2".
-        let are_results_distinct = reply.differs_in_id_or_only_in_numbers(original);
+        let are_results_distinct = reply.names_another_object(original);
 
         // The message mentions paths if each operation has its own, as with the URL `/orders/{{uuid}}`.
         let keys = if self.observations.has_url_per_operation { "2 keys and paths" } else { "2 keys" };
@@ -77,6 +77,7 @@ impl Judge<'_> {
         if matches!(handling, Handling::Executed) {
             return Ok(fail(Defect::Duplicate, "a different payload under the same key was carried out too"));
         }
+        // An error that quotes the first response also seems replayed, but only a success misleads the client.
         if matches!(handling, Handling::SeemsReplayed)
             && let Some(reply) = second.success()
         {

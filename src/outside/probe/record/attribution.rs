@@ -4,6 +4,7 @@
 //! order at once, and the count rises by one. Two copies were refused, so the effect is attributed to the third.
 //!
 //! A [`Trial`] is one such experiment. Each [`Exchange`] in it is one request, with its response if there was one.
+//! Requests belong to the same *task* if they are attempts at one order, which normally means that they share a key.
 
 use super::task_of;
 use crate::probe::observations::CountReliability;
@@ -25,6 +26,7 @@ pub(super) fn attribute_effects(trial: &Trial, count_reliability: CountReliabili
     let mut effects = vec![0; exchanges.len()];
     let mut first_uncounted = 0;
     for (last_counted, exchange) in exchanges.iter().enumerate() {
+        // Only a request after which the probe read the count has an increase.
         let Some(increase) = exchange.count_increase else { continue };
         // If each order writes two rows, `increase_per_effect` is 2, and an increase of 4 is two effects.
         let new_effects = increase.div_ceil(increase_per_effect).min(EFFECTS_MAX);
@@ -36,8 +38,10 @@ pub(super) fn attribute_effects(trial: &Trial, count_reliability: CountReliabili
         first_uncounted = last_counted + 1;
 
         for _ in 0..new_effects {
-            // Spread the effects. Prefer a request whose task has no effect yet, then the request with the fewest
-            // effects, and then the request that most likely wrote.
+            // A request rarely writes twice, so spreading the effects matters more than the rank. Prefer, in order:
+            // 1. A request whose task has no effect yet, so that no duplicate is drawn without need.
+            // 2. The request with the fewest effects so far.
+            // 3. The request that most likely wrote.
             let writer = candidates
                 .iter()
                 .min_by_key(|&&(index, rank)| (task_has_effect(index, exchanges, &effects), effects[index], rank));
@@ -52,17 +56,17 @@ pub(super) fn attribute_effects(trial: &Trial, count_reliability: CountReliabili
 /// How likely it is that a request wrote. The likeliest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum WriterRank {
+    /// The first request under its key that the probe *abandoned*, by hanging up before the response.
     FirstAbandoned,
+    /// It got an order that its task had not got before.
     NewResult,
     Unclear,
     RefusedOrReplayed,
 }
 
 fn writer_rank(exchange: &Exchange, earlier: &[Exchange]) -> WriterRank {
-    // The probe *abandons* some requests: it hangs up before the response, and then retries with the same key.
-    //
-    // The first abandoned request probably wrote. Say that it created order 7, and the service replays order 7 to the
-    // retry. That result is new to the probe, but the retry did not write.
+    // An abandoned request ranks above a new result. Suppose that it created order 7, and the service replays order 7
+    // to the retry. That result is new to the probe, but the retry did not write.
     let is_abandoned_with_same_key = |other: &Exchange| other.role == Role::Abandoned && other.key == exchange.key;
     if exchange.role == Role::Abandoned && !earlier.iter().any(is_abandoned_with_same_key) {
         return WriterRank::FirstAbandoned;
@@ -82,11 +86,14 @@ fn is_new_result(exchange: &Exchange, earlier: &[Exchange]) -> bool {
     if reply.is_marked_replay {
         return false;
     }
-    earlier
+
+    // Leave out responses that a header marks as replays. Among simultaneous copies, a replay of order 7 can be listed
+    // before the request that created order 7, whose result must still count as new.
+    let mut earlier_results = earlier
         .iter()
         .filter(|other| task_of(other) == task_of(exchange) && !other.is_marked_replay())
-        .filter_map(Exchange::success)
-        .all(|other| reply.differs_in_id_or_only_in_numbers(other))
+        .filter_map(Exchange::success);
+    earlier_results.all(|earlier_result| reply.names_another_object(earlier_result))
 }
 
 /// Whether the exchange at `index`, or another of the same task, has been given an effect.

@@ -25,8 +25,8 @@ impl Reply {
     }
 
     /// Whether the object ids differ. Without ids, whether the texts differ only in numbers, as "order 1" and
-    /// "order 2" do.
-    pub(in crate::probe) fn differs_in_id_or_only_in_numbers(&self, other: &Self) -> bool {
+    /// "order 2" do. Other wording, such as "already done 5 s ago", does not count: its number may mean something else.
+    pub(in crate::probe) fn names_another_object(&self, other: &Self) -> bool {
         self.evidence.is_distinct_from(&other.evidence)
     }
 
@@ -36,7 +36,7 @@ impl Reply {
         if self.status != other.status || self.failure != other.failure {
             return false;
         }
-        self.has_same_content(other) || self.differs_in_id_or_only_in_numbers(other)
+        self.has_same_content(other) || self.names_another_object(other)
     }
 }
 

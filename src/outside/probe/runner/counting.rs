@@ -84,13 +84,15 @@ impl Runner<'_> {
     /// Counts, waiting a limited time until the trial has `expected` effects.
     /// With 0, it counts once and does not wait.
     pub(in crate::probe) async fn count_until_effects_reach(&mut self, expected: u64) {
+        const SAFETY_FACTOR: u32 = 3;
         let usual_time_to_effect = self.meter.first_lag + self.observations.shortest_response_time;
-        self.poll_count(expected, EFFECT_TIMEOUT_MIN + 3 * usual_time_to_effect).await;
+        self.poll_count_and_update_longest_lag(expected, EFFECT_TIMEOUT_MIN + SAFETY_FACTOR * usual_time_to_effect)
+            .await;
     }
 
     /// Counts until the trial has `expected` effects, and notes their lag. Gives up after `patience` or the quiet time,
     /// whichever is longer.
-    async fn poll_count(&mut self, expected: u64, patience: Duration) {
+    async fn poll_count_and_update_longest_lag(&mut self, expected: u64, patience: Duration) {
         let CountReliability::Reliable { increase_per_effect } = self.observations.count_reliability else { return };
         let expected_increase = expected.saturating_mul(increase_per_effect);
         let start = Instant::now();
@@ -217,6 +219,7 @@ impl Runner<'_> {
     /// `None` if the count fails, or if it is not a request with the main user's credentials.
     async fn count_as_other_user(&self) -> Option<u64> {
         let Some(CountSource::HttpOrCommand(counter)) = &self.target.count_source else { return None };
+        // `--count` gives an HTTP request, whereas `--count-command` gives a command.
         let is_http_request = self.target.options.count.is_some();
         let has_separate_headers = !self.target.options.count_headers.is_empty();
         // Only credentials from `--header` can be swapped. A command, or a count with headers of its own, has none of

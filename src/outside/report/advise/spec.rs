@@ -40,7 +40,7 @@ pub fn text(advice: &SpecAdvice, file: &str, length: ReportLength) -> String {
 
     report.add_blank_line();
     // The bounds are the limits of the search for faults, such as 3 faults in 4 calls. If the scenario file has a fault
-    // of its own, that was tested too. Unlike `settings()`, `base_scenario()` has no circumstances applied.
+    // of its own, that was tested too.
     let own_fault = if advice.spec().base_scenario().fault.plan.is_empty() { "" } else { ", and the file's own fault" };
     report.add_line(format!("Bounds: {}{own_fault}.", advice.describe_bounds()));
     // If a new policy is enough, the fix's instructions (`fix_outline`) have already said what was not tested.

@@ -15,8 +15,10 @@ use crate::report::excerpt;
 use crate::report::fix::{self, ClientFix};
 use crate::report::outline::{Outline, ReportLength};
 
-/// Advice for the first failed file with a *wrong* outcome, which is a duplicate or a false report. If there is none,
-/// the advice is for the first file that fails because the service stored an error, and replays it to every retry.
+/// Advice for one failed file, chosen in this order:
+///
+/// 1. The first file with a *wrong* outcome, which is a duplicate or a false report.
+/// 2. The first file whose task stays undone, because the service replays a stored error to every retry.
 pub(crate) fn advice(checked: &[CheckResult], length: ReportLength) -> Option<String> {
     let failed: Vec<&CheckResult> = checked.iter().filter(|checked| may_need_fix(checked)).collect();
     if let Some(wrong) = failed.iter().find(|checked| is_wrong(checked.run.worst())) {
@@ -29,7 +31,9 @@ pub(crate) fn advice(checked: &[CheckResult], length: ReportLength) -> Option<St
 fn advice_for_wrong_outcome(file: &Text, run: &Trace, length: ReportLength) -> String {
     let kind = run.worst();
     let mut report = Outline::default();
-    report.add_line(format!("{file} has a {kind}. {}", run.scenario().task.effect().substitute_nouns(kind.meaning())));
+    // Explain the outcome with the scenario's own noun, such as "e-mail" instead of "charge".
+    let meaning = run.scenario().task.effect().substitute_nouns(kind.meaning());
+    report.add_line(format!("{file} has a {kind}. {meaning}"));
     let is_real_client = run.observed().is_some();
     if is_real_client {
         report.add_line(fix::general_recipe());
@@ -53,7 +57,7 @@ fn may_need_fix(checked: &CheckResult) -> bool {
 /// Setup: …
 ///
 /// …                             the run's events, and then the fix
-/// That corrects this run.       the sufficiency remark
+/// That corrects this run.       whether the fix is enough
 /// … --details adds ….           the footer of a short report
 /// ```
 fn add_run_and_fix(report: &mut Outline, run: &Trace) {
@@ -62,35 +66,37 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
         report.add_line(format!("Cause: {}.", culprit.describe(spec)));
     }
     report.add_lines(assumption::describe_wrong_assumptions(&assumption::contradicted_by(run)));
-    // `CheckResult::text` leaves out the setup of a spec that adds nothing to its `Scenario`, so add it here.
-    if spec.is_bare_scenario() {
+    // If the run has circumstances, or a pinned or hashed key, its `FAIL` result has already shown the setup.
+    let is_setup_shown = !spec.is_bare_scenario();
+    if !is_setup_shown {
         report.add_line(format!("Setup: {}.", spec.describe_setup()));
     }
     report.add_blank_line();
     excerpt::add_run(report, run, run.worst());
 
     let changes = Changes::to_pass_safety_check(spec);
-    let mut remarks = vec![fix::sufficiency_remark(&changes, spec)];
-    remarks.extend(needed_expectation(&changes, run));
-    match fix::add_changes(report, &changes, remarks) {
-        ClientFix::Needed => {
-            let shown_only_with_details = "the material arguments, and a remedy for MCP clients";
-            fix::add_footer(report, ClientFix::Needed, shown_only_with_details);
-        }
-        // At most the service has to change, so the remarks and the footer about the client's fix are left out.
-        ClientFix::NotNeeded => {}
+    let mut remarks_on_client_fix = vec![fix::sufficiency_remark(&changes, spec)];
+    remarks_on_client_fix.extend(needed_expectation(&changes, run));
+
+    // The client may have nothing to change, as when the service is to blame. `add_changes` then drops the remarks.
+    let client_fix = fix::add_changes(report, &changes, remarks_on_client_fix);
+    if client_fix == ClientFix::Needed {
+        let shown_only_with_details = "the material arguments, and a remedy for MCP clients";
+        fix::add_footer(report, client_fix, shown_only_with_details);
     }
 }
 
 /// A sentence with the `expect` that the file needs, if the corrected run is honest but would still fail `check`.
 /// For example, a client that sends once has no effect if its request is lost, and rightly reports "unknown".
 fn needed_expectation(changes: &Changes, run: &Trace) -> Option<String> {
+    // Simulate the file as it would be after the fix: with the corrected client, and its present `expect`.
     let fixed_spec = changes
         .spec_with_client_changes()
         .edited(|parts| parts.base_scenario.expect.clone_from(&run.scenario().expect));
     let fixed = fixed_spec.simulate().ok()?;
     let outcome = fixed.worst();
-    if !outcome.is_honest() || fixed.unmet_expectations().is_empty() {
+    let is_honest_but_fails = outcome.is_honest() && !fixed.unmet_expectations().is_empty();
+    if !is_honest_but_fails {
         return None;
     }
 

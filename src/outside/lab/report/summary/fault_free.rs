@@ -9,6 +9,8 @@
 //! 1. `mark_pass_as_provisional` lets the run pass for now, with a note.
 //! 2. The `lab` command makes the fault-free run, and passes it to `apply_fault_free_run`.
 //! 3. The note is removed. If the client did not complete its task even then, the run with the fault fails.
+//!
+//! The user sees the note only if step 2 is skipped, as it is when the extra run would write to a real service.
 
 use retryscope_core::model::Text;
 use retryscope_core::model::text::capital;
@@ -27,41 +29,41 @@ const PROVISIONAL_PASS_NOTE: &str = "The client did not report completed, and it
 impl Engine {
     /// Prepares the current run from a fault-free run. Call this before the first request.
     ///
-    /// The fault is aimed at the first request that had an effect in `fault_free`. The current run must also have as
-    /// many effects as `fault_free`, unless the user has stated a number with `--expect`. The exceptions are a
-    /// test suite, for which this does nothing, and a `fault_free` that failed, whose count is only a cross-check.
+    /// The fault is aimed at the first request that had an effect in `fault_free`. If `fault_free` passed, the
+    /// current run must also have the same number of effects, unless the user has stated a number with `--expect`.
     pub fn compare_with(&self, fault_free: &RunSummary) {
         // If the client is a test suite, it resets the lab between tests. `fault_free` then covers only the last test,
         // and says nothing about the next test.
         if fault_free.suite.is_some() {
             return;
         }
-        // The baseline lists the kinds of request that had an effect, so that the fault can skip a login.
+        // Remember which kinds of request had an effect, so that the fault hits an order and not the login before it.
         self.set_baseline(fault_free.baseline.clone());
 
         let LabResult { charges: effects, verdict, cut_off: was_stopped_by_lab, .. } = fault_free.result;
-        // Even without a fault, a client may fail before it reaches its write.
+        // The verdict alone is not enough, because the client may have stopped before it reached its write.
         let has_passed =
             verdict == Some(Verdict::ExactlyOnce) && !was_stopped_by_lab && !fault_free.write_may_be_untested();
-        // A failed run does not show how many effects the client intends, so its count is only a cross-check. If it had
-        // 2 effects, and the current run would pass with 1, the verdict becomes "unknown".
         self.expect_unless_stated(if has_passed {
             Expectation::FaultFree(effects)
         } else {
+            // The count of a failed run can only raise a doubt. If that run had 2 effects, and the current run would
+            // pass with 1, the verdict becomes "unknown".
             Expectation::FromFailedFaultFreeRun(effects)
         });
     }
 }
 
 impl RunSummary {
+    /// Makes this run's pass depend on a later fault-free run.
     /// Call this if the client has never been seen to complete its task.
     pub(super) fn mark_pass_as_provisional(&mut self, engine: &Engine, context: &AdviceContext<'_>) {
-        // A run that fails anyway has no pass to mark. A scenario file can expect an outcome such as a duplicate, but
-        // `--faults` ignores that expectation. So return only if the run fails both with and without it.
+        // Only a run that may pass needs the mark. The caller decides later whether to apply the `expect` field of the
+        // scenario file, so allow for both choices.
         let setup = engine.setup();
-        let fails_either_way =
-            self.failure_ignoring_scenario_expect().is_some() && self.failure(setup.scenario.expect.as_ref()).is_some();
-        if fails_either_way {
+        let may_pass =
+            self.failure_ignoring_scenario_expect().is_none() || self.failure(setup.scenario.expect.as_ref()).is_none();
+        if !may_pass {
             return;
         }
         // Under a test suite, only the suite's result counts.
@@ -85,20 +87,20 @@ impl RunSummary {
         let Some(ProvisionalPass { fallback_advice }) = self.provisional_pass.take() else { return };
         self.result.notes.retain(|note| note.as_str() != PROVISIONAL_PASS_NOTE);
         let LabResult { charges: effects, verdict, cut_off: was_stopped_by_lab, .. } = &fault_free.result;
-        // This asks less than `has_passed` in `compare_with`. Even a duplicate or an unknown verdict can show that the
-        // client works, although neither shows how many effects it intends.
+        // The fault-free run need not pass. Even a duplicate shows that the client can get its task done.
         let has_done_its_tasks = *effects > 0 && *verdict != Some(Verdict::Missing);
         if has_done_its_tasks && !was_stopped_by_lab && fault_free.report == Some(Report::Completed) {
             return;
         }
 
-        // Setting this shortfall, a reason why nothing was tested, makes the run with the fault fail.
+        // The client does not work at all, so the fault has tested nothing. Setting `shortfall` makes this run fail.
         let shortfall = TestShortfall::FailsWithoutFault;
         self.result.notes.push(Text::new(&format!("{}.", capital(&shortfall.reason()))));
         self.shortfall = Some(shortfall);
         if let Some(passes) = &mut self.passes_at_most_once {
             *passes = false;
         }
+        // Prefer the advice of the fault-free run, since that is the run which the user must fix first.
         self.advice = Some(fault_free.advice.clone().unwrap_or(fallback_advice));
     }
 }

@@ -41,6 +41,6 @@ pub(super) fn are_probably_different(comparison: &ResponseComparison, one: &Repl
         ResultRelation::ProbablySame => false,
         ResultRelation::Different => true,
         // For example, "Created order 1" and "Created order 2".
-        ResultRelation::Unclear => one.differs_in_id_or_only_in_numbers(other),
+        ResultRelation::Unclear => one.names_another_object(other),
     }
 }

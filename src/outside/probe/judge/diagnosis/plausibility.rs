@@ -62,9 +62,8 @@ impl Diagnosis<'_> {
             // A partly stored response can give the retry a different result, or make it fail with an error.
             Cause::ResponseIncomplete => {
                 let got_different_result = defect == Defect::OtherResult;
-                // An error counts only in the check named `replay`, which retries at once. After a wait or a restart,
-                // the error could come from an expired login instead. The check has failed, so any reply counts as
-                // wrong.
+                // The check has failed, so any reply is a wrong one. It counts only in `replay`, which retries at once.
+                // After a wait or a restart, an error could come from an expired login instead.
                 let got_error_at_once = check == Check::Replay && last_request.reply().is_some();
                 got_different_result || got_error_at_once
             }

@@ -25,6 +25,8 @@ pub(super) enum Handling {
 }
 
 impl Judge<'_> {
+    /// Decides what became of Bob's request, which is the last one in the trial.
+    ///
     /// `option` is the flag that changed the request, such as `--other-user`, for the messages. `Err` ends the check
     /// with that finding.
     pub(super) fn handling_of_second(
@@ -38,7 +40,7 @@ impl Judge<'_> {
             return Ok(Handling::SeemsReplayed);
         }
 
-        // The control is missing only if the first request failed, which leaves nothing to test.
+        // The probe always sends a control once Ann's request has succeeded, so this error is only a fallback.
         let control = control.ok_or_else(|| self.first_request_failed_finding())?;
         // Without a successful control, a refusal may only mean that Bob's request is invalid.
         let Some(control_reply) = control.first().success() else {
@@ -137,6 +139,7 @@ impl Judge<'_> {
     /// | `{"id": 1}` | `{"ok": true}` | `{"id": 3}` | `None` |
     /// | `{"ok": true}` | `{"ok": true}` | `{"ok": true}` | `None` |
     fn handling_shown_by_responses(&self, reply: &Reply, original: &Reply, control_reply: &Reply) -> Option<Handling> {
+        // A body that cannot be decoded, for example, leaves nothing to compare.
         if !reply.is_readable() || !control_reply.is_readable() {
             return None;
         }
@@ -146,31 +149,36 @@ impl Judge<'_> {
             return Some(Handling::SeemsReplayed);
         }
 
-        // A new order must look like the control's order, as "201, order 2" looks like "201, order 3".
+        // If Bob's request was executed, his response must be of the same kind as the control's. "201, order 2" and
+        // "201, order 3" are of one kind, because they have the same status, and merely name different orders.
         if !reply.is_same_kind_as(control_reply) {
             return None;
         }
         let is_new_order = match self.comparison.compare_results(reply, original) {
+            // Bob got Ann's order number.
             ResultRelation::ProbablySame => false,
-            // A value that identifies the order has changed, such as its `id`.
+            // Bob got another order number.
             ResultRelation::Different => true,
-            // No such value decides, as with "Sent to Bob", or with a receipt id that changes on every retry.
-            ResultRelation::Unclear => differs_in_shape_or_words(reply, original),
+            // There is no order number to go by.
+            ResultRelation::Unclear => is_too_different_for_replay(reply, original),
         };
         is_new_order.then_some(Handling::Executed)
     }
 }
 
-/// Whether two responses have different fields, as `{"sent": true}` and `{"queued": true}` do, or different words, as
-/// "Sent to Ann" and "Sent to Bob" do.
-fn differs_in_shape_or_words(reply: &Reply, original: &Reply) -> bool {
+/// Compares two responses that have no order number to go by.
+fn is_too_different_for_replay(reply: &Reply, original: &Reply) -> bool {
+    // The fields differ, as in `{"sent": true}` and `{"queued": true}`.
     if !reply.fields.has_same_shape(&original.fields) {
         return true;
     }
-    // The caller has already compared the values that identify an order. Any other id or number, such as a receipt id,
-    // can change even in a replay.
-    let could_be_replay = reply.differs_in_id_or_only_in_numbers(original) || reply.has_same_content(original);
-    !could_be_replay
+    // Even a replay can have a new incidental id, such as that of a receipt. Such responses are not compared further.
+    let has_new_incidental_id = reply.names_another_object(original);
+    if has_new_incidental_id {
+        return false;
+    }
+    // Any other change counts, as from "Sent to Ann" to "Sent to Bob".
+    !reply.has_same_content(original)
 }
 
 /// Whether the trial raised the count that the probe takes with Bob's credentials.

@@ -10,6 +10,7 @@
 //! | 400 | (not sent) | 0 | Pass: a key is required. |
 //! | 400 | (not sent) | 1 | Fail: a refused request took effect. |
 //! | Order 7 | Order 8 | 2 | Pass: a key is optional. |
+//! | Order 7 | Order 8, marked as a replay | No count | Pass: the lamp has its own order. |
 //! | Order 7 | Order 7 | 1 | Fail: the lamp was lost. |
 //! | Order 7 | 409 | 1 | Warning: the client knows of the refusal. |
 //!
@@ -30,7 +31,7 @@ const SECOND_WAS_LOST: &str =
 /// What became of the lamp, after the book got order 7.
 enum LampOutcome {
     Executed,
-    /// A header, the body or a low count suggests a replay. Yet the lamp got order 8, or its request raised the count.
+    /// The signs conflict. For example, the response has the header `Idempotent-Replayed`, but it names order 8.
     SeemsReplayedButNotLost,
     /// The lamp got a success that seems to be a replay, and nothing shows that it was carried out.
     Lost,
@@ -84,8 +85,7 @@ impl Judge<'_> {
         }
 
         let status = lamp.describe_status();
-        // A lamp that is refused even with a key says nothing about missing keys, so the book alone decides. A count of
-        // 0 or 2 must not pass here: either the book's effect is missing, or the refused lamp took effect.
+        // A lamp that is refused even with a key says nothing about missing keys, so the book alone decides.
         let is_other_data_invalid = lamp.is_refused() && control.is_some_and(|control| control.first().is_refused());
         let count_fits_book_alone = matches!(self.counted_effects, None | Some(1));
         if is_other_data_invalid && count_fits_book_alone {
@@ -95,26 +95,25 @@ impl Judge<'_> {
             )));
         }
 
-        Ok(match (self.lamp_outcome(book_reply, control)?, self.counted_effects) {
-            (LampOutcome::Lost, _) => fail(Defect::WrongReplay, SECOND_WAS_LOST),
-            // The count contradicts the other evidence. It misses even the book, or it shows one effect although the
-            // responses name orders 7 and 8.
-            (LampOutcome::Executed | LampOutcome::GotError, Some(0))
-            | (LampOutcome::SeemsReplayedButNotLost, Some(_)) => unknown(SUCCESS_NOT_COUNTED),
-            // A count of 1 is no contradiction here. It goes with `Executed` only if the control's lamp was not counted
-            // either.
-            (LampOutcome::Executed, _) => pass(BOTH_KEYLESS_RAN),
-            (LampOutcome::SeemsReplayedButNotLost, None) => {
-                pass("a key is optional: two requests without one got their own results")
-            }
-            (LampOutcome::GotError, _) => {
+        let is_book_uncounted = self.counted_effects == Some(0);
+        Ok(match self.lamp_outcome(book_reply, control)? {
+            LampOutcome::Lost => fail(Defect::WrongReplay, SECOND_WAS_LOST),
+            LampOutcome::SeemsReplayedButNotLost => match self.counted_effects {
+                // Both orders seem to exist, but the count disagrees. Two counted successes would have passed above.
+                Some(_) => unknown(SUCCESS_NOT_COUNTED),
+                None => pass("a key is optional: two requests without one got their own results"),
+            },
+            // The book succeeded, so a count of 0 contradicts its response.
+            LampOutcome::Executed | LampOutcome::GotError if is_book_uncounted => unknown(SUCCESS_NOT_COUNTED),
+            // The count need not be 2, because the user's `--count` may include only books.
+            LampOutcome::Executed => pass(BOTH_KEYLESS_RAN),
+            LampOutcome::GotError => {
                 warn(format!("one request without a key was accepted, but a different one then got {status}"))
             }
         })
     }
 
-    /// `Err` is the check's finding if the evidence is unclear (unknown), or if `handling_of_second` sees that the lamp
-    /// took effect despite an error (fail).
+    /// Returns `Err` with the check's finding if the evidence is unclear, or if the lamp took effect despite an error.
     fn lamp_outcome(&self, book_reply: &Reply, control: Option<&Trial>) -> RuleResult<LampOutcome> {
         match self.handling_of_second(book_reply, "--other-data", control)? {
             Handling::Executed => return Ok(LampOutcome::Executed),
@@ -122,13 +121,12 @@ impl Judge<'_> {
             Handling::SeemsReplayed => {}
         }
 
+        // The response seems to be a replay, which would mean that the lamp was lost. Any sign of an effect is enough
+        // to withhold that failure: an order number of its own, or a rise of the count right after its request.
         let lamp = self.trial.last();
-        // Even if a response with another order is a replay, it is not a replay of the book.
         let has_own_order = lamp
             .success()
             .is_some_and(|reply| self.comparison.compare_results(reply, book_reply) == ResultRelation::Different);
-        // `counted_effects` is the total for both requests, so a 1 does not say which took effect. `has_raised_count`
-        // compares the readings around the lamp alone, even if the count has since proved unreliable.
         Ok(if has_own_order || lamp.has_raised_count() {
             LampOutcome::SeemsReplayedButNotLost
         } else if lamp.success().is_some() {

@@ -3,7 +3,8 @@
 //! For example, the very first order raises the count from 10 to 13, so one effect is 3 rows. The time from the
 //! response until that rise is the *lag*.
 //!
-//! The count proves something only while it is [`CountReliability::Reliable`]. The probe stops counting in these cases:
+//! After the very first request, the count is assumed to be [`CountReliability::Reliable`]. Any reading can disprove
+//! that. The count then moves to one of these states for good, and the probe stops counting:
 //!
 //! | State | The count | Possible cause |
 //! |---|---|---|
@@ -38,11 +39,13 @@ impl Runner<'_> {
         // The increase per effect is not known yet, so assume 1 for now. Wait for any increase, and then for the rest
         // of the operation's rows.
         self.observations.count_reliability = CountReliability::Reliable { increase_per_effect: 1 };
-        self.poll_count(1, FIRST_EFFECT_TIMEOUT_MIN).await;
-        // `poll_count` has just measured this lag.
+        let expected_effects = 1;
+        self.poll_count_and_update_longest_lag(expected_effects, FIRST_EFFECT_TIMEOUT_MIN).await;
+        // This is the only effect so far, so the longest lag is also the first.
         self.meter.first_lag = self.meter.longest_lag;
         self.count_until_steady().await;
 
+        // Replace the assumed increase with the measured one, unless those readings have marked the count as noisy.
         if self.has_reliable_count() {
             self.observations.count_reliability = match self.current_trial.count_increase() {
                 None | Some(0) => CountReliability::NeverRose,
@@ -68,7 +71,10 @@ impl Runner<'_> {
             return;
         }
         self.send(Role::Control, &self.target.template.new_request()).await;
-        let trial = self.take_settled_trial(1).await;
+        let expected_effects = 1;
+        let trial = self.take_settled_trial(expected_effects).await;
+
+        // That call read the count until it stood still, and may already have marked it as noisy.
         if self.has_reliable_count() {
             match self.observations.counted_effects(&trial) {
                 Some(1) => {}
@@ -79,7 +85,7 @@ impl Runner<'_> {
         self.observations.unjudged_trials.push(trial);
     }
 
-    /// Stays idle briefly. Call it when no effect is due, so that any change of the count is noise.
+    /// Watches the count for well over the longest lag. Call it when no effect is due, so that any change is noise.
     pub(in crate::probe) async fn verify_count_stays_still(&mut self) {
         if self.has_reliable_count() {
             self.stay_idle(IDLE_WAIT + 2 * self.meter.longest_lag).await;
