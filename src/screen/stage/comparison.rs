@@ -26,7 +26,8 @@ const PICTURE_ROWS: u16 = 19;
 /// `]` is the key to press.
 const JUMP_HINT: &str = "] skips the wait.";
 
-/// The scene of one compared run. Events after the clock are shown only if a lesson page asks for them.
+/// The scene of one compared run. Events after the clock are shown only if a lesson page asks for them. The picture
+/// always ends where this run's trace ends, even if the run is live.
 pub(crate) fn scene<'a>(input: &'a ViewInput<'a>, trace: &'a Trace) -> Scene<'a> {
     let scene = Scene::at_clock_time(input, trace);
     Scene { shows_future: scene.shows_future && input.is_lesson_page(), picture_end: trace.end(), ..scene }

@@ -31,13 +31,14 @@ use crate::theme::{Appearance, Glyph, StyleRole};
 /// The least width of a listing that is generated from a strategy. Most fit in it, so the text beside the listing stays
 /// in place as the strategy changes or a line gets marked.
 pub(crate) const GENERATED_COLUMNS: u16 = 49;
-/// The columns before the code of a diff: `│`, `▸`, and the sign with its space.
+/// The columns before the code: `│`, `▸`, and a diff's sign with its space. [`size`] counts them for every listing.
 pub(crate) const MARKER_COLUMNS: usize = RULE_COLUMNS as usize + POINTER_COLUMNS + "+ ".len();
 const POINTER_COLUMNS: usize = 1;
 /// The columns that a flaw takes besides its text: a gap of two, three for `×` between spaces, and a final space.
 const FLAW_MARGINS: usize = 6;
 const RULE_COLUMNS: u16 = 1;
 const CAPTION_INDENT: u16 = 1;
+/// [`size`] adds this only to a listing that is not generated.
 const RIGHT_MARGIN: u16 = 1;
 /// The least distance between a line of code and the listing's caption in the same row.
 const CAPTION_GAP: u16 = 2;

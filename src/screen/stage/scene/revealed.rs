@@ -3,8 +3,8 @@
 //! Most drawing code needs only [`Scene::revealed_until`], which is normally the clock's time.
 //!
 //! But a lesson page can *stop* for the speaker between two events of one instant. Suppose that a retry starts (event
-//! 7) and its request leaves (event 8), both at 00:31. A stop between them has an `event_limit` of 8, which shows
-//! events 0 to 7. The clock says 00:31, but event 8 is *pending*, so the request is not drawn yet.
+//! 7) and its request leaves (event 8), both at 00:31. A stop between them shows the eight events 0 to 7, so its
+//! `event_limit` is 8. The clock says 00:31, but event 8 is *pending*, so the request is not drawn yet.
 
 use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::world::Activity;
@@ -14,9 +14,9 @@ use super::Scene;
 
 impl Scene<'_> {
     /// The time up to which events are drawn: normally the clock's time. A scene that `shows_future` also draws later
-    /// events, up to the time at which its diagram ends.
+    /// events, dimmed, up to the end of its picture.
     pub(crate) const fn revealed_until(&self) -> Time {
-        if self.shows_future { self.picture_end } else { self.snapshot.at }
+        if self.shows_future { self.picture_end } else { self.clock_time() }
     }
 
     /// The time up to which arrows are drawn. During playback, arrows run slightly ahead of the clock.
@@ -24,7 +24,7 @@ impl Scene<'_> {
         self.animated_at.max(self.revealed_until())
     }
 
-    /// Whether a message has left, in the part of the run that is drawn.
+    /// Whether a message is drawn as sent: its time has come, and its `Sent` event is not pending.
     pub(crate) fn shows_departure(&self, message: &Message) -> bool {
         message.sent_at <= self.revealed_until()
             && self.pending_events().all(|event| event.what != EventKind::Sent(*message))
@@ -35,7 +35,7 @@ impl Scene<'_> {
         let count = self.trace.event_count();
         let first_pending = self.event_limit.unwrap_or(count);
         let later = (first_pending..count).filter_map(|index| self.trace.event(index));
-        later.take_while(|event| event.at == self.snapshot.at)
+        later.take_while(|event| event.at == self.clock_time())
     }
 
     /// Whether a lesson page has stopped between two events that have the same time.
@@ -46,21 +46,29 @@ impl Scene<'_> {
     /// The clock's time, for code that selects events by time alone and must not show a pending event. If a page has
     /// stopped between two events at 00:31, the result is 00:30.999.
     pub(crate) fn last_complete_instant(&self) -> Time {
-        if self.is_stopped_within_instant() { self.snapshot.at.back(SimDuration::ms(1)) } else { self.snapshot.at }
+        if self.is_stopped_within_instant() { self.clock_time().back(SimDuration::ms(1)) } else { self.clock_time() }
     }
 
-    /// The agents that the screen may mention. While a simulation plays, an agent that has not started yet is left out,
-    /// because naming it would give away what happens next.
+    /// The agents whose operations and reports the status bar counts.
     pub(crate) fn agents_so_far(&self) -> impl Iterator<Item = AgentId> {
-        let is_simulation_playing = !self.snapshot.ended && !self.is_real_client();
-        // At a stop within an instant, a page about two invoices may already show the second, although the first event
-        // of its agent is still pending. So such a stop includes every agent, even one that starts much later.
-        let shows_all = !is_simulation_playing || self.is_stopped_within_instant();
-        self.trace.agents().filter(move |agent| {
-            let has_started =
-                self.snapshot.doing_of(*agent) != Activity::Nothing || self.snapshot.report_of(*agent).is_some();
-            let is_first_agent = *agent == AgentId::default();
-            shows_all || has_started || is_first_agent
-        })
+        let hides_later_agents = self.hides_agents_until_they_start();
+        self.trace.agents().filter(move |agent| !hides_later_agents || self.has_agent_started(*agent))
+    }
+
+    /// This is true while a simulation plays. If a second agent will charge another invoice, the text `1 charge for 2
+    /// operations` would give that away.
+    fn hides_agents_until_they_start(&self) -> bool {
+        // A stop is an exception. The stage may already show the second invoice while its agent's first event is
+        // pending, and hiding that agent would leave the count at one operation. For simplicity, a stop hides no agent.
+        if self.is_stopped_within_instant() {
+            return false;
+        }
+        !self.snapshot.ended && !self.is_real_client()
+    }
+
+    /// Every run has a first agent, so that agent counts as started from the beginning.
+    fn has_agent_started(&self, agent: AgentId) -> bool {
+        let is_first_agent = agent == AgentId::default();
+        is_first_agent || self.snapshot.doing_of(agent) != Activity::Nothing || self.snapshot.report_of(agent).is_some()
     }
 }

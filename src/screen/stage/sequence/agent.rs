@@ -38,8 +38,8 @@ impl Stage<'_> {
                     write_line(frame, self.row_area(column, row_index), &label.into_line());
                 }
             } else if let Some(label) = self.label_beside_wait_bar(row_index, row) {
-                let line = self.beside_wait_bars(row_index);
-                write_line(frame, line, &label.fit_to_width(line.width).into_line());
+                let area = self.beside_wait_bars(row_index);
+                write_line(frame, area, &label.fit_to_width(area.width).into_line());
             }
         }
     }
@@ -59,7 +59,7 @@ impl Stage<'_> {
         // A `Notice` is a one-way notification. If a lookup found several effects, `more` is set. The entry then adds
         // `and more`, which the arrow does not say.
         let arrow_says_all =
-            matches!(trace.message(id).payload, Payload::Finding { more: false, .. } | Payload::Notice { .. });
+            matches!(trace.message(id).payload, Payload::Notice { .. } | Payload::Finding { more: false, .. });
         // With several agents, the entry also says who receives the message.
         let is_only_agent = trace.agents().len() == 1;
         let shows_in_flight_column = self.shows(Pane::Wire);
@@ -118,8 +118,8 @@ impl Stage<'_> {
             AgentEntry::Record(record_row) => self.record_label(agent, at, record_row),
             // `invoice-8 acme $49.00`, on a lesson page that compares operations. An operation that the agent skips as
             // a repeat gets this row too.
-            AgentEntry::SkippedOperation => self.operation_label(agent, entry),
             AgentEntry::Attempt { .. } if self.introduces_operation(entry) => self.operation_label(agent, entry),
+            AgentEntry::SkippedOperation => self.operation_label(agent, entry),
             // `attempt 1  key 25D8`
             AgentEntry::Attempt { number, key, text } => self.attempt_label(prefix, row, agent, number, key, text),
             // `looks for the charge`

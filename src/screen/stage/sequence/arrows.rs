@@ -14,6 +14,9 @@
 //!
 //! A lane grows downwards as the run plays, and has a `▼` at its lower end until it turns. A [`Lane`] is the whole
 //! vertical path, and a [`VisibleLane`] is the part that has grown so far.
+//!
+//! Events are drawn up to the time `revealed_until`, and lanes grow down to `last_reached_row`. Horizontal arrows move
+//! smoothly between the clock's steps, so their time, `animated_until`, can be slightly later.
 
 mod horizontal;
 mod remarks;
@@ -120,7 +123,7 @@ impl Stage<'_> {
         }
     }
 
-    /// Redraws the corner `┗` of `lane` as `┣` if another lane in the same column continues below it.
+    /// Redraws the corner of `lane` as a tee (`┣` for `┗`) if another lane in the same column continues below it.
     fn join_corner_to_overlapping_lane(
         &self,
         frame: &mut Frame<'_>,

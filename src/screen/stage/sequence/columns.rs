@@ -51,11 +51,6 @@ impl ColumnAreas {
     /// | 100 | 33 | 31 | 27 | Agent needs more than half, to show the model's words. |
     /// | 120 | 38 | 34 | 39 | Half is enough for each. |
     pub(crate) fn new(area: Rect, gutter_width: u16) -> Self {
-        const AGENT_WIDTH_MIN: u16 = 24;
-        /// To leave room for Agent, Ledger may be 2 cells narrower than a duplicate needs. The duplicate's time then
-        /// moves to a second line.
-        const WIDE_STAGE_LEDGER_WIDTH_MIN: u16 = DUPLICATE_WIDTH - 2;
-
         let [_, rest] = split_at_column(area, gutter_width);
         let is_wide = area.width >= WIDE_STAGE_FROM;
         let in_flight_width =
@@ -63,14 +58,9 @@ impl ColumnAreas {
 
         let agent_and_ledger = rest.width.saturating_sub(in_flight_width);
         let agent_width = if is_wide {
-            // Agent gets half, or more if the model's words need it and Ledger can spare it.
-            let spared_by_ledger = agent_and_ledger.saturating_sub(WIDE_STAGE_LEDGER_WIDTH_MIN);
-            let for_model_text = AGENT_WIDTH_FOR_MODEL_TEXT.min(spared_by_ledger);
-            for_model_text.max(agent_and_ledger / 2)
+            agent_width_on_wide_stage(agent_and_ledger)
         } else {
-            // Agent gets half, or less if Ledger needs the room to show a duplicate.
-            let beside_duplicate = agent_and_ledger.saturating_sub(DUPLICATE_WIDTH).max(AGENT_WIDTH_MIN);
-            beside_duplicate.min(agent_and_ledger.div_ceil(2))
+            agent_width_on_narrow_stage(agent_and_ledger)
         };
 
         let [agent, rest] = split_at_column(rest, agent_width);
@@ -89,7 +79,7 @@ impl ColumnAreas {
     pub(super) fn for_long_entries(area: Rect, gutter_width: u16, draws_record_box: bool) -> Self {
         /// The least width that In flight and Ledger keep together.
         const BESIDE_MODEL_TEXT_MIN: u16 = 38;
-        /// The same minimum if the Agent column shows the record of a pinned key in a box.
+        /// They keep less if the Agent column draws a pinned key's record in a box, whose sides need room too.
         const BESIDE_RECORD_MIN: u16 = 27;
 
         let usual = Self::new(area, gutter_width);
@@ -119,11 +109,13 @@ impl ColumnAreas {
         const PHONE_LEDGER_WIDTH: u16 = 14;
 
         let [_, rest] = split_at_column(area, gutter_width);
-        // With one more cell, `req 2` fits beside the vertical line of a slow message. If the Agent column quotes the
-        // model, that column gets the cell instead.
+        // In flight normally gets one extra cell, so that `req 2` fits beside the vertical line of a slow message. If
+        // the Agent column quotes the model, the quote needs that cell more.
         let in_flight_width_min = if quotes_model { PHONE_IN_FLIGHT_WIDTH } else { PHONE_IN_FLIGHT_WIDTH + 1 };
         let spare = rest.width.saturating_sub(in_flight_width_min + PHONE_LEDGER_WIDTH);
-        let [agent, rest] = split_at_column(rest, spare.clamp(*PHONE_AGENT_WIDTH.start(), *PHONE_AGENT_WIDTH.end()));
+        let agent_width = spare.clamp(*PHONE_AGENT_WIDTH.start(), *PHONE_AGENT_WIDTH.end());
+
+        let [agent, rest] = split_at_column(rest, agent_width);
         let [in_flight, ledger] = split_at_column(rest, rest.width.saturating_sub(PHONE_LEDGER_WIDTH));
         Self { area, agent, in_flight, ledger, person: None, is_for_phone: true }
     }
@@ -153,6 +145,7 @@ impl ColumnAreas {
         self.area.inner(Margin::new(0, 1))
     }
 
+    /// The strip to the left of the Agent column, which holds the times.
     pub(super) const fn gutter(&self) -> Rect {
         Rect { width: self.agent.x - self.area.x, ..self.content_area() }
     }
@@ -197,7 +190,31 @@ impl ColumnAreas {
     }
 }
 
-/// The inside of a column's border, less one cell on the left and, in a wide column, one on the right.
+/// Agent starts with half of the width, and takes cells from Ledger to show the model's words. Of 60 cells, it gets 33.
+fn agent_width_on_wide_stage(agent_and_ledger: u16) -> u16 {
+    /// At this width, a duplicate still fits if its time moves to a second line.
+    const LEDGER_SHRINKS_TO: u16 = DUPLICATE_WIDTH - 2;
+
+    let agent_half = agent_and_ledger / 2;
+    let ledger_half = agent_and_ledger - agent_half;
+    let agent_lacks = AGENT_WIDTH_FOR_MODEL_TEXT.saturating_sub(agent_half);
+    let ledger_can_spare = ledger_half.saturating_sub(LEDGER_SHRINKS_TO);
+    agent_half + agent_lacks.min(ledger_can_spare)
+}
+
+/// Ledger starts with half of the width, and takes cells from Agent to show a duplicate. Of 52 cells, Agent keeps 24.
+fn agent_width_on_narrow_stage(agent_and_ledger: u16) -> u16 {
+    const AGENT_SHRINKS_TO: u16 = 24;
+
+    let ledger_half = agent_and_ledger / 2;
+    let agent_half = agent_and_ledger - ledger_half;
+    let ledger_lacks = DUPLICATE_WIDTH.saturating_sub(ledger_half);
+    let agent_can_spare = agent_half.saturating_sub(AGENT_SHRINKS_TO);
+    agent_half - ledger_lacks.min(agent_can_spare)
+}
+
+/// The area for text inside a column's border. It leaves a blank cell on the left. In a wide column, it also leaves one
+/// on the right.
 pub(crate) fn text_area(column: Rect) -> Rect {
     const PADDED_FROM: u16 = 34;
 

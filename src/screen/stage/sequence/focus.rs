@@ -36,9 +36,9 @@ impl Default for Focus {
 /// latency of 2 s, a request that lands at 01:30 starts to cross its row at 01:28. That row is highlighted from 01:28,
 /// so that the highlight is where the movement is.
 pub(super) fn present_row(diagram: &Diagram, scene: &Scene<'_>) -> usize {
-    let clock_row = diagram.row_at(scene.snapshot.at);
-    // The clock, `snapshot.at`, advances in steps. Arrows move smoothly, so their time can be slightly ahead.
-    let animated_now = scene.animated_at.max(scene.snapshot.at);
+    let clock_row = diagram.row_at(scene.clock_time());
+    // The clock advances in steps. Arrows move smoothly, so their time can be slightly ahead.
+    let animated_now = scene.animated_at.max(scene.clock_time());
     let Some(row) = diagram.rows.get(clock_row) else { return clock_row };
     // An event's row can span some time, as from a request's departure to its arrival. Stay until that time is over.
     let is_event_in_progress = row.is_event() && animated_now <= row.until;
@@ -58,7 +58,7 @@ fn next_row_if_arrow_is_moving(
     let next = (clock_row + 1..diagram.rows.len()).find(|index| diagram.rows[*index].is_event())?;
     let message = scene.trace.message(diagram.message_in(&diagram.rows[next])?);
     // A message is not drawn until the clock has reached its departure.
-    let is_drawn = message.sent_at <= scene.snapshot.at;
+    let is_drawn = message.sent_at <= scene.clock_time();
     let is_moving = is_drawn && starts_crossing_at(scene.trace, message) < animated_now;
     is_moving.then_some(next)
 }
@@ -112,7 +112,7 @@ impl Stage<'_> {
 
     /// Whether a message is still in flight, or crosses a row in focus.
     pub(super) fn is_message_in_focus(&self, message: &Message) -> bool {
-        let is_in_flight = message.arrives_at().is_some_and(|arrival| arrival > self.scene.snapshot.at);
+        let is_in_flight = message.arrives_at().is_some_and(|arrival| arrival > self.scene.clock_time());
         match &self.focus {
             Focus::Everything => true,
             Focus::Only { messages, .. } => is_in_flight || messages.contains(&message.id),

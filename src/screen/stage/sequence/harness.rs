@@ -1,4 +1,4 @@
-//! The steps of a harness that saves each call in a record before sending, one row each.
+//! The Agent column's texts for a harness that saves each call in a record before sending. Each step is one row.
 //!
 //! ```text
 //! │ model wants a charge           │
@@ -57,7 +57,7 @@ impl Stage<'_> {
         self.with_harness_prefix(label).with_required(StyleRole::RECORD, forms.iter().copied())
     }
 
-    /// A step after which the harness sends nothing, at least for now.
+    /// Adds the text of a step that sends no request, such as `harness BLOCKS the repeat` or `harness waits`.
     pub(super) fn step_label(&self, label: Label, step: &HarnessStep) -> Label {
         let label = self.with_harness_prefix(label);
         // A blocked call decides the outcome of its run, so it gets a solid background, as `DUPLICATE` does.
@@ -65,6 +65,8 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let style =
             if is_block { appearance.filled(StyleRole::RECORD) } else { appearance.line_style(StyleRole::RECORD) };
+
+        // If the call is blocked because an argument such as the amount has changed, the text names that argument.
         match step.changed_material_argument(self.scene.trace) {
             Some(name) => {
                 let forms = [
@@ -75,7 +77,9 @@ impl Stage<'_> {
                 ];
                 label.with_styled(FieldRank::Required, style, forms)
             }
-            None => label.with_styled(FieldRank::Required, style, withheld_step_forms(step.kind).iter().copied()),
+            None => {
+                label.with_styled(FieldRank::Required, style, forms_for_step_without_request(step.kind).iter().copied())
+            }
         }
     }
 
@@ -86,17 +90,21 @@ impl Stage<'_> {
     }
 }
 
-/// The forms for a step after which the harness sends nothing, longest first. Any other step has none.
-pub(super) const fn withheld_step_forms(step: StepKind) -> &'static [&'static str] {
+/// The forms for a step after which the harness sends nothing, longest first. In these texts, "it" is the
+/// operation. Any other step has no forms.
+pub(super) const fn forms_for_step_without_request(step: StepKind) -> &'static [&'static str] {
+    const FINDS_IT_DONE: &[&str] = &["finds it done, sends nothing", "finds it done", "is done"];
+
     match step {
         StepKind::Waits(_) => &["finds it in flight, and waits", "finds it, waits", "waits"],
-        // The harness can find a completed record at two moments. `ReturnsStoredResult` is before it sends anything.
-        // `Stores` is after an attempt: the harness is about to record a timeout, say, but another agent has succeeded.
-        StepKind::ReturnsStoredResult(RecordState::Completed) | StepKind::Stores(_, RecordState::Completed) => {
-            &["finds it done, sends nothing", "finds it done", "is done"]
-        }
+        // The record was already completed when the model called.
+        StepKind::ReturnsStoredResult(RecordState::Completed) => FINDS_IT_DONE,
+        // This agent's attempt did not succeed, but another agent has completed the record meanwhile. An agent's own
+        // success never gets here, because `DiagramBuilder` gives that step no row.
+        StepKind::Stores(_own_response, RecordState::Completed) => FINDS_IT_DONE,
         StepKind::ReturnsStoredResult(_) => &["finds it failed, sends nothing", "finds it failed", "failed"],
         StepKind::BlocksRepeat => &["finds it, and BLOCKS the repeat", "BLOCKS the repeat", "BLOCKS it", "BLOCKS"],
+        // These forms do not name the changed argument. Runs side by side use them, because they have little room.
         StepKind::BlocksChangedCall(_) => &["BLOCKS the change", "BLOCKS it", "BLOCKS"],
         StepKind::Called(_)
         | StepKind::Saves(_)

@@ -168,9 +168,10 @@ impl Label {
     fn use_last_resorts_if_needed(&mut self, columns: usize) {
         for index in (0..self.fields.len()).rev() {
             for text in std::mem::take(&mut self.fields[index].last_resorts) {
-                if self.required_columns() > columns {
-                    self.fields[index].forms = vec![text];
+                if self.required_columns() <= columns {
+                    return;
                 }
+                self.fields[index].forms = vec![text];
             }
         }
     }

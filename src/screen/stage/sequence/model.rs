@@ -8,8 +8,10 @@
 //! │ description: "Bill for March"  │
 //! ```
 //!
-//! The [`wording`] comes from the run's arguments, unless the lesson page scripts a text for the call. Every text is a
-//! list of forms, of which the longest that fits is drawn.
+//! The [`wording`] normally comes from the run's arguments. A lesson page can instead *script* the text of each
+//! attempt. A scripted text is either a *whole call*, such as `pay(acme)`, or one argument, such as `memo: "May"`.
+//!
+//! Each row has alternative texts, or *forms*, of which the longest that fits is drawn.
 
 mod arguments;
 mod call_text;
@@ -32,11 +34,12 @@ use crate::theme::{Glyph, StyleRole};
 const MODEL: &str = "model";
 /// The narrowest Agent column that shows `≠` before a changed wording.
 const DIFFERS_SIGN_WIDTH_MIN: u16 = 33;
-/// The colours of the original wording and of a changed one. Each matches the key that is made from that wording.
+/// The original wording has the colour in which a run's first key is drawn.
 const ORIGINAL_ROLE: StyleRole = StyleRole::IDEMPOTENCY_KEY;
+/// A changed wording has the colour in which a second key is drawn.
 const CHANGED_ROLE: StyleRole = StyleRole::Title;
 
-/// Whether an agent's model can depart from the original arguments of its operation.
+/// Whether an agent's model can change any argument in this run, by rewording or by drift.
 pub(super) fn changes_arguments(trace: &Trace, agent: AgentId) -> bool {
     arguments::changed_values(trace, agent).next().is_some()
 }
@@ -74,8 +77,8 @@ impl Stage<'_> {
 
     /// The row below a call's heading.
     ///
-    /// If a value must be shortened, it keeps the part that differs from its *contrasting value*, which is the same
-    /// argument in the other call. For example, "March invoice" and "Bill for March" contrast with each other.
+    /// A shortened value still shows what the model changed. If "will arrive on Monday" becomes "will arrive on
+    /// Tuesday", the retry's row may say "…Tuesday". The Monday text is then called the *contrasting value*.
     pub(super) fn wording_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let is_changed = self.model_changed_wording(agent, call);
         let role = wording_role(is_changed);
@@ -128,12 +131,13 @@ impl Stage<'_> {
 
     /// The forms of a whole scripted call, such as `pay(acme)` and `pay(…)`.
     ///
-    /// The first attempt's text wraps onto a further row if `split_call` finds a named argument after a comma:
+    /// The first call wraps before a named argument, if it has one after a comma. A retry never wraps, because the
+    /// diagram reserves a second row only for the first call.
     ///
     /// ```text
     /// model writes the call
-    /// pay(acme,                this function
-    ///  memo: "May")            `rest_of_call_label`
+    /// pay(acme,                <- returned by this function
+    ///  memo: "May")            <- returned by `rest_of_call_label`
     /// ```
     fn whole_call_forms(&self, tool: &str, text: &Text, attempt: u32) -> Vec<String> {
         let ellipsis = self.scene.appearance.glyph(Glyph::Ellipsis);
@@ -153,7 +157,7 @@ impl Stage<'_> {
         Some(self.empty_label().with_required(ORIGINAL_ROLE, forms.iter().map(|form| format!(" {form})"))))
     }
 
-    /// Appends the wording on a solid background, like that of the key which is made from it.
+    /// Appends the wording on a solid background, which is also how keys are drawn.
     fn with_solid_background(&self, label: Label, role: StyleRole, forms: &[String]) -> Label {
         label.with_styled(FieldRank::Required, self.scene.appearance.filled(role), padded_forms(forms))
     }

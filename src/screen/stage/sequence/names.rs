@@ -74,9 +74,13 @@ impl Stage<'_> {
     /// The agent's operation ID in at most `width_max`. `None` if two agents would then have the same name.
     fn shortened_id_if_unique(&self, agent: AgentId, width_max: usize) -> Option<String> {
         let trace = self.scene.trace;
-        let shortened = trace.agents().map(|other| self.shortened_operation_id(other, width_max));
+        let mut names: Vec<String> =
+            trace.agents().map(|other| self.shortened_operation_id(other, width_max)).collect();
         // An ID with double-width characters can still be too wide.
-        let mut names: Vec<String> = shortened.filter(|name| width(name) <= width_max).collect();
+        if names.iter().any(|name| width(name) > width_max) {
+            return None;
+        }
+
         names.sort_unstable();
         names.dedup();
 

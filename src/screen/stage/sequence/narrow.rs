@@ -42,7 +42,7 @@ const RUN_COLUMNS_MAX: u16 = 40;
 const SQUEEZED_COLUMNS_MIN: u16 = RUN_COLUMNS_MIN - 2;
 /// Runs at least this wide have a gap between them.
 const RUN_COLUMNS_MIN_FOR_GAP: u16 = 24;
-/// The rows of a run that are not part of its diagram: two borders, the names of the sides, and the count.
+/// The rows of a run that are not part of its diagram: two borders, the headings Agent and Ledger, and the count.
 const FRAME_ROWS: u16 = 4;
 const ROWS_MAX: u16 = 46;
 
@@ -64,27 +64,27 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[NarrowRun<'_>]) {
     let AlignedDiagrams { axis: axis_diagram, runs: diagrams } = aligned_diagrams(runs, height, longest.snapshot.at);
     let top = first_row_in_view(&axis_diagram, height, longest.snapshot.at);
 
-    let gutter_columns = gutter_columns(&axis_diagram, longest, area.width);
-    let run_columns = (area.width.saturating_sub(gutter_columns) / capped_u16(runs.len())).min(RUN_COLUMNS_MAX);
-    if run_columns < SQUEEZED_COLUMNS_MIN {
+    let gutter_width = gutter_width(&axis_diagram, longest, area.width);
+    let run_width = (area.width.saturating_sub(gutter_width) / capped_u16(runs.len())).min(RUN_COLUMNS_MAX);
+    if run_width < SQUEEZED_COLUMNS_MIN {
         return;
     }
 
-    let gap_columns = u16::from(run_columns >= RUN_COLUMNS_MIN_FOR_GAP);
-    let [_gutter, mut remaining] = split_at_column(area, gutter_columns);
+    let gap_width = u16::from(run_width >= RUN_COLUMNS_MIN_FOR_GAP);
+    let [_gutter, mut remaining] = split_at_column(area, gutter_width);
     for (run, diagram) in runs.iter().zip(diagrams) {
-        let [with_gap, others] = split_at_column(remaining, run_columns);
-        draw_run(frame, Rect { width: with_gap.width - gap_columns, ..with_gap }, run, diagram, top);
+        let [with_gap, others] = split_at_column(remaining, run_width);
+        draw_run(frame, Rect { width: with_gap.width - gap_width, ..with_gap }, run, diagram, top);
         remaining = others;
     }
 
     // The diagrams of long runs cover only the part near the clock, so even their first row may not be the start.
     let is_scrolled = top > 0 || axis_diagram.starts_midway;
-    let axis_columns = ColumnAreas::new(stage_rows(area), gutter_columns);
+    let axis_columns = ColumnAreas::new(stage_rows(area), gutter_width);
     let axis_stage = Stage::from_diagram(axis_diagram, top, axis_columns, longest);
-    axis_stage.draw_axis(frame, area.x + gutter_columns);
-    let total_columns = gutter_columns + run_columns * capped_u16(runs.len());
-    axis_stage.mark_present_row(frame, Rect { width: total_columns, ..axis_stage.columns.content_area() });
+    axis_stage.draw_axis(frame, area.x + gutter_width);
+    let total_width = gutter_width + run_width * capped_u16(runs.len());
+    axis_stage.mark_present_row(frame, Rect { width: total_width, ..axis_stage.columns.content_area() });
     if is_scrolled {
         let appearance = longest.appearance;
         write_clipped(frame, (area.x + 2, area.y), appearance.arrowhead(UP), 1, appearance.style(StyleRole::Text));
@@ -123,7 +123,7 @@ const fn stage_rows(area: Rect) -> Rect {
 /// - Below 70 columns (`MARGINS_FROM_WIDTH`), the axis has no margins.
 /// - From 70 to 99, it gives two columns of its margins to the runs.
 /// - From 100, it keeps its full margins.
-fn gutter_columns(axis_diagram: &Diagram, longest: &Scene<'_>, area_width: u16) -> u16 {
+fn gutter_width(axis_diagram: &Diagram, longest: &Scene<'_>, area_width: u16) -> u16 {
     const FULL_MARGINS_FROM_WIDTH: u16 = 100;
 
     let usual = axis::width(axis_diagram, longest, area_width);

@@ -25,7 +25,7 @@ use super::label::Label;
 use super::{Stage, row_options};
 use crate::theme::StyleRole;
 
-/// The columns that an operation ID leaves for the text before it.
+/// The columns that are reserved for the words before an operation ID.
 const COLUMNS_BEFORE_ID: usize = 10;
 /// An operation ID is not shortened to less than this.
 const ID_COLUMNS_MIN: usize = 10;

@@ -25,6 +25,7 @@ use super::diagram::Row;
 use crate::theme::StyleRole;
 use crate::widgets::lines::{LineBuilder, precise_duration, write_line};
 
+/// The colour of the bars, countdowns and deadlines. While an agent waits, the result of its attempt is unknown.
 const WAIT_ROLE: StyleRole = StyleRole::Unknown;
 
 /// An attempt that waits for its response.
@@ -47,35 +48,35 @@ impl Stage<'_> {
             return;
         }
 
-        // Each status takes the next free row, from the clock's row down.
+        // Each status takes the next free row, from the clock's row (`present_row`) down. An agent without a status
+        // leaves the row to the next agent.
         let mut free_rows = (self.present_row..self.row_indices_in_view().end)
             .filter(|row_index| !self.has_agent_text(*row_index))
             .peekable();
         let mut row_below_statuses = self.present_row + 1;
         for agent in self.scene.trace.agents() {
             let Some(&row_index) = free_rows.peek() else { break };
-            let line = self.beside_wait_bars(row_index);
-            if let Some(status) = self.wait_status(agent, line.width) {
-                write_line(frame, line, &status.into_line());
+            let area = self.beside_wait_bars(row_index);
+            if let Some(status) = self.wait_status(agent, area.width) {
+                write_line(frame, area, &status.into_line());
                 free_rows.next();
                 row_below_statuses = row_index + 1;
             }
         }
 
-        if !self.deadline_could_reveal_end() {
+        if self.shows_deadlines() {
             self.draw_deadlines(frame, row_below_statuses);
         }
     }
 
-    /// Whether the position of a deadline could tell the audience that the run is about to end.
+    /// A stage stops showing deadlines once it has scrolled, so that they cannot give away the end of the run.
     ///
-    /// A deadline must fit between the clock and the bottom of the stage. While the stage scrolls, that space is two
-    /// rows high. Near the end of the run, scrolling stops and the space shrinks, so the deadline would visibly move
-    /// closer to the clock.
-    fn deadline_could_reveal_end(&self) -> bool {
-        let is_scrolled = self.first_row_in_view > 0;
-        // A game has no ending to reveal, because the player has yet to decide it.
-        is_scrolled && !self.scene.is_game
+    /// A scrolling stage keeps two rows below the clock, but fewer as the run nears its end. The audience would see a
+    /// deadline there move up. Hiding it only at that point would be just as telling.
+    fn shows_deadlines(&self) -> bool {
+        let has_scrolled = self.first_row_in_view > 0;
+        // A game has no end to give away, because the player has yet to decide it.
+        !has_scrolled || self.scene.is_game
     }
 
     /// Whether the clock is in a wait. The diagram draws a wait as rows that only show time passing.
@@ -85,11 +86,11 @@ impl Stage<'_> {
             return true;
         }
 
-        // A wait goes on through an event that the agent cannot see, such as a late charge. So also look for a wait in
-        // the rows above the clock, back to the latest entry in the Agent column.
-        let mut since_agent_acted =
+        // The clock may be on an event that the agent cannot see, such as a late charge. The agent is then still
+        // waiting, if there is a row of a wait between its latest entry and the clock.
+        let mut rows_since_agent_entry =
             self.diagram.rows[..=self.present_row].iter().rev().take_while(|row| row.agent_cell.is_none());
-        since_agent_acted.any(Row::only_shows_time_passing)
+        rows_since_agent_entry.any(Row::only_shows_time_passing)
     }
 
     /// Whether to leave out all countdowns, statuses and deadlines.
@@ -99,7 +100,7 @@ impl Stage<'_> {
         // then ended, and the next has not started.
         let is_mid_instant = scene.is_stopped_within_instant();
         // A preview, as in the editor, already shows the events after the clock, and so how each wait ends.
-        let shows_future = scene.revealed_until() != scene.snapshot.at;
+        let shows_future = scene.revealed_until() != scene.clock_time();
         // A page can also stop to ask the audience which idempotency key a request will carry. That request is not
         // drawn yet, so its wait must not be drawn either.
         scene.is_finished() || is_mid_instant || shows_future || self.hides_key_for_question()

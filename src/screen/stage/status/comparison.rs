@@ -23,7 +23,7 @@ impl CountComparison {
 
         let meant = scene.operation_count();
         let got = scene.snapshot.charged();
-        // A duplicate is wrong at once. A count of 0 is wrong only once the run has ended with a dishonest outcome.
+        // A duplicate is wrong at once. A count of 0 is wrong only once the run has ended with a misleading report.
         let is_wrong = scene.snapshot.charged_each().iter().any(|count| scene.failing_verdict(*count).is_some());
         let is_final = scene.is_finished() && Pending::in_scene(scene).is_none();
         if !is_wrong && !is_final {
@@ -54,7 +54,7 @@ fn is_either_number_unknown(scene: &Scene<'_>) -> bool {
     are_operations_unknown || are_effects_unknown
 }
 
-/// Each agent has its own outcome.
+/// Each agent has its own outcome. This says whether even the worst of them has an honest report.
 fn is_worst_outcome_honest(scene: &Scene<'_>) -> bool {
     scene.trace.worst().is_honest()
 }

@@ -39,8 +39,9 @@ enum CountState {
 impl CountState {
     fn of(scene: &Scene<'_>) -> Self {
         let snapshot = &scene.snapshot;
+        let counts_per_operation = snapshot.charged_each();
         // A duplicate fails at once. A missing effect can fail only once the run has ended.
-        let worst_verdict = snapshot.charged_each().into_iter().filter_map(|count| scene.failing_verdict(count)).max();
+        let worst_verdict = counts_per_operation.into_iter().filter_map(|count| scene.failing_verdict(count)).max();
         if let Some(verdict) = worst_verdict {
             return Self::Wrong(verdict);
         }
@@ -49,22 +50,57 @@ impl CountState {
         }
 
         // If a page hides the In flight column, the bar must not reveal whether a message is still on its way.
-        if scene.staging.hide.contains(&Pane::Wire) {
+        let hides_in_flight_column = scene.staging.hide.contains(&Pane::Wire);
+        if hides_in_flight_column {
             return Self::SilentlyProvisional;
         }
-        if Pending::in_scene(scene).is_none() {
+        let may_still_change = Pending::in_scene(scene).is_some();
+        if !may_still_change {
             return Self::Settled;
         }
 
         // On a question, or on a page that tells the run as a chat, "so far" would give away that more may come.
         let would_spoil = scene.is_question || scene.staging.chat.is_some();
-        let has_charge_or_report = snapshot.charged() > 0 || snapshot.report.is_some();
-        if has_charge_or_report && !would_spoil { Self::Provisional } else { Self::SilentlyProvisional }
+        // Before the first charge or report, nobody would take `0 charges` for the result.
+        let could_look_final = snapshot.charged() > 0 || snapshot.report.is_some();
+        if could_look_final && !would_spoil { Self::Provisional } else { Self::SilentlyProvisional }
+    }
+
+    fn colour(self, scene: &Scene<'_>) -> StyleRole {
+        const NEUTRAL: StyleRole = StyleRole::Title;
+
+        let has_charges = scene.snapshot.charged() > 0;
+        let has_report = scene.snapshot.report.is_some();
+        match self {
+            Self::Wrong(_) => StyleRole::Bad,
+            Self::WithCaveat(_) => WITH_CAVEAT.role,
+
+            // `1 charge, $49.00` is a success.
+            Self::Settled if has_charges => StyleRole::Good,
+            // `0 charges` is neither a success nor an error if, say, the agent has honestly reported "failed".
+            Self::Settled => NEUTRAL,
+
+            // `1 charge so far` after a report of "completed" warns that the report may yet prove wrong.
+            Self::Provisional if has_report => StyleRole::WARNING,
+            // It is too early to judge `1 charge`, as when the agent is still retrying.
+            Self::Provisional | Self::SilentlyProvisional if has_charges => NEUTRAL,
+            // `0 charges` needs no attention yet, as when the first request is still on its way.
+            Self::Provisional | Self::SilentlyProvisional => StyleRole::Dim,
+        }
+    }
+
+    /// Whether the bar shows a result. It then gets a solid colour, and otherwise it is only shaded.
+    fn is_final(self, scene: &Scene<'_>) -> bool {
+        match self {
+            Self::Wrong(_) => true,
+            Self::Provisional | Self::SilentlyProvisional => false,
+            Self::WithCaveat(_) | Self::Settled => scene.snapshot.report.is_some() || scene.snapshot.ended,
+        }
     }
 }
 
-/// Three cases have no count to judge, and so no [`CountState`]: the page hides the ledger, the evidence gives no
-/// verdict, or the errors of two operations offset each other.
+/// The bar normally shows the count. It says something else if the page hides the ledger, if the evidence gives no
+/// verdict, or if the errors of two operations offset each other.
 pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
     if scene.staging.hide.contains(&Pane::Ledger) {
         return StatusBar::undecided(StyleRole::Unknown, vec!["?".to_owned()], Vec::new());
@@ -86,26 +122,8 @@ pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
     }
 
     let state = CountState::of(scene);
-    let has_charges = scene.snapshot.charged() > 0;
-    let has_report = scene.snapshot.report.is_some();
-    // `Title` is the neutral colour, for a count that is neither good nor bad.
-    let role = match state {
-        CountState::Wrong(_) => StyleRole::Bad,
-        CountState::WithCaveat(_) => WITH_CAVEAT.role,
-        // The agent has reported, but the count may still change.
-        CountState::Provisional if has_report => StyleRole::WARNING,
-        CountState::Provisional | CountState::SilentlyProvisional if has_charges => StyleRole::Title,
-        CountState::Provisional | CountState::SilentlyProvisional => StyleRole::Dim,
-        CountState::Settled if has_charges => StyleRole::Good,
-        CountState::Settled => StyleRole::Title,
-    };
-    // A final bar gets a solid colour, and any other is only shaded.
-    let is_final = match state {
-        CountState::Wrong(_) => true,
-        CountState::Provisional | CountState::SilentlyProvisional => false,
-        CountState::WithCaveat(_) | CountState::Settled => has_report || scene.snapshot.ended,
-    };
-
+    let role = state.colour(scene);
+    let is_final = state.is_final(scene);
     let texts = match state {
         CountState::Wrong(verdict) => problem_texts(scene, verdict, placement),
         CountState::WithCaveat(caveat) => caveat_texts(scene, caveat),
@@ -113,6 +131,9 @@ pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
         CountState::SilentlyProvisional => count_texts(scene).into(),
         CountState::Settled => settled_texts(scene),
     };
+
+    // A count of 0 is worth block letters only once it is the result.
+    let has_charges = scene.snapshot.charged() > 0;
     let banner_texts = if is_final || has_charges { banner_texts(scene, state) } else { Vec::new() };
     StatusBar { texts, banner_texts, role, is_final, shows_problem: role == StyleRole::Bad }
 }
@@ -136,7 +157,7 @@ fn count_and_amount_texts(scene: &Scene<'_>) -> Vec<String> {
     texts
 }
 
-/// Entries from before the run take precedence over the amount: `1 charge, 2 pre-existing`.
+/// Usually `1 charge, $49.00`. If the ledger had entries before the run, the first text is `1 charge, 2 pre-existing`.
 fn settled_texts(scene: &Scene<'_>) -> Vec<String> {
     let mut texts = Vec::new();
     let pre_existing = scene.snapshot.ledger.len() - scene.snapshot.charged();
@@ -161,8 +182,8 @@ fn caveat_texts(scene: &Scene<'_>, caveat: Caveat) -> Vec<String> {
 
 /// The count with what is wrong: `2 charges, DUPLICATE`, or `3 charges, order-2 DUPLICATE` for several operations.
 fn problem_texts(scene: &Scene<'_>, verdict: Verdict, placement: Placement) -> Vec<String> {
-    let counts = scene.snapshot.charged_each();
-    let has_several_operations = counts.len() > 1;
+    let counts_per_operation = scene.snapshot.charged_each();
+    let has_several_operations = counts_per_operation.len() > 1;
     if placement == Placement::BesideComparison && !has_several_operations {
         return count_and_amount_texts(scene);
     }
@@ -172,7 +193,8 @@ fn problem_texts(scene: &Scene<'_>, verdict: Verdict, placement: Placement) -> V
     if has_several_operations {
         // A count alone would not say which operation went wrong.
         let tasks = scene.trace.scenario().tasks();
-        let affected = tasks.iter().zip(counts).filter(|(_, count)| scene.failing_verdict(*count) == Some(verdict));
+        let affected =
+            tasks.iter().zip(counts_per_operation).filter(|(_, count)| scene.failing_verdict(*count) == Some(verdict));
         let names = affected.map(|(task, _)| task.id.to_string()).collect::<Vec<_>>().join(", ");
         let [long_count, short_count, _] = count_texts(scene);
         texts.push(format!("{long_count}, {names} {problem}"));
@@ -192,8 +214,8 @@ fn banner_texts(scene: &Scene<'_>, state: CountState) -> Vec<String> {
         return vec![format!("{number} so far"), number];
     }
 
-    let counts = scene.snapshot.charged_each();
-    let operations = counts.len();
+    let counts_per_operation = scene.snapshot.charged_each();
+    let operations = counts_per_operation.len();
     let has_extra_charge = scene.snapshot.is_duplicate() || scene.snapshot.charged() > operations;
     if operations <= 1 || has_extra_charge {
         return vec![short_count, number];
@@ -201,7 +223,8 @@ fn banner_texts(scene: &Scene<'_>, state: CountState) -> Vec<String> {
 
     // Several operations with at most one charge each read `2 of 3`, because `2 charges` would look like a duplicate.
     // An operation counts as missing only once the run has ended.
-    let missing = counts.into_iter().filter(|&count| count == 0 && scene.failing_verdict(count).is_some()).count();
+    let missing =
+        counts_per_operation.into_iter().filter(|&count| count == 0 && scene.failing_verdict(count).is_some()).count();
     if missing > 0 {
         vec![format!("{missing} missing"), format!("{number} of {operations}"), number]
     } else {

@@ -1,5 +1,17 @@
 //! The Agent column's text in a row from which a message leaves: `attempt 2  key 25D8`, or `looks for the charge`.
 //!
+//! The row of an attempt continues the rows above it, so it has several variants:
+//!
+//! | [`AttemptText`] | The rows above show | The attempt's row |
+//! |---|---|---|
+//! | `NumberOnly` | No words of the model | `attempt 2  key 25D8` |
+//! | `SendsCall` | The model's call | `harness sends it  key 25D8` |
+//! | `ResendsCall` | The model's call, but the earlier words are sent | `harness resends  key 25D8` |
+//! | `SendsBoxedRecord` | A pinned key's record, in a box | `harness then sends it` |
+//! | `MentionsRecord` | No box, although there is a record | `harness saves and sends  key 25D8` |
+//!
+//! A record `is_new` if the harness has saved it for this attempt. A retry finds an old record.
+//!
 //! A [`Label`] is a list of fields, each with alternative texts (*forms*), of which the longest that fits is drawn.
 //! Optional fields are dropped from a narrow column, lowest [`FieldRank`] first. Methods append to the given `label`.
 
@@ -25,8 +37,9 @@ impl Stage<'_> {
     ) -> Label {
         let label = self.with_attempt_words(label, number, key, text);
         match text {
-            // A box shows the pinned key's record, with the key and the ID. For a new record, that box is just above.
+            // The box is directly above, and already shows the key and the ID.
             AttemptText::SendsBoxedRecord { is_new: true, .. } => label,
+            // A retry repeats the key, to show that it matches the box further up. The ID stays in that box.
             AttemptText::SendsBoxedRecord { is_new: false, .. } => self.with_key_if_any(label, key, row),
             AttemptText::MentionsRecord { .. } => self.with_operation_id(self.with_key_if_any(label, key, row), agent),
             AttemptText::NumberOnly | AttemptText::SendsCall | AttemptText::ResendsCall => {
@@ -39,7 +52,7 @@ impl Stage<'_> {
         match text {
             // `attempt 2`
             AttemptText::NumberOnly => self.with_attempt_number(label, number, key),
-            // A real client may have no model, and so no harness. Its attempts are numbered even below a quoted call.
+            // A real client may have no harness, so its row says `attempt 2` in place of `harness sends it`.
             AttemptText::SendsCall | AttemptText::ResendsCall if self.scene.is_real_client() => {
                 self.with_attempt_number(label, number, key)
             }
@@ -48,7 +61,7 @@ impl Stage<'_> {
                 match self.key_source_forms(number, key) {
                     // `harness makes a new key`, on a lesson page that compares keys
                     Some(forms) => harness.with_optional(FieldRank::High, StyleRole::Text, forms.iter().copied()),
-                    // `harness sends it`, which refers to the call that the rows above quote
+                    // `harness sends it`, below a call such as `description: "March invoice"`
                     None => harness.with_optional(FieldRank::Medium, StyleRole::Text, ["sends it"]),
                 }
             }
@@ -82,7 +95,7 @@ impl Stage<'_> {
         }
     }
 
-    /// Appends the key's chip or the words `no key`, unless they go on the request's arrow.
+    /// Like [`Self::with_key_if_any`], but a request without a key gets the words `no key`.
     fn with_key_or_no_key(&self, label: Label, key: Option<Key>, row: &Row) -> Label {
         if self.arrow_shows_key(row) {
             return label;

@@ -33,7 +33,7 @@ use crate::widgets::lines::{precise_duration, short_duration};
 /// What comes first below a wait row.
 enum NextBelow {
     /// The agent has its next entry, or starts to back off, at this time.
-    EndOfActivity(Time),
+    EndOfLabelledPart(Time),
     /// A later part of the same activity, which gets the label instead.
     LaterPart,
     /// The diagram ends before the activity does, so the duration is unknown.
@@ -49,7 +49,7 @@ impl Stage<'_> {
             AgentActivity::BackingOff { since } => ("backs off", since),
             AgentActivity::Down { since } => ("is down for", since),
         };
-        let NextBelow::EndOfActivity(until) = self.next_below(index) else { return None };
+        let NextBelow::EndOfLabelledPart(until) = self.next_below(index) else { return None };
         // The duration appears only once the activity is over.
         if until > self.scene.revealed_until() {
             return None;
@@ -81,10 +81,10 @@ impl Stage<'_> {
             if let AgentActivity::BackingOff { since } = row.sole_agent_activity()
                 && row.sole_agent_activity() != activity
             {
-                return NextBelow::EndOfActivity(since);
+                return NextBelow::EndOfLabelledPart(since);
             }
             if let Some(entry) = row.agent_cell {
-                return NextBelow::EndOfActivity(entry.at);
+                return NextBelow::EndOfLabelledPart(entry.at);
             }
             if row.can_show_wait_duration() {
                 return NextBelow::LaterPart;

@@ -3,9 +3,14 @@
 //! ```text
 //! ┝━━┓ req 1 no key   │   the departure
 //! │  ┃ 90 s in flight │   the remark
+//! │  ┗━━ request 1 ━━▶│   the lane turns to the receiver
 //! ```
 //!
-//! In a game, the remark says whether the player holds the message back, as in `held for 30 s`.
+//! In a game, the player delays a message by holding it back. The remark then goes through three states:
+//!
+//! 1. `held for 30 s`, while the player holds the message.
+//! 2. `released`, once the player has let go, while the message is still in its lane.
+//! 3. `was held`, once the lane has turned to the receiver.
 
 use super::VisibleLane;
 use crate::stage::sequence::Stage;
@@ -21,43 +26,50 @@ impl Stage<'_> {
         // The duration counts up with each step of playback, and stops when the message arrives.
         let now = self.scene.revealed_until();
         let duration = message.arrives_at().map_or(now, |arrival| arrival.min(now)).since(message.sent_at);
-        let age = precise_duration(duration);
+        let duration_text = precise_duration(duration);
 
-        // In a game, the player can hold a message back. Any other slow message there has been released.
         let texts_longest_first = if self.scene.held_messages.contains(&message.id) {
             if duration.is_zero() {
                 vec!["held".to_owned()]
             } else {
-                vec![format!("held for {age}"), "held".to_owned()]
+                vec![format!("held for {duration_text}"), "held".to_owned()]
             }
         } else if self.scene.is_game {
             vec![if visible.has_turned_to_receiver { "was held" } else { "released" }.to_owned()]
         } else if duration.is_zero() {
+            // The message has only just left, so there is no delay to report.
             return None;
         } else {
-            vec![format!("{age} in flight"), age]
+            vec![format!("{duration_text} in flight"), duration_text]
         };
         Some(self.empty_label().with_required(StyleRole::Late, texts_longest_first))
     }
 
     /// The lane whose remark is in this row.
     ///
-    /// The delayed lanes choose their rows in turn. Each takes the first row below its departure that has neither an
-    /// arrow nor an earlier remark. Only the lanes that pass `row_index` take part, so the choices are made anew for
-    /// each row.
+    /// Each delayed lane in turn takes the first row below its departure that has neither an arrow nor another remark:
+    ///
+    /// ```text
+    /// ┝━━┓ req 1            │
+    /// ┝━━┃━┓ req 2          │
+    /// │  ┃ ┃ 40 s in flight │   request 1 takes the first free row,
+    /// │  ┃ ┃ 10 s in flight │   so request 2 takes the next
+    /// ```
     fn lane_with_remark<'t>(&self, row_index: usize, passing: &[&'t VisibleLane<'t>]) -> Option<&'t VisibleLane<'t>> {
         let mut taken_rows = Vec::new();
         let mut departure_times = Vec::new();
         for visible in passing.iter().filter(|visible| visible.lane.is_delayed) {
-            // Copies that left together share one remark, except in a game.
+            // Messages that left together, such as a request and its copy, share one remark. In a game, each needs its
+            // own, because the player may hold one and release the other.
             let sent_at = self.scene.trace.message(visible.lane.message).sent_at;
             if departure_times.contains(&sent_at) && !self.scene.is_game {
                 continue;
             }
             departure_times.push(sent_at);
 
-            let below_departure = visible.lane.row_below_departure().max(self.first_row_in_view);
-            let free_row = (below_departure..=row_index).find(|candidate| {
+            // If the departure has scrolled out of view, the search starts at the top of the view.
+            let first_candidate = visible.lane.row_below_departure().max(self.first_row_in_view);
+            let free_row = (first_candidate..=row_index).find(|candidate| {
                 let has_arrow = self.diagram.rows.get(*candidate).is_some_and(|row| row.arrow.is_some());
                 !has_arrow && !taken_rows.contains(candidate)
             });

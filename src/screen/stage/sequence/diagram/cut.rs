@@ -106,7 +106,7 @@ fn is_agent_entry_pending(scene: &Scene<'_>, cell: Cell<AgentEntry>, events_befo
     // A *step* is a decision of the harness or a person, such as blocking a repeat. The trace lists steps apart from
     // its events, and each step says how many events came before it.
     if let AgentEntry::HarnessWithholds(step) | AgentEntry::PersonDecides { step, .. } = cell.entry {
-        // If the page stops directly after event 5, a step that follows 5 or more events is pending.
+        // If the page stops directly after 5 events, a step that follows 5 or more events is pending.
         return step.events_before as usize >= events_before_stop;
     }
 

@@ -124,8 +124,7 @@ pub(super) fn events_around(trace: &Trace, event_count: usize, each_side: usize,
     let current = event_count_until(trace, now).min(event_count);
     let rounded_start = (current / each_side).saturating_sub(1) * each_side;
 
-    // The builder resumes from the run's state just before a time, so start with the first of the events that share a
-    // time.
+    // The builder cannot start between two events that have the same time, so go back to the first of them.
     let start_time = trace.event(rounded_start).map_or(Time::ZERO, |event| event.at);
     first_event_index_at(trace, start_time)..event_count.min(current + each_side)
 }

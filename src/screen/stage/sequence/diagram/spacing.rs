@@ -107,6 +107,7 @@ impl Spacing {
     pub(super) fn for_growing_run(trace: &Trace, height: usize) -> Self {
         let is_tall = height >= TALL_HEIGHT_MIN;
         let is_real_client = trace.observed().is_some();
+        // Real clients are tested with short timeouts, so their waits get a finer scale.
         let scale_ms = if is_real_client {
             5 * SECOND
         } else if is_tall {

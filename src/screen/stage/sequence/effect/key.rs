@@ -14,7 +14,7 @@ use crate::stage::sequence::diagram::LedgerEntry;
 use crate::stage::sequence::label::{FieldRank, Label};
 use crate::theme::StyleRole;
 
-/// How many earlier effects are searched for one with the same key.
+/// How many earlier effects are searched for one with the same key. This bounds the cost of a frame.
 const SEARCHED_EFFECTS_MAX: usize = 16;
 
 impl Stage<'_> {
@@ -35,7 +35,7 @@ impl Stage<'_> {
         let is_known_to_honour_keys = trace.knows_contract() && trace.scenario().contract.stores_keys();
         let is_caused_by_new_key = is_duplicate && !is_key_reused && is_known_to_honour_keys;
 
-        // If room is short, the words with the lowest `FieldRank` are dropped first.
+        // The prefixes are alternatives, longest first. If room is short, the lowest `FieldRank` is dropped first.
         let prefix: &[&str] = if is_caused_by_new_key { &["with new", "with"] } else { &["with"] };
         let label = self.empty_label().with_optional(FieldRank::Medium, StyleRole::Text, prefix.iter().copied());
         let label = self.with_stored_key_chip(label, row_index, key);

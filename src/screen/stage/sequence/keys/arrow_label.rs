@@ -63,7 +63,7 @@ impl Stage<'_> {
         key: Key,
         role: StyleRole,
     ) -> Label {
-        if self.has_large_keys() {
+        if self.has_key_cards() {
             // A box with the key in large type covers the arrow, and names the request itself.
             return self.empty_label();
         }

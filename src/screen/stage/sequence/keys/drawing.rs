@@ -9,7 +9,8 @@
 //! │        just leaving         │   a note about its request
 //! ```
 //!
-//! Either every key on a page has a card, or none has. Without cards, a key is part of its arrow's label.
+//! Either every key on a page has a card, or none has. Without cards, a key is part of its arrow's label. A [`KeyRow`]
+//! is a row with the arrow of a request that carries a key.
 
 mod comparison;
 
@@ -41,7 +42,7 @@ const WITHHELD_NOTE: &str = "just leaving";
 impl Stage<'_> {
     /// Draws the cards, withheld keys and comparisons, in the rows that playback has revealed.
     pub(in crate::stage::sequence) fn draw_keys(&self, frame: &mut Frame<'_>) {
-        let has_cards = self.has_large_keys();
+        let has_cards = self.has_key_cards();
         let mut previous: Option<KeyRow<'_>> = None;
         for row in self.key_rows().filter(|row| self.diagram.rows[row.row_index].at <= self.scene.revealed_until()) {
             let is_withheld = self.is_key_withheld(row.message);
@@ -53,11 +54,8 @@ impl Stage<'_> {
                 (false, false) => {}
             }
 
-            // A slow request has one row where it leaves and one where it lands. Only the first is compared.
-            let first_of_request = self.key_rows().find(|other| other.message.id == row.message.id);
-            let is_first_of_request = first_of_request.is_some_and(|first| first.row_index == row.row_index);
             if let Some(previous) = previous
-                && is_first_of_request
+                && self.is_first_row_of_request(row)
                 && !is_withheld
             {
                 self.draw_key_comparison(frame, previous, row);
@@ -66,8 +64,15 @@ impl Stage<'_> {
         }
     }
 
-    /// Decides whether keys may get cards: the page must have several to compare, and fit in view with the cards.
-    pub(in crate::stage::sequence) fn has_room_for_large_keys(&self) -> bool {
+    /// A slow request has one row where it leaves and one where it lands. Its key is compared only in the first.
+    fn is_first_row_of_request(&self, row: KeyRow<'_>) -> bool {
+        let first = self.key_rows().find(|other| other.message.id == row.message.id);
+        first.is_some_and(|first| first.row_index == row.row_index)
+    }
+
+    /// Whether cards suit this page. The caller first lays the stage out with cards, and starts again without them if
+    /// this returns false.
+    pub(in crate::stage::sequence) fn may_have_cards(&self) -> bool {
         let is_narrow = self.columns.in_flight.width < LARGE_KEY_IN_FLIGHT_WIDTH;
         let is_scrolled = self.first_row_in_view > 0;
         // A slow message runs down a vertical line, its *lane*, in the column that the cards would cover.
@@ -82,6 +87,8 @@ impl Stage<'_> {
         // A comparison needs at least two keys.
         let [_first, .., last] = rows[..] else { return false };
 
+        // The layout makes room for one card each time that the agent sends. A copy that the network makes would need
+        // a second card, for which no room is made.
         let network_duplicates_a_request = rows.iter().any(|row| is_network_copy(row.message));
         if network_duplicates_a_request {
             return false;
@@ -89,7 +96,8 @@ impl Stage<'_> {
 
         // The last card may end below the last event.
         let below_last_card = last.row_index + CARD_MARGIN + 1;
-        self.diagram.height_needed_at(end).max(below_last_card) <= self.row_indices_in_view().len()
+        let rows_needed = self.diagram.height_needed_at(end).max(below_last_card);
+        rows_needed <= self.row_indices_in_view().len()
     }
 
     /// A card is centred on the arrow in its row, and covers `CARD_MARGIN` rows above and below it.
@@ -103,7 +111,9 @@ impl Stage<'_> {
     fn draw_card(&self, frame: &mut Frame<'_>, KeyRow { row_index, message, key }: KeyRow<'_>) {
         let card = self.card_area(row_index);
         // The monochrome theme underlines some keys. On a card, that would draw a line under every row.
-        let style = replacing_modifiers(self.key_style(key).remove_modifier(Modifier::UNDERLINED));
+        let without_underline = self.key_style(key).remove_modifier(Modifier::UNDERLINED);
+        // The card must not inherit modifiers, such as bold, from the arrow that it covers.
+        let style = replacing_modifiers(without_underline);
         fill(frame, card, " ", style);
         self.draw_card_text(frame, card, message, &key_name(self.scene.trace, key), style);
     }
@@ -139,7 +149,8 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let column = self.columns.in_flight_rows();
         let line = self.row_area(column, row_index);
-        let mark = best_fit(appearance, &["[ key ? ]", "[?]"], line.width.saturating_sub(2).into());
+        let width_inside_margins = line.width.saturating_sub(2);
+        let mark = best_fit(appearance, &["[ key ? ]", "[?]"], width_inside_margins.into());
 
         self.draw_stub(frame, line, centered_columns(line, capped_u16(width(&mark))).x);
         write_centered(frame, line, &mark, appearance.style(StyleRole::Title));
@@ -155,7 +166,10 @@ impl Stage<'_> {
         let style = appearance.line_style(StyleRole::Request);
         let [stub, _] = split_at_column(line, x - line.x);
         fill(frame, stub, appearance.line_symbol(Stroke::Dashed, LEFT | RIGHT), style);
-        write_clipped(frame, (line.x - 1, line.y), appearance.side_tee_symbol(Stroke::Dashed, RIGHT), 1, style);
+
+        // The `├` sits on the Agent column's border.
+        let border_x = line.x - 1;
+        write_clipped(frame, (border_x, line.y), appearance.side_tee_symbol(Stroke::Dashed, RIGHT), 1, style);
     }
 }
 

@@ -1,9 +1,13 @@
-//! What is the *wording* of a call, the part that the model can change, and has it changed?
+//! Finds the *wording* of a call, and says whether it has changed.
+//!
+//! The wording is the part of a call that the model can change on a retry. It is usually free text, but it can be any
+//! argument. It comes from the run's arguments, unless a lesson page has a *script*, which lists a text per attempt.
 //!
 //! | Source | Attempt 1 | Attempt 2 |
 //! |---|---|---|
-//! | The *script*: a text for the attempt that a lesson page supplies | `memo: "May"` | `memo: "June"` |
-//! | Otherwise, the run's arguments | `description: "March invoice"` | `description: "Bill for March"` |
+//! | A script | `memo: "May"` | `memo: "June"` |
+//! | A run in which the model rewords | `description: "March invoice"` | `description: "Bill for March"` |
+//! | A run with drift | `amount: $49.00` | `amount: $59.00` |
 
 use retryscope_core::internal::spec::{HasSpec as _, changes_only_prose};
 use retryscope_core::model::{AgentId, Text};
@@ -15,8 +19,10 @@ use crate::stage::sequence::diagram::ModelCall;
 use crate::stage::sequence::difference::forms_showing_difference;
 
 impl Stage<'_> {
-    /// Alternative texts for the wording's first value, such as `"March invoice"`, longest first. A cut text keeps
-    /// the part that differs from the contrasting value, which is the same argument in the other call.
+    /// The value of a call's wording, in full and then shortened. If several arguments can change, the first is used.
+    ///
+    /// A shortened text still shows the change. If attempt 1 says "will arrive on Monday" and attempt 2 says "will
+    /// arrive on Tuesday", they shorten to "…Monday" and "…Tuesday". Each is the other's *contrasting value*.
     pub(in crate::stage::sequence) fn quoted_wording_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
         let appearance = self.scene.appearance;
         if let Some(text) = self.scripted_text(agent, call) {
@@ -34,6 +40,7 @@ impl Stage<'_> {
                 ArgumentText { name: Some(&name), value }.forms(appearance, contrasting_value.as_deref())
             }
             Some(value) => forms_showing_difference(appearance, value, contrasting_value.as_deref()),
+            // Only another attempt has this argument, so this call reads `no memo`.
             None => vec![format!("no {name}")],
         }
     }
@@ -50,7 +57,7 @@ impl Stage<'_> {
     /// Whether a call's wording is free text such as a description, and not a value such as the amount.
     pub(in crate::stage::sequence) fn is_wording_free_text(&self, agent: AgentId, call: ModelCall) -> bool {
         let trace = self.scene.trace;
-        // A script and `model-rewords` always count as free text. A drift counts only if it changes nothing but prose.
+        // A script and a rewording always count as free text. A drift may change either kind of argument.
         self.scripted_text(agent, call).is_some()
             || trace.spec().rewording().is_some()
             || trace.strategy_of(agent).drift.as_ref().is_some_and(changes_only_prose)
@@ -62,10 +69,12 @@ impl Stage<'_> {
     }
 
     pub(super) fn scripted_text(&self, agent: AgentId, call: ModelCall) -> Option<&Text> {
+        // Attempts count from 1.
         self.script(agent).get(call.attempt as usize - 1)
     }
 
-    /// The value in the first scripted text that differs from `text`, such as `"June"` for `memo: "May"`.
+    /// Finds a text of the script that differs from `text`, and returns its value. For the script in the table above,
+    /// `memo: "May"` gives `"June"`.
     pub(super) fn contrasting_scripted_value(&self, agent: AgentId, text: &Text) -> Option<&str> {
         let other = self.script(agent).iter().find(|other| *other != text)?;
         Some(ArgumentText::parse(other).value)

@@ -22,7 +22,7 @@ use retryscope_core::trace::{EventKind, Key, Message, Payload, Report, Response}
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::agent::repeated_turn_words;
 use crate::stage::sequence::diagram::{AgentEntry, LedgerEntry, ModelCall, Row};
-use crate::stage::sequence::harness::withheld_step_forms;
+use crate::stage::sequence::harness::forms_for_step_without_request;
 use crate::stage::sequence::label::{FieldRank, Label};
 use crate::stage::sequence::messages::is_lost;
 use crate::stage::sequence::person;
@@ -67,7 +67,7 @@ impl Stage<'_> {
             (Some(AgentEntry::SentArguments(sent)), _) => self.sent_arguments_side(label, agent, sent),
             // The harness holds a call back: `BLOCKS the repeat`.
             (Some(AgentEntry::HarnessWithholds(step)), _) => {
-                self.side_with(label, Glyph::ACTION, StyleRole::RECORD, withheld_step_forms(step.kind))
+                self.side_with(label, Glyph::ACTION, StyleRole::RECORD, forms_for_step_without_request(step.kind))
             }
             // A person acts: `person finds ch_1`.
             (Some(entry @ (AgentEntry::PersonLooks(_) | AgentEntry::PersonDecides { .. })), _) => {

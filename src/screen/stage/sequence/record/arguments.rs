@@ -6,6 +6,8 @@
 //!
 //! The *wording*, here "March invoice", is the argument that the model changes on a retry. It comes last, and is the
 //! only one that is always drawn. Each argument has alternative texts, or *forms*, listed longest first.
+//!
+//! If room is short, it goes to the first argument (`acme`), then to the full wording, and then to the rest (`$49`).
 
 use retryscope_core::internal::DisplayedArgument;
 use retryscope_core::model::task::Args;
@@ -26,28 +28,27 @@ impl Stage<'_> {
     pub(in crate::stage::sequence) fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
         let trace = self.scene.trace;
         let saved = trace.args(args);
+        // The record holds what the model wrote for attempt 1.
         let wording_forms = self.quoted_wording_forms(agent, ModelCall { attempt: 1, args });
 
+        // Remove the wording from the saved arguments, so that it is not drawn twice. It is found by its text, because
+        // a lesson page can supply a wording without an argument's name.
         let mut other_arguments = DisplayedArgument::all_for(trace.task_of(agent).effect(), saved);
         if let Some(wording) = wording_forms.first() {
             other_arguments.retain(|argument| !looks_like_wording(&argument.value, wording));
         }
 
+        let mut forms_per_argument =
+            other_arguments.iter().map(|argument| self.saved_argument_forms(argument, saved)).peekable();
+        let shortest_first_argument = forms_per_argument.peek().and_then(|forms| forms.last());
+        let first_argument_columns = shortest_first_argument.map_or(0, |form| width(form) + " ".len());
+
         let mut label = self.empty_label();
-        let mut first_argument_columns = 0;
-        for (index, argument) in other_arguments.iter().enumerate() {
-            let forms = self.saved_argument_forms(argument, saved);
-            if index == 0
-                && let Some(shortest) = forms.last()
-            {
-                first_argument_columns = width(shortest) + " ".len();
-            }
+        for forms in forms_per_argument {
             label = label.with_optional(FieldRank::High, StyleRole::Text, forms);
         }
 
-        // A `Label` chooses among its forms to fit its row, so it would shorten the wording to make room for every
-        // other argument. The wording should shrink only for the first argument, here `acme`. So choose its form here,
-        // and give the label no alternatives.
+        // The label gets only one form of the wording. Given a choice, it would shorten the wording to keep `$49`.
         match self.fitted_wording(&wording_forms, first_argument_columns) {
             Some(wording) => label.with_required(StyleRole::RECORD, [wording]),
             None => label,
@@ -76,8 +77,10 @@ impl Stage<'_> {
     }
 }
 
-/// Whether either text starts with the other, apart from quotes. A prefix is enough, because the wording may have been
-/// cut with `…`, and the value with `...`. As a result, the value `acme` also looks like the wording "acme invoice".
+/// Whether an argument's value is the same text as the wording. Either may have been cut, the wording with `…` and the
+/// value with `...`, so it is enough that one starts with the other.
+///
+/// A known limit is that the value `acme` matches the wording "acme invoice", and is then left out of the row.
 fn looks_like_wording(value: &str, wording: &str) -> bool {
     let wording = wording.trim_matches(['"', '…']);
     let value = value.trim_matches('"');

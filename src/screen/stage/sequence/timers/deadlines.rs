@@ -8,7 +8,7 @@
 //! ```
 //!
 //! The run's real later rows would give away whether the timeout fires. So the rows below the clock are *projected*:
-//! they are laid out as if the timeout were the next event.
+//! they are laid out as if the timeout were the next event. Every index here counts rows from the top of the diagram.
 
 use std::ops::Range;
 
@@ -32,6 +32,17 @@ struct ProjectedWait {
 
 impl Stage<'_> {
     /// Draws `◷ timeout` for each pending attempt, earliest first. The rows above `top_index` are already in use.
+    ///
+    /// With two agents, each deadline extends the shared time axis from `first_free_index`. But each agent has a bar of
+    /// its own, which starts at `top_index`:
+    ///
+    /// ```text
+    /// 00:12   ● ┃ ┃
+    /// 00:20   ┊ ┊ ┊                 top_index
+    /// 00:30   ┊ agent 1 ◷ timeout
+    /// 00:40   ┊   ┊                 first_free_index, once agent 1 is drawn
+    /// 00:50   ┊ agent 2 ◷ timeout   deadline_index of agent 2
+    /// ```
     pub(super) fn draw_deadlines(&self, frame: &mut Frame<'_>, top_index: usize) {
         let agents = self.scene.trace.agents();
         let mut attempts: Vec<_> = agents.filter_map(|agent| Some((agent, self.pending_attempt(agent)?))).collect();
@@ -40,12 +51,10 @@ impl Stage<'_> {
         let mut first_free_index = top_index;
         let mut deadline_indices = Vec::new();
         for (agent, attempt) in attempts {
-            // The deadline goes below its wait. If that is out of view, it moves up, but never onto a row in use.
             let wait = self.project_wait_until(attempt.deadline);
-            let below_wait_index = wait.first_index + wait.rows.len();
-            let last_visible_index = self.row_indices_in_view().end - 1;
-            let deadline_index = below_wait_index.min(last_visible_index).max(first_free_index);
+            let deadline_index = self.place_deadline(&wait, first_free_index);
 
+            // Extend the time axis down to the deadline.
             for index in first_free_index..=deadline_index {
                 self.draw_dashed_axis_cell(frame, index);
             }
@@ -60,25 +69,33 @@ impl Stage<'_> {
             let label = self
                 .label_with_agent_name(agent)
                 .with_required(WAIT_ROLE, self.forms_with_glyph(Glyph::TimedOut, ["timeout"]));
-            let line = self.row_area(self.columns.agent_text(), deadline_index);
-            write_line(frame, line, &label.fit_to_width(line.width).into_line());
+            let area = self.row_area(self.columns.agent_text(), deadline_index);
+            write_line(frame, area, &label.fit_to_width(area.width).into_line());
             deadline_indices.push(deadline_index);
             first_free_index = deadline_index + 1;
         }
+    }
+
+    /// A deadline goes directly below its wait. If that row is out of view, it moves up, but never onto a row in use.
+    fn place_deadline(&self, wait: &ProjectedWait, first_free_index: usize) -> usize {
+        let below_wait = wait.first_index + wait.rows.len();
+        let last_in_view = self.row_indices_in_view().end - 1;
+        below_wait.min(last_in_view).max(first_free_index)
     }
 
     fn project_wait_until(&self, deadline: Time) -> ProjectedWait {
         let clock_index = self.present_row;
         let clock_row = &self.diagram.rows[clock_index];
         let (started_at, first_index) = match clock_row.wait() {
-            // The clock is in a wait, which may have begun further up. In the picture, it begins in the clock's row.
+            // The clock is in a wait, which may have begun further up. All rows of a wait share its time `from`.
             Some(wait) => {
                 let is_in_same_wait = |row: &&Row| row.wait().is_some_and(|other| other.from == wait.from);
                 let rows_above_clock =
                     self.diagram.rows[..clock_index].iter().rev().take_while(is_in_same_wait).count();
                 (wait.from, clock_index - rows_above_clock)
             }
-            // The clock is still in the row of the latest event. The wait starts in the next row, when that event ends.
+            // The clock is in an event's row. Such a row covers a span of time, as from a request's departure `until`
+            // its arrival. The wait starts after that span, in the next row.
             None => (clock_row.until, clock_index + 1),
         };
 
@@ -95,7 +112,7 @@ impl Stage<'_> {
 
     /// Labels the axis in `free_indices` with the round times that are still to come, such as 00:20.
     fn draw_future_times(&self, frame: &mut Frame<'_>, wait: &ProjectedWait, free_indices: Range<usize>) {
-        let now = self.scene.snapshot.at;
+        let now = self.scene.clock_time();
         for (index, row) in (wait.first_index..).zip(&wait.rows) {
             let Some(WaitRow { axis_time: Some(time), .. }) = row.wait() else { continue };
             if free_indices.contains(&index) && time > now {
@@ -106,7 +123,7 @@ impl Stage<'_> {
 
     /// Draws `┊` on the time axis, which is the left border of the Agent column.
     fn draw_dashed_axis_cell(&self, frame: &mut Frame<'_>, index: usize) {
-        // Unlike `columns.agent_text()`, the area `columns.agent` includes the borders.
+        // The area `columns.agent` starts at the top border, one row above the diagram's rows.
         const TOP_BORDER_ROWS: u16 = 1;
 
         let appearance = self.scene.appearance;

@@ -82,7 +82,7 @@ impl Stage<'_> {
             // A refused connection never reached the service, so the error starts just short of the Ledger.
             (row_area.right() - 1, appearance.line_symbol(stroke, LEFT | RIGHT))
         } else if is_network_copy(message) {
-            // The network makes a copy of a request, so the copy starts at least an eighth of the way across.
+            // A copy starts inside the network: after the lanes, and at least an eighth of the way across.
             let first_cell_after_lanes = label_area.x - 1;
             (first_cell_after_lanes.max(row_area.x + row_area.width / 8), appearance.glyph(Glyph::COPY))
         } else {

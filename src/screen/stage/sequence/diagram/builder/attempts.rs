@@ -31,8 +31,9 @@ enum CallLayout {
         call: ModelCall,
         previous: Option<ArgsId>,
     },
-    /// `model rewords`, and below it `sends new words`
-    ShortQuote {
+    /// In the narrow column of runs side by side, the heading shrinks to `model rewords`. Below it, a summary such as
+    /// `sends new words` replaces the quote.
+    SideBySide {
         call: ModelCall,
         previous: Option<ArgsId>,
     },
@@ -100,7 +101,13 @@ impl DiagramBuilder<'_> {
         } else {
             self.rows.start_exchange(cell);
         }
-        // Below `harness resends`, one more row quotes the resent words, as the model wrote them for attempt 1.
+
+        // If the harness sends the earlier words in place of the quoted call, one more row shows those words:
+        //
+        //     model retries in other words
+        //     description: "Bill for March"
+        //     harness resends
+        //     description: "March invoice"     <- the words of attempt 1
         if let (AttemptText::ResendsCall, Some(args)) = (text, sent_args) {
             self.rows
                 .continue_exchange(Cell { entry: AgentEntry::CallWording(ModelCall { attempt: 1, args }), ..cell });
@@ -111,8 +118,8 @@ impl DiagramBuilder<'_> {
     /// Takes the model's call that led to a request. A call is *pending* from when it is written until it is laid out.
     fn take_call_that_led_to(&mut self, request: SentRequest, attempt: u32) -> PendingCall {
         if self.pin_options(request.agent).is_none() {
-            // If no call was logged, make one from the request. Without a pinned key, the request has exactly the
-            // arguments that the model wrote.
+            // A trace may list a request without the model's call. Without a pinned key, the request has exactly the
+            // arguments that the model wrote, so the call can be reconstructed.
             self.call_states[request.agent.index()].assume_call_if_none_is_pending(request.args);
         }
         self.take_pending_call(request.agent, attempt)
@@ -132,32 +139,43 @@ impl DiagramBuilder<'_> {
         match pending {
             PendingCall::Quoted { call, .. } if draws_record => CallLayout::WithRecord { quote: Some(call) },
             PendingCall::Quoted { call, previous } => CallLayout::FullQuote { call, previous },
+            // The call may have been quoted further up, so the attempt still refers to the box.
             PendingCall::None if draws_record => CallLayout::WithRecord { quote: None },
+            // The box shows which of two wordings is sent. An unquoted call has no new wording, so it needs no box.
             PendingCall::Unquoted | PendingCall::None => self.unquoted_layout(request),
         }
     }
 
-    /// Runs side by side have room to quote only a simulated model's retry or rewording.
+    /// Runs side by side have little room, so a call gets rows only if a simulated model retries or rewords.
     fn side_by_side_layout(&self, pending: PendingCall, agent: AgentId) -> CallLayout {
         let PendingCall::Quoted { call, previous } = pending else { return CallLayout::NoRows };
         let is_simulated = self.trace.observed().is_none();
         let is_retry_or_reworded = call.attempt > 1 || *self.trace.args(call.args) != self.trace.task_of(agent).args;
         if is_simulated && is_retry_or_reworded {
-            CallLayout::ShortQuote { call, previous }
+            CallLayout::SideBySide { call, previous }
         } else {
             CallLayout::NoRows
         }
     }
 
-    /// An unquoted call normally gets no row. The exception is the first call to a send-once harness, which never
-    /// resends. The model's repeat will be drawn as `model asks again`, so the viewer must see it ask the first time.
+    /// An unquoted call normally gets no row. The exception is the first call to a harness that never resends, because
+    /// a later `model asks again` would make no sense without it:
+    ///
+    /// ```text
+    /// model wants a charge         <- this row
+    /// …
+    /// model asks again
+    /// harness BLOCKS the repeat
+    /// ```
     fn unquoted_layout(&self, request: SentRequest) -> CallLayout {
+        // A crowded picture shows neither of the model's rows. Nor does a run that shows a person's decision instead.
+        if !self.has_room_for_unquoted_calls() || self.input.options.has_deciding_person {
+            return CallLayout::NoRows;
+        }
+
         let is_first_call = request.is_record_new;
-        let sends_once = self.pin_options(request.agent).is_some_and(PinOptions::sends_once);
-        // `model asks again` is left out of a crowded picture, and of a run in which a person decides what happens
-        // next.
-        let will_draw_repeat = self.has_room_for_unquoted_calls() && !self.input.options.has_deciding_person;
-        if is_first_call && sends_once && will_draw_repeat { CallLayout::WithoutWords } else { CallLayout::NoRows }
+        let never_resends = self.pin_options(request.agent).is_some_and(PinOptions::sends_once);
+        if is_first_call && never_resends { CallLayout::WithoutWords } else { CallLayout::NoRows }
     }
 
     fn add_call_rows(&mut self, layout: CallLayout, request: SentRequest) {
@@ -171,7 +189,7 @@ impl DiagramBuilder<'_> {
                 self.rows.start_exchange(request.cell(AgentEntry::CallHeading { call, previous }));
                 self.add_quoted_words(call, previous, request);
             }
-            CallLayout::ShortQuote { call, previous } => {
+            CallLayout::SideBySide { call, previous } => {
                 self.rows.start_exchange(request.cell(AgentEntry::CallHeading { call, previous }));
                 self.rows.continue_exchange(request.cell(AgentEntry::SentArguments(ModelCall { args, ..call })));
             }
@@ -202,8 +220,7 @@ impl DiagramBuilder<'_> {
         }
     }
 
-    /// The text of the attempt's own row. If it could refer either to the record or to a quote, it refers to the
-    /// record.
+    /// The text of the attempt's own row. A text about the record takes precedence over a text about the quote.
     fn attempt_text(&self, layout: CallLayout, request: SentRequest) -> AttemptText {
         let SentRequest { agent, args, is_record_new, .. } = request;
         match layout {
@@ -211,10 +228,10 @@ impl DiagramBuilder<'_> {
             CallLayout::WithRecord { .. } => AttemptText::SendsBoxedRecord { args, is_new: is_record_new },
             // `harness saves and sends`, or `harness finds it, resends`
             _ if is_record_worth_mentioning(self.trace, agent) => AttemptText::MentionsRecord { is_new: is_record_new },
-            // `harness resends`
+            // `harness resends`, because the request has the arguments of the call before the quoted one
             CallLayout::FullQuote { previous, .. } if previous == Some(args) => AttemptText::ResendsCall,
             // `harness sends it`
-            CallLayout::FullQuote { .. } | CallLayout::ShortQuote { .. } => AttemptText::SendsCall,
+            CallLayout::FullQuote { .. } | CallLayout::SideBySide { .. } => AttemptText::SendsCall,
             // `attempt 2`
             CallLayout::NoRows | CallLayout::WithoutWords => AttemptText::NumberOnly,
         }

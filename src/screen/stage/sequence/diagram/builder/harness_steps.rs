@@ -40,13 +40,14 @@ impl DiagramBuilder<'_> {
     fn add_step(&mut self, step: &HarnessStep) {
         let state = &mut self.call_states[step.agent.index()];
         // A call can be queued behind a running attempt. It stays queued only if this step is another `Waits`.
-        let was_queued = std::mem::take(&mut state.is_queued_behind_attempt);
+        let was_queued = state.is_queued_behind_attempt;
+        state.is_queued_behind_attempt = matches!(step.kind, StepKind::Waits(_));
+
         match step.kind {
             StepKind::Called(args) => state.receive_call(args),
             StepKind::Saves(_) => state.has_saved_record = true,
             StepKind::Restarts | StepKind::RepeatsTurn | StepKind::RunsAgain => state.start_over(),
             StepKind::Waits(_) => {
-                state.is_queued_behind_attempt = true;
                 // Consecutive waits share one row.
                 if !was_queued {
                     self.add_step_without_request(step);

@@ -16,6 +16,9 @@
 //! 00:02             │  └────────────▶│ charge    `Arrow::Landing`
 //! ```
 //!
+//! Runs that are drawn *side by side* are too narrow for an attempt, its arrow and its charge in one row. So in those
+//! runs, even a quick request takes a lane, and lands in a row of its own.
+//!
 //! Each row also has a [`Gap`], which says how much blank space may later be inserted above it.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,9 +34,9 @@ use crate::stage::sequence::messages::is_connection_refusal;
 
 pub(super) struct RowsBuilder<'a> {
     trace: &'a Trace,
-    /// Whether the run is one of several side by side. Even a quick request then takes a lane.
     is_side_by_side: bool,
-    /// The longest time that a quick message takes. It is the network's latency, unless that is very short.
+    /// The longest time that a quick message takes. It is the network's latency, but at least 1 s in a simulation, and
+    /// at least 250 ms for a real client.
     quick_travel_max: SimDuration,
     diagram: Diagram,
     /// The latest time in any row.
@@ -52,7 +55,8 @@ struct InFlight {
     awaiting_row: BTreeSet<MessageId>,
     /// The index of the lane of each message that is in one.
     open_lanes: BTreeMap<MessageId, usize>,
-    /// The horizontal positions that a new lane can reuse, because their message has landed.
+    /// Lanes stand next to each other, at positions that count from 0 on the left. A new lane can reuse these
+    /// positions, because their messages have landed.
     free_positions: BTreeSet<usize>,
 }
 
@@ -167,7 +171,7 @@ impl<'a> RowsBuilder<'a> {
 
 // The rows in which messages leave and arrive.
 impl RowsBuilder<'_> {
-    /// Sends a message from the last row. If runs are side by side, even a quick one takes a lane.
+    /// Sends a message from the last row, which the caller has just added for it.
     pub(super) fn send_to_service(&mut self, message: &Message) {
         match travel_time(message) {
             Some(travel) if travel > self.quick_travel_max || self.is_side_by_side => {
@@ -178,10 +182,7 @@ impl RowsBuilder<'_> {
                 self.set_last_arrow(Arrow::SingleRow(message.id));
             }
             // A lost message never gets a lane, because it has no arrival to wait for.
-            None => {
-                self.in_flight.unarrived_in_last_row = None;
-                self.set_last_arrow(Arrow::SingleRow(message.id));
-            }
+            None => self.set_last_arrow(Arrow::SingleRow(message.id)),
         }
     }
 
@@ -198,7 +199,8 @@ impl RowsBuilder<'_> {
         }
     }
 
-    /// Sends a copy that the network makes of a request. A slow copy takes a lane, and a quick one normally does not.
+    /// Sends a copy that the network makes of a request. Like a request, it prefers a lane if it is slow or the runs
+    /// are side by side.
     ///
     /// If the original is just leaving in the last row, the copy's lane *branches* off the original's arrow:
     ///
@@ -210,14 +212,15 @@ impl RowsBuilder<'_> {
         let Some(travel) = travel_time(copy) else { return self.push_lost(copy) };
         // A copy normally arrives after its original, so it may take twice as long and still count as quick.
         let is_slow = travel > self.quick_travel_max + self.quick_travel_max;
-        // If runs are side by side, even a quick copy branches.
-        let branches = (is_slow || self.is_side_by_side) && self.is_original_just_leaving(copy, original);
+        let prefers_lane = is_slow || self.is_side_by_side;
+        let branches = prefers_lane && self.is_original_just_leaving(copy, original);
 
         if branches {
             self.open_lane(copy, self.last_index());
         } else if is_slow {
             self.depart_from_new_row(copy);
         } else {
+            // A quick copy that does not branch is drawn only when it arrives.
             self.in_flight.awaiting_row.insert(copy.id);
         }
     }
@@ -226,7 +229,7 @@ impl RowsBuilder<'_> {
         if !self.is_side_by_side {
             return self.in_flight.unarrived_in_last_row == Some(original);
         }
-        // Runs side by side never set `unarrived_in_last_row`, because their requests take lanes. Read the row itself.
+        // Side by side, the original is already in a lane. Check whether it entered that lane just now.
         let Some(last_row) = self.diagram.rows.last() else { return false };
         last_row.at == copy.sent_at && self.diagram.message_in(last_row) == Some(original)
     }
@@ -241,12 +244,14 @@ impl RowsBuilder<'_> {
 
     /// Adds the arrival of a message. `received` is the Agent column's entry, if an agent reads the message.
     pub(super) fn push_arrival(&mut self, message: &Message, at: Time, received: Option<Cell<AgentEntry>>) {
+        // If no row was added since a quick request left, it arrives in the same row.
         if self.in_flight.unarrived_in_last_row == Some(message.id) {
             self.in_flight.unarrived_in_last_row = None;
             self.extend_last_row(at);
             return;
         }
 
+        // Any other message arrives in a new row, which ends its lane if it has one.
         self.in_flight.awaiting_row.remove(&message.id);
         let lane = self.in_flight.open_lanes.get(&message.id).copied();
         let arrow = lane.map_or(Arrow::SingleRow(message.id), Arrow::Landing);

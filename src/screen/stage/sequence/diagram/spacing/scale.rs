@@ -30,7 +30,8 @@ const SCALES_MS: [u64; 33] = [
 ];
 /// From this scale on, the axis shows the time of every row of a wait.
 const ALL_LABELLED_FROM_MS: u64 = 10 * SECOND;
-/// These intervals would put a time on every second or third row, which makes the axis look crowded.
+/// These intervals would put a time on every second or third row, which makes the axis look crowded: 200 ms at
+/// 100 ms a row, and 2 s or 3 s at 1 s a row.
 const CROWDED_LABEL_INTERVALS_MS: [u64; 3] = [200, 2 * SECOND, 3 * SECOND];
 /// A scale finer than a second is used only if no wait is longer than this.
 const FRACTIONAL_WAIT_MAX: SimDuration = SimDuration::secs(3);

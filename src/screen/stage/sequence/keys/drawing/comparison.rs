@@ -56,11 +56,12 @@ impl Stage<'_> {
         let style = self.scene.appearance.line_style(comparison.role).add_modifier(Modifier::BOLD);
 
         // A card also covers some rows above and below its arrow.
-        let margin = if self.has_large_keys() { CARD_MARGIN } else { 0 };
+        let margin = if self.has_key_cards() { CARD_MARGIN } else { 0 };
         let rows_between = (first.row_index + margin + 1)..(second.row_index - margin);
+        // A line is free if it has no arrow, such as a response's, and no other text.
         let free_lines: Vec<Rect> = rows_between.filter_map(|index| self.free_in_flight_line(index)).collect();
 
-        if self.has_large_keys() {
+        if self.has_key_cards() {
             // A large sign needs `SIGN_ROWS` free lines with no arrow between them.
             let places_for_sign = free_lines.windows(SIGN_ROWS).filter(|lines| are_adjacent(lines));
             if let Some([top_line, ..]) = middle_item(places_for_sign) {
@@ -68,11 +69,17 @@ impl Stage<'_> {
             }
         }
 
+        // Without a large sign, the comparison takes a single line.
         let Some(line) = middle_item(free_lines.iter().copied()) else { return };
-        // The arrow of a network's copy branches off the arrow above, near the left edge. Indent the words to keep them
-        // clear of that branch. A request that the SDK resends gets the same indent.
-        let branch_columns = line.width / 6 + 1;
-        let indent = if names::is_resend_or_copy(trace, second.message.id) { branch_columns } else { 0 };
+        // The words are indented if `second` is no new attempt, but a resend by the SDK or a copy by the network. Only
+        // a copy needs the room, for the line that joins it to its original:
+        //
+        // ├──┬─ req 1  6E9C ───▶│
+        // │  │  = the same key  │
+        // │  └─ copy  6E9C ────▶│
+        //
+        // That line is about an eighth of the way across, so a sixth of the width clears it.
+        let indent = if names::is_resend_or_copy(trace, second.message.id) { line.width / 6 + 1 } else { 0 };
         let [_, line] = split_at_column(line, indent);
         let clear_of_border = Rect { width: line.width.saturating_sub(1), ..line };
         if let Some(text) = first_fitting(comparison.single_row_texts, clear_of_border.width.into()) {
@@ -82,7 +89,7 @@ impl Stage<'_> {
 
     /// Draws the sign in large type with its top at `y`, in line with the cards, and the words beside it.
     fn draw_large_comparison(&self, frame: &mut Frame<'_>, y: u16, comparison: &Comparison, style: Style) {
-        // This line supplies only `x` and the width. It is in view, because a stage with cards does not scroll.
+        // `first_line` supplies only `x` and the width. Row 0 is in view, because a stage with cards does not scroll.
         let first_line = self.row_area(self.columns.in_flight_rows(), 0);
         let area = Rect { x: card_x(first_line), y, width: first_line.width, height: key_font::ROWS };
         let sign = comparison.large_sign.to_string();
@@ -90,7 +97,8 @@ impl Stage<'_> {
 
         key_font::draw(frame, sign_area, self.scene.appearance, &sign, style);
         let columns = usize::from(self.columns.in_flight.right() - words_area.x);
-        write_clipped(frame, (words_area.x, words_area.y + 1), comparison.beside_large_sign, columns, style);
+        let second_row_of_sign = words_area.y + 1;
+        write_clipped(frame, (words_area.x, second_row_of_sign), comparison.beside_large_sign, columns, style);
     }
 }
 

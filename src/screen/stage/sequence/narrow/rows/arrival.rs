@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! ┗━┃━━ request 1 ━▶ ch_2
-//!     └─ after_lanes ───┘
+//!     ^^^^^^^^^^^^^^^^^^^ after_lanes
 //! ```
 //!
 //! A *lane* is the vertical line down which a message runs while it is in flight. Here, request 1 leaves its lane, and
@@ -73,7 +73,7 @@ impl Stage<'_> {
 
         if let Some(lane) = lane {
             // ┗━━ request 1 ━▶ ch_2
-            // There is a blank column between the lanes and `after_lanes`. A long entry can push the tip `▶` that far.
+            // There is a blank column between the lanes and `after_lanes`. A long entry can push the tip `▶` into it.
             let leftmost_tip_x = areas.after_lanes.x - 1;
             let entry_left_limit = leftmost_tip_x + TIP;
             let entry_columns = self.draw_narrow_ledger_entry(frame, areas, row, entry_left_limit);

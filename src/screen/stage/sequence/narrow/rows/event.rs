@@ -42,7 +42,8 @@ impl<'a> EventPicture<'a> {
 
         let goes_to_service = message.is_outbound();
         // A lost request stays in the row in which the agent sends it. An arrival has a row of its own.
-        let is_arrival_at_service = goes_to_service && row.agent_cell.is_none();
+        let has_own_row = row.agent_cell.is_none();
+        let is_arrival_at_service = goes_to_service && has_own_row;
         match arrow {
             Arrow::Departure(lane) if goes_to_service => Self::LeavesAgent(&lanes[lane]),
             Arrow::Departure(lane) => Self::LeavesService(&lanes[lane]),
@@ -93,6 +94,7 @@ impl Stage<'_> {
         let AgentSide { symbol, role, label } = if self.is_row_in_focus(areas.row_index) { side } else { side.faded() };
         let style = self.scene.appearance.line_style(role);
         write_clipped(frame, (areas.without_padding.x, areas.without_padding.y), symbol, SYMBOL_COLUMNS, style);
+        // Any part of the label may be dropped to make it fit.
         write_after_lanes(frame, areas.after_lanes, label.with_all_fields_optional());
     }
 }
