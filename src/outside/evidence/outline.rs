@@ -24,14 +24,16 @@ const ZONE_OFFSET_MAX_S: u64 = 14 * 3_600;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RequestOutline {
-    /// Route and payload without volatile fields and clock readings: what stays if a job runs a step again.
+    /// The route and the payload, without idempotency keys, volatile fields and clock readings.
     pub without_clock_readings: Fingerprint,
     /// Also leaves out the UUIDs in fields such as `run_id`.
     pub without_run_ids: Fingerprint,
-    /// Also leaves out every other UUID: what stays if a client generates its order number for each attempt.
+    /// Also leaves out every other UUID. It still matches if a client draws a new order number for each attempt.
     pub without_uuids: Fingerprint,
-    /// `None` unless the payload is an object with at least one field.
+    /// The names of the top-level fields, which still match if "a book" is reworded as "one book". `None` unless the
+    /// payload is an object with at least one field.
     pub field_names: Option<Fingerprint>,
+    /// Equal for `POST /orders` and `POST /eu/orders`, which probably write the same sort of object.
     pub method_and_last_segment: Fingerprint,
     /// The length of the payload's longest array. A bulk request may have that many effects.
     pub longest_array_len: usize,
@@ -69,12 +71,14 @@ pub(super) fn field_names_fingerprint(value: &Value) -> Option<Fingerprint> {
     Some(Fingerprint::of(object.keys().collect::<Vec<_>>()))
 }
 
-/// Sorts the values of a request into three hashes.
+/// Sorts the values of a request into three separate groups, and hashes each group.
 #[derive(Default)]
 struct Hashers {
     /// The UUIDs that name an order, a customer or the like.
     entity_uuids: DefaultHasher,
+    /// The UUIDs that name one run of a job.
     run_ids: DefaultHasher,
+    /// Everything else, including the route and the names of the fields.
     non_uuids: DefaultHasher,
     longest_array_len: usize,
     now_unix_s: Option<u64>,
@@ -82,10 +86,10 @@ struct Hashers {
 
 impl Hashers {
     fn add_field(&mut self, name: &str, value: &Value) {
-        // A card token can change on a retry, but not when a job runs again. It tells payers apart, so keep it.
-        let is_ignored =
-            matches!(fields::role(name), FieldRole::Key | FieldRole::Volatile) && !fields::is_card_token(name);
-        if !is_ignored {
+        let is_key_or_volatile = matches!(fields::role(name), FieldRole::Key | FieldRole::Volatile);
+        // A card token counts as volatile, but is kept. Without it, two payers of one amount would look like a repeat.
+        let is_kept = !is_key_or_volatile || fields::is_card_token(name);
+        if is_kept {
             name.hash(&mut self.non_uuids);
             self.add(name, value);
         }
@@ -154,6 +158,8 @@ fn is_present_local_time(text: &str, now_unix_s: u64) -> bool {
         return false;
     }
 
+    // The distance from UTC must be close to a multiple of 15 minutes. In the example, it is 5:29:59, which is 1 s from
+    // the nearest zone.
     let offset_s = unix_s.abs_diff(now_unix_s);
     let past_zone_s = offset_s % ZONE_STEP_S;
     let to_nearest_zone_s = past_zone_s.min(ZONE_STEP_S - past_zone_s);

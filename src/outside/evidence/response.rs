@@ -88,7 +88,7 @@ pub struct Response {
 }
 
 impl Response {
-    /// Stands in for a response that has not arrived. Any ambiguous outcome without further details counts as this.
+    /// Stands in for a response that has not arrived.
     pub(super) const ABSENT: Self = Self::new(Outcome::Ambiguous);
 
     pub const fn new(outcome: Outcome) -> Self {
@@ -176,6 +176,7 @@ impl Response {
 
     /// Whether the service may still be working on the request: the response broke off, never arrived, or is a timeout.
     pub(super) fn handler_may_be_running(&self) -> bool {
+        // Any ambiguous outcome without further details equals `ABSENT`.
         let never_arrived = *self == Self::ABSENT;
         // The status alone can show a timeout, as 408 and 504 do.
         let by_status =
@@ -191,6 +192,7 @@ fn parse_body(body: &[u8], is_json: bool) -> Option<Value> {
     }
     let text = String::from_utf8_lossy(body);
     let text = text.trim();
+    // An empty body is valid even if it is labelled as JSON.
     let is_broken_json = text.starts_with('{') || (is_json && !text.is_empty());
     let is_binary = text.contains(|letter: char| letter.is_control() && !letter.is_whitespace());
     (!is_broken_json && !is_binary).then(|| text.into())

@@ -5,6 +5,8 @@
 //!
 //! The grouping may be wrong, since those calls could be two equal orders. So each call also records how it compares
 //! with the first call of its task, and the verdict can allow for a weak match.
+//!
+//! An operation ID is *explicit* if it comes from the task field, such as `order_id`.
 
 mod bond;
 mod grouping;
@@ -30,8 +32,8 @@ pub(super) struct Task {
     successes: u32,
     /// A later success does not clear this.
     latest_failure: Option<Failure>,
-    /// How many calls the whole run had sent when `latest_failure` happened.
-    calls_sent_before_latest_failure: Option<usize>,
+    /// The index that the next call of any task gets after `latest_failure`.
+    first_call_after_latest_failure: Option<usize>,
 
     // Further evidence for the verdict.
     /// Whether a fault touched any of its calls.
@@ -41,8 +43,8 @@ pub(super) struct Task {
     /// Whether it began while another task had failed, and had not yet succeeded through a retry. This task may then be
     /// that retry in other words.
     pub began_while_other_task_awaited_retry: bool,
-    /// Whether its first call had a key whose previous use had failed, which also suggests a reworded retry. If
-    /// there is no key, the operation ID serves as one.
+    /// Whether the previous call with its first key had failed, which also suggests a reworded retry. If there is
+    /// no key, the operation ID serves as one.
     pub previous_call_with_key_failed: bool,
 }
 
@@ -81,7 +83,7 @@ impl Task {
 
     /// Whether the client had seen this task's latest failure when it sent `call`, which may belong to any task.
     pub(super) fn latest_failure_precedes(&self, call: usize) -> bool {
-        self.calls_sent_before_latest_failure.is_some_and(|calls_sent| call >= calls_sent)
+        self.first_call_after_latest_failure.is_some_and(|first_call_after| call >= first_call_after)
     }
 }
 
@@ -142,6 +144,7 @@ impl Tasks {
             has_ended: false,
             bond: TaskBond::between(task, identity),
             reuses_first_calls_key: identity.key.is_some() && identity.key == first.key,
+            // The *stable* payload leaves out fields such as `timestamp`.
             has_original_payload: identity.payload.stable == first.payload.stable,
             has_essential_change: identity.route_and_essential_payload() != first.route_and_essential_payload(),
             follows_success: task.client_saw_success(),
@@ -154,7 +157,10 @@ impl Tasks {
         task_index
     }
 
-    /// A call's operation ID, if the service has no idempotency key by which to recognise a repeat instead.
+    /// A call's explicit operation ID, if that is all that the service has for recognising a repeat.
+    ///
+    /// Returns `None` if the task began with an idempotency key, or if this call has added one. The service is then
+    /// expected to go by the key.
     pub(super) fn operation_id_if_keyless(&self, call: usize) -> Option<Fingerprint> {
         let call = &self.calls[call];
         let first_identity = &self.all[call.task].identity;
@@ -162,9 +168,9 @@ impl Tasks {
             return None;
         }
         let operation_id = first_identity.explicit_operation_id()?;
-        // This call may have an idempotency key, even though its task's first call had none.
-        let is_recognised_by_operation_id = call.key_or_operation_id == Some(operation_id);
-        is_recognised_by_operation_id.then_some(operation_id)
+        // A key would have taken the ID's place in this field.
+        let has_added_key = call.key_or_operation_id != Some(operation_id);
+        if has_added_key { None } else { Some(operation_id) }
     }
 
     /// Records that the client saw a success, or else an ambiguous failure. Only a call's first ending counts.
@@ -189,7 +195,7 @@ impl Tasks {
     }
 
     fn end(&mut self, call: usize, ending: CallEnding) {
-        let calls_sent = self.calls.len();
+        let next_call = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
         let GroupedCall { task, key_or_operation_id, .. } = *call;
@@ -206,7 +212,7 @@ impl Tasks {
             CallEnding::Success => task.successes += 1,
             CallEnding::Failure(failure) => {
                 task.latest_failure = Some(failure);
-                task.calls_sent_before_latest_failure = Some(calls_sent);
+                task.first_call_after_latest_failure = Some(next_call);
             }
         }
         if task.awaits_retry() {
@@ -215,7 +221,7 @@ impl Tasks {
     }
 }
 
-/// Whether the grouping of a task's latest call counts as observed, rather than guessed.
+/// Whether a key or an operation ID shows that the newly added call is in the right task.
 fn is_grouping_certain(call: &GroupedCall, identity: &Identity, task: &Task) -> bool {
     if identity.has_explicit_operation_id() {
         return true;
@@ -223,8 +229,8 @@ fn is_grouping_certain(call: &GroupedCall, identity: &Identity, task: &Task) -> 
 
     let is_first_call = task.first_call == task.last_call;
     if is_first_call {
-        // A client that sends keys is assumed to keep them for its retries. Without a key, nothing tells a new
-        // operation from a reworded retry.
+        // The call has started a new task. With a key, that is trusted, because a retry is assumed to keep its key.
+        // Without one, the call may be a reworded retry of an older task.
         identity.key.is_some()
     } else {
         call.reuses_first_calls_key && call.has_original_payload

@@ -13,12 +13,13 @@ use super::Ledger;
 use super::links::LinkRule;
 use crate::evidence::{Fingerprint, Identity};
 
-/// An index of the failed tasks, by their fingerprints under every rule.
+/// An index of the failed tasks and their retries. A fingerprint includes the rule that made it, so one set can hold
+/// the fingerprints of all rules.
 pub(super) struct RetryLinks<'a> {
     ledger: &'a Ledger,
     /// The fingerprints of all failed tasks.
     failed: HashSet<Fingerprint>,
-    /// For each fingerprint of a failed task, the last of its possible retries that took effect.
+    /// For each fingerprint of a failed task, the last task that came after it, shares the fingerprint and took effect.
     last_retry_with_effect: HashMap<Fingerprint, usize>,
     /// The fingerprints of the failed tasks that took effect.
     failed_with_effect: HashSet<Fingerprint>,
@@ -37,7 +38,7 @@ impl<'a> RetryLinks<'a> {
         };
         for (task_index, (task, task_result)) in ledger.tasks.all.iter().zip(&ledger.task_results).enumerate() {
             let has_effect = task_result.effects > 0;
-            // Try the task as a retry of the earlier tasks, before indexing it as a possible original.
+            // Tasks are visited in order of arrival, so `links.failed` holds only the tasks before this one.
             if has_effect {
                 links.record_possible_retry(task_index, &task.identity);
             }
@@ -66,12 +67,7 @@ impl<'a> RetryLinks<'a> {
         }
 
         for rule in LinkRule::ALL {
-            // `AnyTaskWithoutOperationId` gives every task the same fingerprint, so its condition is tested here.
-            let retry_must_lack_id = matches!(rule, LinkRule::AnyTaskWithoutOperationId);
-            if retry_must_lack_id && identity.operation_id.is_some() {
-                continue;
-            }
-            if let Some(fingerprint) = rule.fingerprint(identity)
+            if let Some(fingerprint) = fingerprint_as_retry(rule, identity)
                 && self.failed.contains(&fingerprint)
             {
                 self.last_retry_with_effect.insert(fingerprint, task);
@@ -98,29 +94,39 @@ impl<'a> RetryLinks<'a> {
             return self.has_possible_retry_with_effect(task, LinkRule::AnyTask);
         }
 
-        // The retry normally has the same operation ID, or none.
         let rules = [
+            // The original is order 7, say. Its retry normally names order 7 too.
             LinkRule::SameOperationId,
+            // A request that names no order may also be the retry.
             LinkRule::AnyTaskWithoutOperationId,
-            // But a faulty client draws a random `order_id` for each attempt. If that ID is in a header, the caller,
-            // the route and the payload still match.
+            // A faulty client draws a new random ID for each attempt. If it sends the ID in a header, the caller, the
+            // route and the payload still match.
             LinkRule::SimilarRequestFromSameCaller,
-            // If that ID is in the payload, the payloads differ only in a UUID.
+            // If it sends the random ID in the payload, the payloads differ only in a UUID.
             LinkRule::SameExceptUuids,
         ];
         rules.into_iter().any(|rule| self.has_possible_retry_with_effect(task, rule))
     }
 
-    /// Whether a task that is linked to this one took effect although it failed, so that this task may be its retry.
-    ///
-    /// The order of the two is not checked. If they are one operation, it has its effect whichever came first.
+    /// Whether this task is linked to a failed task that took effect. Their order is not checked: if they are one
+    /// operation, it has its effect whichever came first.
     pub(super) fn has_possible_original_with_effect(&self, task_without_effect: usize, rule: LinkRule) -> bool {
         self.fingerprint(task_without_effect, rule)
             .is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
 
-    /// Whether this task may be the retry of a failed task that an injected fault touched.
+    /// Whether this task is linked to a failed task that an injected fault touched. Their order is not checked either.
     pub(super) fn original_was_faulted(&self, unfaulted_task: usize, rule: LinkRule) -> bool {
         self.fingerprint(unfaulted_task, rule).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
     }
+}
+
+/// The fingerprint by which a retry finds its original. `None` if the rule does not accept this request as a retry.
+fn fingerprint_as_retry(rule: LinkRule, retry: &Identity) -> Option<Fingerprint> {
+    // One rule is one-sided: it links any original, such as order 7, to a retry that has no operation ID. A hash of
+    // shared parts cannot express that, so the retry is tested here.
+    if matches!(rule, LinkRule::AnyTaskWithoutOperationId) && retry.operation_id.is_some() {
+        return None;
+    }
+    rule.fingerprint(retry)
 }

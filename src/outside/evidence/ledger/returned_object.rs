@@ -77,6 +77,7 @@ impl Ledger {
             }
             // Only a further id has changed. For example, `{"authorId": 7, "commentId": 1}` is followed by
             // `{"authorId": 7, "commentId": 2}`. Either field may be the object's id, so this proves nothing.
+            // Neither does a new tracing id, such as `reqId`.
             IdChange::Secondary | IdChange::Tracing => ReturnedObject::Inconclusive,
             // There are no ids, so compare the texts. Only the same words with other numbers show a new object, as when
             // "Created order 2" follows "Created order 1".

@@ -39,7 +39,7 @@ impl Judge<'_> {
     /// Whether an earlier or a later task may be an attempt at the same operation as this failed task.
     fn may_have_other_attempt(&self, task: usize) -> bool {
         // The lab can misread a success as a failure, as when a 201 returns a support ticket that mentions a timeout.
-        // The client then probably had no reason to retry, so only a close match counts.
+        // The client may have misread it too, but probably had no reason to retry. So only a close match counts.
         if self.is_probably_misread_success(task) {
             return self.has_closely_matching_retry(task);
         }

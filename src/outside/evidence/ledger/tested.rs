@@ -1,9 +1,12 @@
 //! `retryscope lab` has injected a fault into a run. The run proves nothing about an operation that the fault missed,
 //! so the report lists such tasks as *untested*. This file decides which tasks belong on that list.
 //!
-//! For example, the fault loses `{"item": "a book"}`, and the client then orders `{"item": "one book"}`. The lab sees
-//! two tasks, and the second is untested. But with `--expect 1`, the lab takes the second task for the retry of the
-//! first, so it needs no test of its own.
+//! A task needs no test of its own if it is really another attempt at a task that the fault did hit. The lab recognises
+//! two kinds of such an attempt:
+//!
+//! - A *resend* is nearly the same request, perhaps with another `note` or a new access token.
+//! - A *rewording* orders `{"item": "one book"}` after the fault has lost `{"item": "a book"}`. That could also be a
+//!   second order, so the lab accepts it only if it can check the total, as with `--expect 1`.
 
 use super::absence::AbsenceReason;
 use super::judge::Judge;
@@ -19,13 +22,16 @@ impl Judge<'_> {
         if self.ledger.has_effect(task) {
             return !self.counts_as_tested(task);
         }
+
+        // The task has no effect, so the answer depends on why it has none.
         match self.absence_reason(task) {
-            // The task that took effect represents this operation.
+            // Another task of the same operation took effect, and is listed if necessary.
             AbsenceReason::SameOperationAsTaskWithEffect => false,
-            // An endpoint that never raised the count, like `POST /login`, normally needs no test. It is listed only if
-            // the task had no fault and may have written after all. For example, an order overlaps with a login, and
-            // the lab credits the order's effect to the login.
+            // The task's endpoint never raised the count, so it seems to write nothing, and normally needs no test. But
+            // an order's effect may have been credited to a login that ran beside it. `POST /orders` then looks
+            // uncounted, and the order must still be listed.
             AbsenceReason::UncountedEndpoint => self.unfaulted_possible_writers.contains(&task),
+            // The task is a write that was lost, or may have been.
             AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => {
                 !self.counts_as_tested(task)
             }
@@ -38,27 +44,25 @@ impl Judge<'_> {
             return true;
         }
 
-        // The task may still be a reworded attempt. The lab assumes that only if it knows how many effects the client
-        // intended, as from `--expect`, so that it can check the total.
+        // The remaining cases are guesses. They are allowed only if the lab can check the total number of effects.
         if !self.knows_intended_effect_count() {
             return false;
         }
         if self.ledger.has_effect(task) {
             self.rewords_faulted_request(task)
         } else {
-            // A task without an effect is taken for another attempt at some other task's operation. If it is really a
-            // lost order, the check of the total has to report it.
+            // A task without an effect is assumed to be a spare attempt at another task. If it is really a lost order,
+            // the total will be too low.
             true
         }
     }
 
-    /// Whether this task resends the request of a task that was hit by a fault, and failed. The two requests must be
-    /// *similar*: equal in route and payload, apart from fields that are named like a remark, such as `note` or `memo`.
-    /// A request with a reworded `item` is therefore not similar.
+    /// Whether this task resends the request of a failed task that a fault hit. The two requests must be *similar*:
+    /// equal in route and payload, apart from a remark such as `note` or `memo`.
     fn resends_faulted_request(&self, task: usize) -> bool {
         let rule = if self.ledger.task_identity(task).operation_id.is_some() {
-            // The request has an operation ID, say order 7. A retry keeps that ID and any idempotency key, even if
-            // a refreshed access token makes it look like another caller.
+            // This rule compares the operation ID as well as any key. It ignores the caller, because a retry of order 7
+            // may have a new access token.
             LinkRule::SimilarRequestWithSameKey
         } else {
             // Without an ID, only the caller's credentials tell a retry from another customer's order.
@@ -71,7 +75,7 @@ impl Judge<'_> {
     fn rewords_faulted_request(&self, task: usize) -> bool {
         let ledger = self.ledger;
         let Some(previous) = task.checked_sub(1) else { return false };
-        // This task has an effect. If the previous task had one too, the total would count them as two operations.
+        // If both tasks took effect, they count as two operations, so this one needs its own test.
         let failed_without_effect = ledger.failed_for_client(previous) && !ledger.has_effect(previous);
         if !failed_without_effect {
             return false;

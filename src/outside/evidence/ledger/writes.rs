@@ -11,8 +11,11 @@
 //! | `POST /login` | 0 | Skips every request of this kind |
 //! | `POST /orders` | 1 | Hits this request |
 //!
-//! When the count rises, the lab credits the new effect to one task. The credit is *certain* if that task has just run
-//! alone, and the service has never written after responding. Otherwise, it is a *guess*.
+//! When the count rises, the lab credits the new effect to a request. The credit is a *guess* if another request may
+//! have caused the rise, and is otherwise *certain*.
+//!
+//! In the code, a *call* is a request as the client sent it, and a *delivery* is its arrival at the service. Calls are
+//! numbered in order. A task groups a call with its retries.
 
 use std::collections::{HashMap, HashSet};
 
@@ -36,7 +39,7 @@ impl KnownNonWrites {
     /// Counts off one request of this kind, and returns whether the fault should skip it.
     pub(crate) fn consume_if_non_write(&mut self, kind: Fingerprint) -> bool {
         match self.skips_left_by_kind.get_mut(&kind) {
-            Some(left @ 1..) => {
+            Some(left) if *left > 0 => {
                 *left -= 1;
                 true
             }
@@ -45,7 +48,7 @@ impl KnownNonWrites {
     }
 }
 
-/// Whether the response itself shows that its request is a write, as "202 Accepted" does. That confirms a guess.
+/// Whether the response itself shows that its request is a write, as "202 Accepted" does.
 fn announces_write(delivery: &Delivery) -> bool {
     delivery.response.outcome == Outcome::Accepted
 }
@@ -72,8 +75,8 @@ impl Ledger {
 
         let mut non_writes = KnownNonWrites::default();
         for call in 0..first_write.call {
-            // This call may be the real first write, which the fault must not skip.
-            if self.may_have_started_job(self.task_of(call), first_write) {
+            // Stop at a call that may be the real first write, because the fault must not skip it.
+            if self.may_have_started_job(call, first_write) {
                 break;
             }
             let kind = self.kind_of_call(call);
@@ -86,18 +89,22 @@ impl Ledger {
         non_writes
     }
 
-    /// Whether `task` may be the real cause of the effect that was credited to `write`, even if `write` ran alone.
+    /// Whether an earlier call may be the real cause of the effect that was credited to `write`.
     ///
-    /// For example, one request starts a job, and the next waits for it. The count rises during the second request, so
-    /// the first looks like a read. The signs are that only the first got a 201, or that both name the same object.
-    fn may_have_started_job(&self, task: usize, write: &Delivery) -> bool {
-        // An earlier attempt at the write, like the 401 above, shares its task's deliveries and would match itself.
+    /// For example, `POST /jobs` starts job 7, and `POST /jobs/7/wait` waits for it. The count rises during the second
+    /// request, so the first looks like a read. There are two signs of this case: only the first request got "201
+    /// Created", or both responses name job 7.
+    fn may_have_started_job(&self, call: usize, write: &Delivery) -> bool {
+        let task = self.task_of(call);
+        // The signs are looked for in all responses to the call's task. If `write` belongs to that task, its response
+        // would be compared with itself, which proves nothing.
         if task == write.task {
             return false;
         }
         self.deliveries_of(task).any(|delivery| {
-            let only_task_got_201 = delivery.response.status == Some(201) && write.response.status != Some(201);
-            only_task_got_201 || delivery.response.has_same_primary_id_or_location(&write.response)
+            let only_earlier_request_got_201 =
+                delivery.response.status == Some(201) && write.response.status != Some(201);
+            only_earlier_request_got_201 || delivery.response.has_same_primary_id_or_location(&write.response)
         })
     }
 
@@ -109,7 +116,7 @@ impl Ledger {
         let mut kinds = HashSet::new();
         for task in self.task_indices().filter(|task| self.has_effect(*task)) {
             let is_guess = self.task_results[task].was_credited_by_guess;
-            // A guess is good enough if all tasks are of one kind, or if a response backs it up.
+            // If all tasks are of one kind, even a wrong guess gives the right kind. A 202 also confirms a guess.
             if !is_guess || has_one_kind || self.deliveries_of(task).any(announces_write) {
                 kinds.insert(self.task_identity(task).request_kind());
             }

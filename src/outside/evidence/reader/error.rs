@@ -1,11 +1,12 @@
 //! A text is known to report an error. What does it say about the call? An error is *ambiguous* if the call may have
-//! succeeded unseen, and *ordinary* if the call ran and did not finish. The first step that fits gives the [`Reason`]:
+//! succeeded unseen, and *ordinary* if the call certainly failed. It is a *rejection* if the call never ran.
+//! The first step that fits gives the [`Reason`]:
 //!
 //! | Step | Example | The error is |
 //! |---|---|---|
 //! | 1. A server's error page | `<title>502 Bad Gateway</title>` | Ambiguous |
 //! | 2. A hidden cause | "Error executing tool pay" | Ambiguous |
-//! | 3. Refused arguments, in a log | "Invalid arguments for tool pay: …" | A rejection: the call never ran |
+//! | 3. Refused arguments, in a log | "Invalid arguments for tool pay: …" | A rejection |
 //! | 4. A refused result | "Invalid tools/call result" | Ambiguous |
 //! | 5. An explicit timeout or the like | "Request timed out" | Ambiguous |
 //! | 6. The harness's refusal, in a log | `<tool_use_error>…` | A rejection |
@@ -44,6 +45,7 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
     }
 
     let reason = classify_cause(text, context);
+    // An error that looks ordinary may be a 5xx whose status a proxy has dropped.
     if may_hide_server_error(reason, text) { Reason::ErrorWithoutCause } else { reason }
 }
 

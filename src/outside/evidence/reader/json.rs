@@ -1,19 +1,36 @@
 //! Does a JSON response say that its call has failed?
 //!
-//! Each part of the JSON gets a [`Classification`], and `max` keeps the worst. These rows go from best to worst:
+//! Each part of the JSON gets a [`Classification`], which has a precise `reason`, such as `Timeout`, and a broad
+//! `kind`, such as success or error. `max` keeps the worst. These rows go from best to worst:
 //!
-//! | JSON | Result |
+//! | JSON | Reason |
 //! |---|---|
 //! | `{"count": 3}` | `NoSignOfError` |
-//! | `{"data": {"id": 7}}`, `{"id": 7, "message": "timed out"}` | `Confirmed` |
 //! | `{"status": "queued"}` | `StillRunning` |
 //! | `{"error": "invalid amount"}` | `LooksLikeRefusal` |
-//! | `{"id": 7, "error": "invalid amount"}` | `PartialFailure` |
-//! | `{"job": {"error": "timed out"}}`, `{"message": "timed out"}` | `Timeout`, as a guess |
 //! | `{"error": "timed out"}` | `Timeout` |
 //!
-//! A timeout is an *ambiguous* error: the call may have succeeded unseen, so the guard blocks a retry. Such an error is
-//! marked as a *guess* if it may be stored data that a successful call has returned. The guard then normally warns.
+//! An id shows that an object exists, which changes the result:
+//!
+//! | JSON | Reason | Where the id must be |
+//! |---|---|---|
+//! | `{"data": {"id": 7}}` | `Confirmed` | Anywhere |
+//! | `{"id": 7, "status": "queued"}` | `CreatedPendingObject` | Anywhere |
+//! | `{"id": 7, "error": "invalid amount"}` | `PartialFailure` | Anywhere in an object that holds the refusal |
+//! | `{"id": 7, "message": "timed out"}` | `Confirmed` | Beside the message, which is then ignored |
+//! | `{"jobs": [{"id": 1, "status": "failed"}]}` | `Confirmed` | In an item of a nested list, which is then skipped |
+//!
+//! A timeout is an *ambiguous* error: the call may have succeeded unseen, so the guard blocks a retry. But the words
+//! may be stored data that a successful call has returned. So an ambiguous error is marked as a *guess*, about which
+//! the guard normally just warns, if it is:
+//!
+//! - only mentioned: `{"message": "timed out"}`;
+//! - in a list: `[{"error": "timed out"}]`;
+//! - in a nested object: `{"job": {"error": "timed out"}}`;
+//! - contradicted: `{"status": "queued", "error": "timed out"}`.
+//!
+//! The [`Context`] describes what surrounds a part. Its `is_inside_error` is set under a flag such as `"isError":
+//! true` or `"ok": false`. The call is then known to have failed, so those four cases are not guesses.
 
 mod ids;
 mod member;
@@ -50,7 +67,7 @@ fn classify_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -
     }
     match value {
         Value::Object(object) => {
-            // `descend` only guards against extreme nesting, which it reports as `TooLargeToRead`.
+            // `descend` calls the closure, unless the whole response is nested too deeply to read safely.
             let classification = context.descend(|inner| classify_object(object, object_depth, inner));
             // A refusal suggests that nothing was written. But with `"id": 7`, the call may have created object 7.
             let is_refusal = classification.reason == Reason::LooksLikeRefusal;
@@ -70,7 +87,7 @@ fn classify_items(items: &[Value], object_depth: usize, context: Context<'_>) ->
     let mut worst = Classification::from(Reason::NoSignOfError);
     for item in items {
         // In `{"jobs": [{"id": 1, "status": "failed"}]}`, an old job has failed, and not this call.
-        // The items of a top-level list are never skipped, because they may be the results of a batch.
+        // A top-level list may hold the results of a batch, so all its items are read.
         if object_depth > 0 && looks_like_existing_record(item) {
             continue;
         }
@@ -80,7 +97,7 @@ fn classify_items(items: &[Value], object_depth: usize, context: Context<'_>) ->
             worst = worst.max(classification);
         }
     }
-    // Unless an error surrounds the list, the remaining items may be stored data too.
+    // A list may hold stored data as well as this call's results, so a timeout in it is normally a guess.
     if context.is_inside_error { worst } else { worst.into_guess_if_ambiguous() }
 }
 
@@ -93,10 +110,12 @@ fn classify_object(object: &Map<String, Value>, object_depth: usize, context: Co
     if context.is_inside_error {
         return find_cause_of_failure(&stated, object_depth, context);
     }
+
+    let is_nested_or_contradicted = object_depth > 0 || stated.has_success_or_progress;
     // `{"error": "timed out"}`, with or without an id.
     if stated.worst.kind.is_error() {
         let failure = find_cause_of_failure(&stated, object_depth, context.inside_error());
-        return guess_if_possibly_stored(failure, &stated, object_depth);
+        return if is_nested_or_contradicted { failure.into_guess_if_ambiguous() } else { failure };
     }
     // An id or `"ok": true` confirms the call. In `{"id": 7, "message": "timed out"}`, the message is object 7's.
     if has_id_as_direct_member(object) || members.iter().any(Member::is_true_success_flag) {
@@ -108,20 +127,13 @@ fn classify_object(object: &Map<String, Value>, object_depth: usize, context: Co
     let worst = classifications.fold(stated.worst, Classification::max);
     match error_code_beside_message(&members) {
         // `{"code": 504, "message": "oops"}` states a failure after all.
-        Some(by_code) => guess_if_possibly_stored(worst.max(by_code.into()), &stated, object_depth),
+        Some(by_code) => {
+            let failure = worst.max(by_code.into());
+            if is_nested_or_contradicted { failure.into_guess_if_ambiguous() } else { failure }
+        }
         // `{"message": "timed out"}` only mentions one.
         None => worst.into_guess_if_ambiguous(),
     }
-}
-
-/// A stated failure may still be stored data if its object is nested, or if another member contradicts it, as in
-/// `{"status": "queued", "error": "timed out"}`.
-fn guess_if_possibly_stored(
-    failure: Classification,
-    stated: &StatedOutcome<'_>,
-    object_depth: usize,
-) -> Classification {
-    if object_depth > 0 || stated.has_success_or_progress { failure.into_guess_if_ambiguous() } else { failure }
 }
 
 /// The call is known to have failed. Other members may say why, as in `{"ok": false, "description": "timed out"}`.
@@ -138,6 +150,7 @@ fn find_cause_of_failure(stated: &StatedOutcome<'_>, object_depth: usize, contex
     causes.fold(stated.worst, Classification::max)
 }
 
+/// Reads a member such as `message` or `status` as free text, and any other member as nested JSON.
 fn classify_message_or_nested(member: &Member<'_>, object_depth: usize, context: Context<'_>) -> Classification {
     match member.value {
         Value::String(text)

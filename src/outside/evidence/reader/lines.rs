@@ -100,7 +100,8 @@ fn is_path_or_address(token: &str) -> bool {
     // `/tmp` and `src/timeout.d` are paths. `502/timeout` is not, because a slash between plain words may mean "or".
     let has_directories = token.split_once('/').is_some_and(|(before, after)| {
         let is_absolute = before.is_empty();
-        is_absolute || after.contains(PATH_PUNCTUATION)
+        let has_path_punctuation_after_slash = after.contains(PATH_PUNCTUATION);
+        is_absolute || has_path_punctuation_after_slash
     });
     // `{"url":"/v1/pay","code":"ECONNRESET"}` is one token, and its code must not be removed with its path.
     (has_directories || token.contains(['\\', '@'])) && !is_compact_json(token)
@@ -115,7 +116,8 @@ fn is_compact_json(token: &str) -> bool {
 pub(super) enum QuotesToRemove<'a> {
     /// Every quotation. In a text that reports no error, a quotation is data: `Ticket "Login timed out" is open`.
     All,
-    /// Quoted single words that the predicate accepts, as in `no column "timeout"`.
+    /// Quoted single words that the predicate accepts, as in `no column "timeout"`. For example, a predicate may
+    /// accept the words that occur in the call's arguments.
     ///
     /// An error may quote its cause, so `"timed out"` always stays. So does a value in JSON: `{"code": "EPIPE"}`.
     WordsIf(&'a dyn Fn(&str) -> bool),

@@ -287,7 +287,7 @@ pub(super) fn entries() -> impl Iterator<Item = (Phrase, &'static str)> {
     let mut list = None;
     DATA.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')).filter_map(move |line| {
         if let Some(name) = line.strip_prefix('[') {
-            list = Some(name.trim_end_matches(']').parse().expect("each section is a `List`"));
+            list = Some(name.trim_end_matches(']').parse().expect("each section is a `PhraseList`"));
             return None;
         }
         let (phrase, example) = line.split_once(" | ").expect("each phrase has an example");

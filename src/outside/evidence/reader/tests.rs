@@ -10,6 +10,8 @@
 //! | `Rejection` | Provably had no effect | `InvalidRequest`, `RefusalStatus`, `InputRequired` |
 //! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `LooksLikeRefusal` (by words like "no such") |
 //! | `AmbiguousError` | May have succeeded unseen | `Timeout`, `Disconnect`, `ServerError`, `Unreadable` |
+//!
+//! `InternalError` and `ToolReports4xx` are ordinary errors too, while `InvalidOutput` and `Killed` are ambiguous.
 
 mod doubts;
 mod limits;
@@ -143,7 +145,7 @@ fn the_message_of_a_protocol_error_can_overrule_its_code() {
         // tool ran.
         (-32_601, "Method not found", Reason::InvalidRequest),
         (-32_600, "upstream timed out", Reason::Timeout),
-        // The tool ran, and the client refused to answer its question. So this is an ordinary error.
+        // The tool ran, and the client refused to answer its question. So this is an ordinary error, not a rejection.
         (-32_600, "Elicitation not supported", Reason::LooksLikeRefusal),
         // With other codes, the worse of the code and the message wins. -32603 is an internal error.
         (-32_603, "EISDIR: illegal operation", Reason::InternalError),
@@ -178,7 +180,7 @@ fn an_error_that_only_resembles_an_ambiguous_one_is_ordinary() {
         "The issue is closed",
         "Aborting commit due to empty commit message",
         "An unexpected error occurred",
-        // A `title` is data, and the flag denies a timeout.
+        // A `title` is data, and `"timed_out":false` denies a timeout.
         r#"{"ok":false,"error":"no match","title":"Login timed out","timed_out":false}"#,
         // A known limit: this is "the request timed out" in Chinese, for which the reader has no phrases.
         "\u{8bf7}\u{6c42}\u{8d85}\u{65f6}\u{4e86}",

@@ -12,8 +12,9 @@
 //! | Opens with a word such as "created", "sent" or "placed" | "Order placed" | `Confirmed` |
 //! | Is anything else | "3 rows" | `NoSignOfError` |
 //!
-//! After an ambiguous error, the guard blocks a retry. But if a text only mentions such an error, the words may be mere
-//! data. The result is then marked as a *guess*, and the guard normally just warns.
+//! An ambiguous error outranks a definite one, because a retry may then cause a duplicate. The guard blocks that retry.
+//! But if the words may be mere data, as in the third row, the error is marked as a *guess*, and the guard normally
+//! just warns.
 
 mod data;
 mod mentioned_failure;
@@ -37,7 +38,7 @@ fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
     }
 
     let lines = cleaned_lines(text, context);
-    // The earlier word decides, so "Created error report" opens with a confirmation.
+    // If the opening has words of both sorts, the earlier decides. "Created error report" is a confirmation.
     let first_words = opening(&lines.first);
     if first_words == Opening::Error {
         let classification = Classification::from(error::classify(text, context));
@@ -47,8 +48,9 @@ fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
 
     // The text may mention a failure further on, as in "Message saved. Delivery timed out."
     if let Some(failure) = mentioned_failure::find(text, &lines) {
-        // A text may hold a worse failure than the one that was found. For example, "Connection refused: the bank is
-        // not responding" starts with a definite failure, but its second half is ambiguous.
+        // `find` sees only failures that are named outright, while `error::classify` also sees hints. So after a
+        // definite failure, look again for an ambiguous one. In "Connection refused: the bank is not responding", the
+        // second half is such a hint.
         let reason = if failure.is_ambiguous() { failure } else { error::classify(text, context) };
         return Classification::from(reason).into_guess_if_ambiguous();
     }
@@ -68,11 +70,14 @@ fn classify_html(text: &str, context: Context<'_>) -> Classification {
     let by_headline = classify_plain_text(&headline, context);
 
     // A page with the title "Error" may give its status separately, in the heading "502 Bad Gateway".
-    // `max` picks the worse of the two results.
     let Some(server_error) = page::server_error(text, context.arguments) else { return by_headline };
-    // Under any other headline, the page may merely be about that status.
-    let is_error_page = reports_error(&headline, context);
-    if is_error_page { by_headline.max(server_error.into()) } else { by_headline }
+    if reports_error(&headline, context) {
+        // `max` keeps the result that outranks the other, here the ambiguous 502.
+        by_headline.max(server_error.into())
+    } else {
+        // A page with the title "Help" may merely be about that status.
+        by_headline
+    }
 }
 
 /// Whether a text is flagged as an error, or starts like one.

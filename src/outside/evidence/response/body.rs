@@ -1,7 +1,10 @@
 //! Hashes a response's body, so that it can be compared with later bodies without being kept.
 //!
-//! For example, "Created order 1" and "Created order 2" have the same `wording` and different `numbers`. The ids in a
-//! JSON body get hashes of their own.
+//! For example, "Created order 1" and "Created order 2" have the same `wording` and different `numbers`. That shows
+//! that the service has made a second order.
+//!
+//! A `Response` itself keeps one id of the returned object, such as `orderId`. But two bodies may share their
+//! `orderId`, and differ in their `paymentId`. To reveal that, all the ids in a JSON body are hashed here too.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
@@ -14,13 +17,14 @@ use crate::evidence::{Fingerprint, fields, outline};
 pub(super) struct BodyFingerprints {
     /// The words that contain a digit.
     pub numbers: Fingerprint,
-    /// All other words.
+    /// All other words, and the names of the fields.
     pub wording: Fingerprint,
-    /// All ids that could be the returned object's, such as both `authorId` and `commentId`.
+    /// All ids that could be the returned object's, such as both `orderId` and `paymentId`.
     pub candidate_ids: Fingerprint,
+    /// Whether there is more than one candidate id.
     pub has_several_ids: bool,
-    /// The candidates without ids such as `reqId`, which probably identify only the request. `None` if fewer than two
-    /// remain, because the list only serves to compare further ids once the object's main id has matched.
+    /// The candidates without *tracing* ids such as `reqId`, which probably identify only the request. `None` if fewer
+    /// than two remain, because the `Response` already compares a single id.
     pub non_tracing_ids: Option<IdList>,
     /// The names of the top-level fields. `None` unless the body is an object with at least one field.
     pub field_names: Option<Fingerprint>,
@@ -43,13 +47,12 @@ impl BodyFingerprints {
         body
     }
 
-    /// Hashes each word of `value` into either `numbers` or `wording`.
+    /// Adds each word of `value` to either `numbers` or `wording`, by hashing it together with the hash so far.
     fn hash_words(&mut self, value: &Value) {
         match value {
             Value::Object(object) => {
                 for (name, field) in object {
-                    let is_time = ["_at", "At", "time", "Time", "_ms", "Ms"].iter().any(|end| name.ends_with(end));
-                    if !is_time && !fields::is_volatile(name) {
+                    if !may_change_on_replay(name) {
                         self.wording = Fingerprint::of((self.wording, name));
                         self.hash_words(field);
                     }
@@ -65,4 +68,12 @@ impl BodyFingerprints {
             }
         }
     }
+}
+
+/// Whether a field may differ between two responses that describe the same object.
+fn may_change_on_replay(name: &str) -> bool {
+    // `is_volatile` knows particular names, such as `attempt` and `timestamp`. The endings catch other times and
+    // durations, such as `took_ms`.
+    let is_time = ["_at", "At", "time", "Time", "_ms", "Ms"].iter().any(|end| name.ends_with(end));
+    is_time || fields::is_volatile(name)
 }

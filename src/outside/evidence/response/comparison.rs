@@ -1,40 +1,32 @@
 //! Do two responses describe the same object, as after a replay, or two objects, as after a duplicate?
 //!
-//! A body may have several ids, as `{"authorId": 7, "commentId": 1, "reqId": 5}` does. One is taken for the object's
-//! id, and is called *primary*. The others are *further ids*, of which there are two kinds:
+//! A body may have several *candidates* for the object's id, as `{"orderId": 7, "paymentId": 1, "reqId": 5}` does. One
+//! is chosen as the *primary* id: the field `id`, or else the name that sorts first. The others are *further ids*.
 //!
-//! | Field | Role | Why |
-//! |---|---|---|
-//! | `authorId` | Primary | No field is named just `id`, and this name sorts first. |
-//! | `commentId` | A further id that is *secondary* | It may be the object's real id. |
-//! | `reqId` | A further id for *tracing* | It probably identifies only the request. |
-//!
-//! An id that clearly belongs to something else, such as `customerId`, is ignored.
-//!
-//! Callers need different degrees of certainty, so there are several tests:
-//!
-//! | Test | True for these values of `IdChange` |
+//! | Field | Role |
 //! |---|---|
-//! | `is_surely_same_object` | `Unchanged` |
-//! | `has_same_primary_id_or_location` | `Unchanged`, `Tracing`, `Secondary` |
-//! | `differs_only_in_further_id` | `Tracing`, `Secondary` |
-//! | `suggests_second_object` | `Secondary` |
-//! | `has_other_primary_id_or_location` | `Primary` |
-//! | `is_distinct_from` | `Primary`, and `NotComparable` if the bodies differ only in their numbers |
+//! | `orderId` | The primary id |
+//! | `paymentId` | A further id that is *secondary*: the call may really have created a payment. |
+//! | `reqId` | A further id for *tracing*: it probably identifies only the request. |
+//!
+//! Names on a fixed list, such as `customerId` and `requestId`, are never candidates. Other spellings, such as
+//! `reqId` and `request.id`, are not on that list.
+//!
+//! If either response has no primary id, their `Location` headers are compared instead.
 
 use super::Response;
 
 /// The most significant change between the ids of two responses. The examples refer to the body above.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::evidence) enum IdChange {
-    /// The responses do not both have a primary id, and do not both have a `Location` header.
+    /// There is neither a pair of primary ids nor a pair of `Location` headers to compare.
     NotComparable,
     Unchanged,
     /// `reqId` has changed. A second object is unlikely, because even a replay may have a new id for its request.
     Tracing,
-    /// `commentId` has changed, so there may be a second object.
+    /// `paymentId` has changed, so there may be a second object.
     Secondary,
-    /// `authorId` has changed, or the `Location` that stands in for it. This counts as proof of a second object.
+    /// `orderId` has changed, or the `Location` that stands in for it. This counts as proof of a second object.
     Primary,
 }
 
@@ -55,6 +47,7 @@ impl Response {
         Some(self.location? == other.location?)
     }
 
+    /// Compares the further ids of two responses whose primary id or `Location` is the same.
     fn change_beside_primary_id(&self, other: &Self) -> IdChange {
         // An equal `Location` names the object outright, so no further id can be its real id.
         let matched_by_location = self.primary_id.is_none() || other.primary_id.is_none();
@@ -63,13 +56,14 @@ impl Response {
         }
         let (Some(body), Some(other_body)) = (self.body, other.body) else { return IdChange::Unchanged };
 
-        // Both need a further id, because the same `{"orderId": 7}` may gain a `paymentId` later.
+        // Gaining a first further id is no change, because the same `{"orderId": 7}` may get its `paymentId` later.
         let both_have_further_id = body.has_several_ids && other_body.has_several_ids;
         if !both_have_further_id || body.candidate_ids == other_body.candidate_ids {
             return IdChange::Unchanged;
         }
 
-        // Some further id has changed. The change is secondary if it still shows without the tracing ids.
+        // Some further id has changed. Compare again without the tracing ids. A list is `None` if that leaves no
+        // further id.
         match (body.non_tracing_ids, other_body.non_tracing_ids) {
             (Some(ids), Some(other_ids)) if ids != other_ids => IdChange::Secondary,
             _ => IdChange::Tracing,
@@ -87,6 +81,7 @@ impl Response {
         own.wording == other.wording && own.numbers != other.numbers
     }
 
+    /// The further ids may differ. To compare them too, use `is_surely_same_object`.
     pub(in crate::evidence) fn has_same_primary_id_or_location(&self, other: &Self) -> bool {
         self.same_object(other) == Some(true)
     }
@@ -105,6 +100,7 @@ impl Response {
         matches!(self.id_change(other), IdChange::Tracing | IdChange::Secondary)
     }
 
+    /// Like `differs_only_in_further_id`, but a change in a tracing id is not enough.
     pub(crate) fn suggests_second_object(&self, other: &Self) -> bool {
         self.id_change(other) == IdChange::Secondary
     }
@@ -138,7 +134,7 @@ mod tests {
             // One response has no secondary id that could have changed.
             (r#"{"projectId":7,"task":{"id":3}}"#, r#"{"projectId":7}"#, true),
             (r#"{"orderId":7}"#, r#"{"orderId":7,"paymentId":3}"#, true),
-            // A `requestId` never identifies the object.
+            // Unlike `reqId`, `requestId` is on the list of names that are never candidates.
             (r#"{"cartId":7,"requestId":1}"#, r#"{"cartId":7,"requestId":2}"#, true),
             // A plain `id` identifies the object, so other ids do not matter.
             (r#"{"id":7,"workerId":1}"#, r#"{"id":7,"workerId":2}"#, true),

@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use super::{MASK_START, shapes};
 use crate::evidence::Fingerprint;
 
-/// The most secrets that [`KnownSecrets::add`] keeps in a list. This keeps the time linear.
+/// The most secrets that [`KnownSecrets::add`] keeps. The limit keeps the time linear in the size of the input.
 const SECRETS_MAX: usize = 64;
 /// How many parts of one secret, such as the cookies in a header, are looked for.
 const PARTS_MAX: usize = 8;
@@ -48,6 +48,7 @@ impl KnownSecrets {
     }
 
     /// Adds the first `count` of the remembered secrets to `self`, the secrets of one input.
+    /// A retry uses only the secrets that were known at its first attempt, so that both are masked alike.
     pub(super) fn include_remembered(&mut self, remembered: &Self, count: usize) {
         self.0.extend_from_slice(&remembered.0[..count]);
     }

@@ -111,6 +111,7 @@ fn is_harmless(name: &str, words: &[String], last_word: &str) -> bool {
 
 fn names_credential(name: &str, words: &[String], last_word: &str) -> bool {
     // `STRIPE_KEY` and `--stripe-key` count, but the field `stripe_key` does not.
+    // A key in a variable or an option is nearly always a credential.
     let is_key_variable = name.ends_with("KEY");
     let is_key_header_or_option = last_word == "key" && name.contains('-');
     // The cookie `shop_session` grants access, but `session_timeout` is a setting.
@@ -161,8 +162,9 @@ fn is_secret_word(word: &str) -> bool {
     // A sign-up form may have `password1` and `password2`.
     let stem = word.trim_end_matches(|letter: char| letter.is_ascii_digit());
     // The plural `tokens` is usually a language model's count, as in `max_tokens`.
+    let is_token_count = stem == "tokens";
     words::list_contains(SECRET_WHOLE_WORDS, word)
-        || (stem != "tokens" && SECRET_WORD_ENDINGS.iter().any(|ending| singular(stem).ends_with(ending)))
+        || (!is_token_count && SECRET_WORD_ENDINGS.iter().any(|ending| singular(stem).ends_with(ending)))
 }
 
 /// Removes the `s` of `keys`, but not that of `pass`.

@@ -152,16 +152,25 @@ impl<'a> MaskingPass<'a> {
     /// `secrets` are slices of `text`, in order. Returns the masked text, or `None` if there are no secrets. The
     /// first pass only collects them, and so always returns `None`.
     fn mask_slices(&mut self, text: &str, secrets: Vec<&str>) -> Option<String> {
+        if secrets.is_empty() {
+            return None;
+        }
+        if let Phase::Collecting(collected) = &mut self.phase {
+            for secret in secrets {
+                collected.add(secret);
+            }
+            return None;
+        }
+
         let mut masked = String::new();
         let mut end = 0;
         for secret in secrets {
-            let Some(mask) = self.collect_or_mask(secret) else { continue };
+            let mask = self.masker.mask_of(Fingerprint::of(secret));
             let start = scan::offset(text, secret);
             masked.extend([&text[end..start], &mask]);
             end = start + secret.len();
         }
-        let has_masked_any = !masked.is_empty();
-        has_masked_any.then(|| masked + &text[end..])
+        Some(masked + &text[end..])
     }
 
     fn mask_echoes(&mut self, text: &mut String) {

@@ -113,6 +113,7 @@ impl<'a> Scanner<'a> {
         let (before, from_word) = self.text.split_at(offset(self.text, word));
         let (before_gap, gap) = before.split_at(previous_end);
         let continues_path = gap == "/";
+        // The text that follows is needed for Slack's webhooks, which are known by the ids after `/services`.
         self.is_in_access_path = continues_path && (self.is_in_access_path || opens_access_path(before_gap, from_word));
         self.options.remember_if_known_program(word);
     }
@@ -167,9 +168,11 @@ impl<'a> Scanner<'a> {
         } else if takes_login(option) {
             // `--user NAME:VALUE`. Without a colon, there is only a name.
             next_argument(after).filter(|login| login.contains(':'))
-        } else {
+        } else if let Some(from_login) = from_option.strip_prefix("-u") {
             // `-uNAME:VALUE`.
-            leading_value(from_option.strip_prefix("-u")?).filter(|login| login.contains(':'))
+            leading_value(from_login).filter(|login| login.contains(':'))
+        } else {
+            None
         }
     }
 }

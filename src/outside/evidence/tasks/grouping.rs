@@ -94,7 +94,7 @@ impl Tasks {
             last_call: self.calls.len(),
             successes: 0,
             latest_failure: None,
-            calls_sent_before_latest_failure: None,
+            first_call_after_latest_failure: None,
             was_faulted: false,
             // A repeat is *unmarked* if no key or operation ID shows that it is a repeat.
             has_unmarked_repeat_after_success: false,

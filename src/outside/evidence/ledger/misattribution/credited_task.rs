@@ -1,9 +1,9 @@
 //! The service's count has risen, and the lab has guessed which task caused the effect. Is there a sign that this
 //! *credited task* wrote nothing?
 //!
-//! For example, an order for a lamp gets only a 500, but is credited because it has no effect yet. Beside it ran a
-//! *repeat*: a further delivery of an order for a book, which had already taken effect. So the new effect may really be
-//! a second book.
+//! For example, an order for a book takes effect, and is then delivered again. Beside that *repeat* runs an order for a
+//! lamp, which gets only a 500. The count rises, and the lamp is credited because it has no effect yet. But the new
+//! effect may really be a second book.
 //!
 //! An *endpoint* is a route without its ids, such as `PUT /orders/ID`. It is known to write once it has been credited
 //! with an effect that needed no guess.
@@ -24,7 +24,7 @@ impl Judge<'_> {
     }
 
     /// Whether the credited task has no success to confirm its effect, and a repeat of another task could have caused
-    /// that effect, as in the example.
+    /// that effect, as in the example. Any uncredited repeat counts, whether or not the two overlapped.
     fn has_unconfirmed_guess(&self) -> bool {
         let Ledger { tasks, task_results, .. } = self.ledger;
         let repeated_tasks: HashSet<usize> = self.uncredited_repeats().map(|repeat| repeat.task).collect();
@@ -44,8 +44,8 @@ impl Judge<'_> {
             self.uncredited_repeats().map(|repeat| ledger.endpoint(repeat.task)).collect();
         self.tasks_with_guessed_effect().any(|credited_task| {
             let endpoint = ledger.endpoint(credited_task);
-            let is_known_to_write = ledger.attribution.endpoints_with_certain_effect.contains(&endpoint);
-            !is_known_to_write && repeated_endpoints.iter().any(|repeated| *repeated != endpoint)
+            !self.is_endpoint_known_to_write(credited_task)
+                && repeated_endpoints.iter().any(|repeated| *repeated != endpoint)
         })
     }
 
@@ -77,6 +77,10 @@ impl Judge<'_> {
         !has_key_or_operation_id
             && delivery.response.outcome == Outcome::Success
             && !creates_object(delivery)
-            && !ledger.attribution.endpoints_with_certain_effect.contains(&ledger.endpoint(delivery.task))
+            && !self.is_endpoint_known_to_write(delivery.task)
+    }
+
+    fn is_endpoint_known_to_write(&self, task: usize) -> bool {
+        self.ledger.attribution.endpoints_with_certain_effect.contains(&self.ledger.endpoint(task))
     }
 }

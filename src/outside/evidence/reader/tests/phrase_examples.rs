@@ -8,11 +8,12 @@
 //! The heading names a [`PhraseList`], and each line is `phrase | example`. This example must contain "timed out", and
 //! the reader must classify it as [`Reason::Timeout`]. In a phrase, `^` and `$` mark the start and the end of a clause.
 //!
-//! Each reason belongs to a broader [`ResponseKind`]. "Timed out" is an `AmbiguousError`: the call may have succeeded.
-//! "Invalid amount" is an `OrdinaryError`: the call has failed, although an earlier step of it may have had an effect.
+//! Each reason belongs to a broader [`ResponseKind`]. "Timed out" is an `AmbiguousError`: the call may have succeeded,
+//! so the guard blocks a retry. "Invalid amount" is an `OrdinaryError`: the call has failed, so the guard at most warns
+//! about a retry.
 //!
-//! Most examples are read as a result that comes straight from the tool `pay`. That is done twice: *flagged* with
-//! `"isError": true`, and *unflagged*. `read_logged` instead reads an example as an entry in an agent's log.
+//! Each example is read twice as a result of the tool `pay`: *flagged* with `"isError": true`, and *unflagged*. A few
+//! are also read as an entry in an agent's log (`read_logged`), or as an HTTP body (`read_http`).
 
 use super::super::phrases::{self, PhraseList};
 use super::*;
@@ -36,8 +37,8 @@ fn every_phrase_occurs_in_its_example_which_is_read_as_its_list_promises() {
 }
 
 fn occurs_in(phrase: &phrases::Phrase, text: &str) -> bool {
-    // The phrase `^ok$` must be found in the example `{"ok":false}`, so each JSON string has to be a clause of its own.
-    // A quotation mark does not end a clause, but a colon does.
+    // Clauses end at punctuation such as a colon, but not at a quotation mark. Turn those marks into colons, so that
+    // the phrase `^ok$` is found in the example `{"ok":false}`.
     let words = phrases::split_words(&text.replace('"', ":"));
     (0..words.len()).any(|start| phrase.find_at(&words, start).is_some())
 }
@@ -66,8 +67,10 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         // "[Gave up waiting] for the lock" and "statement [timeout]".
         PhraseList::GaveUpWaiting | PhraseList::TimeoutWord => flagged == Reason::Timeout,
         PhraseList::Aborted => flagged == Reason::Aborted,
-        // "[EOF]" is enough alone. The other two lists count only together, as in "[socket] was [reset]".
-        PhraseList::Network | PhraseList::Channel | PhraseList::Break => flagged == Reason::Disconnect,
+        // "Unexpected [EOF]".
+        PhraseList::Network => flagged == Reason::Disconnect,
+        // These two count only together: "The [socket] was [reset]".
+        PhraseList::Channel | PhraseList::Break => flagged == Reason::Disconnect,
         // "The bank gave a [502]".
         PhraseList::StatusNumber => matches!(flagged, Reason::ServerError(_)),
         PhraseList::Uncertainty => flagged == Reason::UnknownOutcome,
@@ -78,7 +81,7 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         PhraseList::GenericError => flagged == Reason::ErrorWithoutCause,
         // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
         PhraseList::HttpBodyPrefix => flagged == Reason::ErrorWithoutCause,
-        // "[Invalid] amount" is an `OrdinaryError` that leaves an effect possible.
+        // "[Invalid] amount".
         PhraseList::Refusal => flagged == Reason::LooksLikeRefusal,
         // "The user doesn't want to proceed". In a log, these are the harness's words, and prove that the call never
         // ran. Straight from a tool, the same words are only an ordinary error.
@@ -86,24 +89,26 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
             read_logged(example, Flagged) == Reason::NotRunByHarness && flagged.kind() == ResponseKind::OrdinaryError
         }
 
-        // --- Was the payment sent before a connection failed? ---
-        // No: "[Connection refused]", or a timeout while connecting.
+        // --- Failed connections ---
+        // "[Connection refused]", or a timeout while connecting, normally means that the payment was not sent.
         PhraseList::NotConnected | PhraseList::ConnectTimeout => flagged == Reason::ToolReportsNotSent,
-        // No: in "Could not [reach] the bank: connection refused", the connection was for the payment itself.
-        PhraseList::MainRequestVerb => flagged == Reason::ToolReportsNotSent,
-        // Perhaps: in "[Could not] send the receipt: connection refused", the connection was for a later step. So the
-        // reader picks `LooksLikeRefusal`, which leaves an effect possible.
-        PhraseList::FailedTo => flagged == Reason::LooksLikeRefusal,
-        // Perhaps: "Connection refused [after charging] the card" is read in the same way.
+        // "Connection refused [after charging] the card" must not be read as "not sent". It is left as an ordinary
+        // error with the word "refused" in it.
         PhraseList::AfterEarlierStep => flagged == Reason::LooksLikeRefusal,
+        // The same holds if the text names a step that may come after the payment, as in "[Could not] send the
+        // receipt: connection refused".
+        PhraseList::FailedTo => flagged == Reason::LooksLikeRefusal,
+        // These verbs override `FailedTo`, because the step that they name is the payment itself: "Could not [reach]
+        // the bank: connection refused".
+        PhraseList::MainRequestVerb => flagged == Reason::ToolReportsNotSent,
 
         // --- Phrases that cancel another match ---
         // "[No error] found" and "[timeout set] to 30" are not failures.
         PhraseList::NegatedError | PhraseList::Setting => unflagged.kind() == ResponseKind::Success,
         // "Missing required argument: timeout" is not a timeout, and "line 502" is not a status.
         PhraseList::ParameterWord | PhraseList::Position => flagged.kind() == ResponseKind::OrdinaryError,
-        // "Order placed, the address is wrong" reports a finished step before the error, which is a `PartialFailure`.
-        // "Order [not] placed, the address is wrong" reports no finished step.
+        // "Order [not] placed, the address is wrong". Without the "not", this would be a `PartialFailure`, which is an
+        // error after a finished step.
         PhraseList::Negation => flagged != Reason::PartialFailure && !flagged.is_ambiguous(),
         // "Invalid" normally marks a refusal, but "invalid [response]" does not, because a response comes after the
         // work. That leaves an error of no particular sort.

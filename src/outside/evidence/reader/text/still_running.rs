@@ -46,6 +46,7 @@ fn has_running_process(text: &str, context: Context<'_>) -> bool {
     let start: Vec<&str> = lines.by_ref().take(LINES_AT_EACH_END).collect();
     let outer_lines = start.into_iter().chain(lines.rev().take(LINES_AT_EACH_END));
 
+    // Lines with an indent, a timestamp or markup are taken for output that the tool only quotes.
     outer_lines.filter(|line| !is_indented_or_timestamped(line) && !line.starts_with(MARKUP)).any(|line| {
         let line = cleaned_lines(line, context).first;
         // "Created ticket: Backup job still running" describes the ticket.

@@ -45,8 +45,6 @@ impl MaskingPass<'_> {
 
     /// Masks the value of a secret field. A *strict* masker, which is used for short excerpts, masks all of it. Any
     /// other masker leaves a scheme such as `Bearer`, or a placeholder such as `$TOKEN`, readable.
-    ///
-    /// Masking a value twice changes nothing: `[secret-1]` is a placeholder, and a strict mask is always `[redacted]`.
     fn mask_credential(&mut self, text: &mut String) {
         let secret = if self.masker.is_strict() { Some(text.as_str()) } else { scan::credential(text) };
         if let Some(masked) = self.mask_slices(text, Vec::from_iter(secret)) {
@@ -88,13 +86,14 @@ impl MaskingPass<'_> {
 
     fn mask_member(&mut self, name: &str, member: &mut Value, secrecy: Secrecy) {
         // In `"card": {"number": …, "exp_year": …}`, only the number is a secret.
+        // The `match` below visits the number again, but masking a value twice changes nothing.
         if let Some(number) = member.get_mut("number")
             && names::is_card(name)
         {
             self.mask_nested_value(number, Secrecy::Always);
         }
         match member {
-            // People need an idempotency key to find a request, so it stays readable outside a secret.
+            // People need an idempotency key to find a request, so only known secrets and tokens in it are masked.
             Value::String(key) if secrecy == Secrecy::None && fields::is_key(name) => self.mask_idempotency_key(key),
             _ => self.mask_nested_value(member, secrecy),
         }

@@ -22,9 +22,9 @@ pub(super) fn value_after_name<'a>(before_name: &str, after_name: &'a str) -> Op
             && QUOTES.contains(&quote)
             && after_name.starts_with(':')
         {
-            return Some(
-                take_until(from_value, |character| character == quote || character == '\n').trim_end_matches('\\'),
-            );
+            let value = take_until(from_value, |character| character == quote || character == '\n');
+            // A final backslash belongs to an escaped closing quote.
+            return Some(value.trim_end_matches('\\'));
         }
         return leading_value(from_value);
     }
@@ -41,7 +41,8 @@ pub(super) fn value_after_name<'a>(before_name: &str, after_name: &'a str) -> Op
     if is_enclosed_name {
         return leading_quotation(from_separator.strip_prefix(',')?.trim_start());
     }
-    // `name VALUE` or `name is VALUE`. That is usually prose, so the value must be quoted or look random.
+    // `name VALUE` or `name is VALUE`. That is usually prose, so the value must be quoted, or else look random and
+    // not be a URL.
     if after_name.starts_with(' ') {
         let from_value = from_separator.strip_prefix("is ").unwrap_or(from_separator);
         return leading_quotation(from_value)
