@@ -228,7 +228,7 @@ pub fn game_buttons(app: &App) -> Vec<GameButton> {
 
 /// The run to save as a scenario file: the one that breaks a player's fix, the moves of a game, or the editor's run.
 pub fn scenario_to_save(app: &App) -> Option<RunSpec> {
-    let shows_failure_of_fix = app.is_in_level() && app.challenges().shown_failure.is_some();
+    let shows_failure_of_fix = app.is_in_level() && app.challenges().failure_outside_level_rules.is_some();
     if shows_failure_of_fix {
         return Some(app.spec().clone());
     }

@@ -1,8 +1,9 @@
 //! One folder for each screen, with its `state`, `actions` and `view`.
 //!
-//! A screen is given what it needs, and returns what should happen next as a [`reply::ScreenReply`]. It has no `state`
-//! if that is a single index, or is kept outside `screens`. Screens do not import each other, except that a challenge
-//! uses the editor and the game.
+//! A screen is given what it needs, and returns what should happen next as a [`reply::ScreenReply`]. Screens do not
+//! import each other, except that a challenge uses the editor and the game.
+//!
+//! A folder has no `state` module if the screen remembers only an index, or if its state is defined outside `screens`.
 
 pub(crate) mod reply;
 

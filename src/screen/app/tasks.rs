@@ -109,7 +109,7 @@ impl App {
             && self.replace_current_run(failing_run.spec()).is_ok()
         {
             self.pause_at(self.trace().end());
-            self.analysis.challenges.shown_failure = Some(failing_run);
+            self.analysis.challenges.failure_outside_level_rules = Some(failing_run);
         }
 
         // Showing a failing run clears the level's grade, so record the new grade last.

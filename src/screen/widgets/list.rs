@@ -25,10 +25,11 @@ pub(crate) fn draw(
     frame: &mut Frame<'_>,
     area: Rect,
     appearance: Appearance,
-    (selected, len): (usize, usize),
+    selected: usize,
+    len: usize,
     build_row: impl Fn(usize, usize) -> LineBuilder,
 ) -> ListRowAreas {
-    draw_with_headings(frame, area, appearance, (Some(selected), len), |_| false, build_row)
+    draw_with_headings(frame, area, appearance, Some(selected), len, |_| false, build_row)
 }
 
 /// Like [`draw`], for a list that may have no selection.
@@ -36,10 +37,11 @@ pub(crate) fn draw_with_optional_selection(
     frame: &mut Frame<'_>,
     area: Rect,
     appearance: Appearance,
-    (selected, len): (Option<usize>, usize),
+    selected: Option<usize>,
+    len: usize,
     build_row: impl Fn(usize, usize) -> LineBuilder,
 ) {
-    draw_with_headings(frame, area, appearance, (selected, len), |_| false, build_row);
+    draw_with_headings(frame, area, appearance, selected, len, |_| false, build_row);
 }
 
 /// Like [`draw_with_optional_selection`], for a list in which some rows are headings. The count of hidden rows leaves
@@ -48,7 +50,8 @@ pub(crate) fn draw_with_headings(
     frame: &mut Frame<'_>,
     area: Rect,
     appearance: Appearance,
-    (selected, len): (Option<usize>, usize),
+    selected: Option<usize>,
+    len: usize,
     is_heading: impl Fn(usize) -> bool,
     build_row: impl Fn(usize, usize) -> LineBuilder,
 ) -> ListRowAreas {

@@ -66,7 +66,7 @@ pub(super) fn draw(
     let spare_rows = chart_rows.saturating_sub(bar_count * (LABEL_ROWS + font.height));
     let blank_rows = BlankRows::within(spare_rows, bar_count, font);
 
-    // The blank row from `add_optional_space` is optional. `fit_to_height` keeps it only if `below_title` allows a row for it.
+    // `fit_to_height` keeps the blank row from `add_optional_space` only if `below_title` allows a row for it.
     title_text.fit_to_height(capped_u16(title_text.required_rows()) + blank_rows.below_title);
     write_all(frame, area, title_text.lines());
 

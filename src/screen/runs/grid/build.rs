@@ -63,8 +63,8 @@ impl Grid {
 
     /// The grid for `latest`, the scenario that the user has just edited. It shares the timeout, crash and rewording.
     ///
-    /// The scenario that the user first opened stays in the grid for comparison. If they edit "mine" into "mine-2",
-    /// both strategies have a column.
+    /// The strategy and the fault that the user first opened stay in the grid if the edited ones have other names.
+    /// If the user edits "mine" into "mine-2", both strategies have a column.
     pub(crate) fn around_edited_spec(&self, latest: &RunSpec) -> Self {
         let mut builder = GridBuilder::new(latest).share_timeout(latest).share_crash_and_rewording(latest);
         let opened = self.user_specs().opened;

@@ -6,6 +6,14 @@
 //! The user can leave the screen and come back. The answers are kept unless the user has switched to another run in the
 //! meantime. Choosing another fault does not count as a switch.
 //!
+//! The search's result comes in three types:
+//!
+//! | Type | Holds |
+//! |---|---|
+//! | `Advice` | The verdict and the fix |
+//! | `SpecAdvice` | An `Advice` with the `RunSpec` that it is about |
+//! | `Assessment` | An `Advice` with an example run to draw |
+//!
 //! | Module | Job |
 //! |---|---|
 //! | [`pages`] | Moves through the questions and the pages of advice |
@@ -55,6 +63,9 @@ pub struct AdviceState {
     /// The index of the current question.
     pub cursor: usize,
     page: Page,
+    /// The run from which the user came, or the example run that they last left to watch. Reopening the screen on any
+    /// other run resets the answers.
+    run_expected_on_return: RunSpec,
     /// The Details page may need several screenfuls. Each time the user advances, the index of the new top sentence is
     /// pushed here. So the stack is `[]` on the first screenful, and for example `[5, 9]` on the third.
     details_scroll_stack: Vec<usize>,
@@ -62,9 +73,6 @@ pub struct AdviceState {
     // ── The answers ──
     /// The client and the service that the answers describe. Each changed answer changes this run.
     run_from_answers: RunSpec,
-    /// If the screen is reopened on any other run than this, the answers are reset. At first, this is the run that
-    /// prefilled them. Answering does not change it.
-    run_expected_on_return: RunSpec,
     /// The contract that the user started with or last picked, before any answers changed it.
     selected_contract: Contract,
     /// Whether the user has confirmed the retention. The duration itself is in `run_from_answers`.
@@ -83,14 +91,14 @@ pub struct AdviceState {
     /// original answers. Otherwise it is `None`.
     advice_before_fix: Option<SpecAdvice>,
 
-    // The released API dictates the remaining fields, so the public ones cannot be renamed.
+    // ── Released API: these public fields cannot be renamed, so `released` gives them clearer getters ──
     /// The background search, which finds the advice and a run to draw. The app reads it through `search()`.
     pub told: BackgroundTask<Assessment>,
     /// Whether the user asked for a fix. The app reads it through `is_fix_requested()`.
     pub mended: bool,
     /// Whether to save the advice as soon as the search ends. The app reads it through `is_save_requested()`.
     pub saves: bool,
-    /// `run_from_answers` as a `Scenario`, without its fault. It is stored only so that a getter can borrow it.
+    /// `run_from_answers` as a `Scenario`, without its fault. The released `scenario()` borrows this copy.
     scenario: Scenario,
 }
 
@@ -104,20 +112,25 @@ pub struct Assessment {
 
 impl AdviceState {
     pub(crate) fn prefilled_from(run: &RunSpec) -> Self {
+        let with_circumstances = run.settings();
+        let without_circumstances = run.base_scenario();
         Self {
-            questions: all_questions().into_iter().filter(|question| is_relevant(question, run.settings())).collect(),
+            questions: all_questions()
+                .into_iter()
+                .filter(|question| is_relevant(question, with_circumstances))
+                .collect(),
             cursor: 0,
             page: Page::Questions,
+            run_expected_on_return: without_fault_or_expectations(run),
             details_scroll_stack: Vec::new(),
 
-            run_expected_on_return: without_fault_or_expectations(run),
             // A file's `expect` states how the original run ends, which an answer may change.
             run_from_answers: run.edited(|parts| parts.base_scenario.expect = None),
-            selected_contract: run.settings().contract.clone(),
+            selected_contract: with_circumstances.contract.clone(),
             retention_status: RetentionStatus::Assumed,
             typed_retention: None,
             // A strategy that matches no preset is the user's own, so it already describes their client.
-            has_described_client: run.base_scenario().strategy.known_as().is_none(),
+            has_described_client: without_circumstances.strategy.known_as().is_none(),
             refused: None,
 
             simulated_runs: Arc::default(),

@@ -64,7 +64,7 @@ pub struct Challenges {
     pub(crate) grading: Grading,
     /// A run that breaks the submitted fix with a fault that the level does not offer, such as a 503. It is on screen
     /// in place of the edited run, until the next edit.
-    pub(crate) shown_failure: Option<Failure>,
+    pub(crate) failure_outside_level_rules: Option<Failure>,
     grade_cache: Arc<GradeCache>,
     /// A move hides the hint on screen. This keeps that hint's number, counted from 1, so that the hints do not start
     /// over.
@@ -150,7 +150,7 @@ impl Challenges {
             shows_field_editor: false,
             games: BTreeMap::new(),
             grading: Grading::default(),
-            shown_failure: None,
+            failure_outside_level_rules: None,
             grade_cache,
             dismissed_hint: None,
             drafts: BTreeMap::new(),

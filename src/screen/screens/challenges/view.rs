@@ -130,11 +130,15 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, challenge
     let name_columns = challenges.iter_with_status().map(|(challenge, _)| width(&challenge.name)).max().unwrap_or(0);
 
     let is_heading = |row_index: usize| matches!(rows[row_index], Row::Heading(_));
-    let selection_and_count = (Some(selected), rows.len());
-    let drawn =
-        list::draw_with_headings(frame, area, appearance, selection_and_count, is_heading, |row_index, columns| {
-            list_row(appearance, &rows[row_index], name_columns, columns)
-        });
+    let drawn = list::draw_with_headings(
+        frame,
+        area,
+        appearance,
+        Some(selected),
+        rows.len(),
+        is_heading,
+        |row_index, columns| list_row(appearance, &rows[row_index], name_columns, columns),
+    );
 
     let has_hidden_rows = drawn.len() < rows.len();
     if has_hidden_rows && let Some((last_row, last_index)) = drawn.last() {

@@ -95,7 +95,7 @@ pub(crate) fn draw_fields(
     edit: &Edit,
     reword: fn(String, &RunSpec) -> String,
 ) {
-    list::draw(frame, area, appearance, (edit.cursor, edit.rows().len()), |index, columns| {
+    list::draw(frame, area, appearance, edit.cursor, edit.rows().len(), |index, columns| {
         field_line(appearance, edit, index, columns, reword)
     });
 }

@@ -62,7 +62,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, state: &FindingListState) {
 
     chrome::draw_rule_with_titles(frame, top_rule, appearance, "Findings", "");
     let columns = ListLayout::new(&state.entries, list_area);
-    list::draw(frame, list_area, appearance, (state.selected, count), |index, row_width| {
+    list::draw(frame, list_area, appearance, state.selected, count, |index, row_width| {
         row(appearance, &state.entries[index], columns, row_width)
     });
 

@@ -62,7 +62,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &Vie
     if is_side_by_side {
         draw_tall_list(frame, list_area, appearance, &listed, cases.choice);
     } else {
-        list::draw(frame, list_area, appearance, (cases.choice, listed.len()), |index, columns| {
+        list::draw(frame, list_area, appearance, cases.choice, listed.len(), |index, columns| {
             let name = symbol_and_name(appearance, listed[index], columns);
             let project = project(appearance, listed[index], columns.saturating_sub(name.width() + GAP.len()));
             name.text(StyleRole::Dim, format!("{GAP}{project}"))

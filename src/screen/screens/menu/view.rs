@@ -164,7 +164,7 @@ fn draw_chapters(
     let chapters = &lesson.lesson.chapters;
     let height = capped_u16(chapters.len()).min(area.height.saturating_sub(PREVIEW_ROWS));
     let list_area = Rect { height, width: area.width.min(CHAPTER_LIST_COLUMNS), ..area };
-    list::draw_with_optional_selection(frame, list_area, appearance, (selected, chapters.len()), |index, columns| {
+    list::draw_with_optional_selection(frame, list_area, appearance, selected, chapters.len(), |index, columns| {
         // For example, `page 7` or `advanced`, aligned to the right.
         let position = format!("{:>9}  ", lesson.chapter_position(index));
         let line = LineBuilder::new(appearance).text(StyleRole::Dim, position);

@@ -51,8 +51,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
     let list_area = without_left_margin(body);
     let rows_per_title = (body.height / capped_u16(chapters.len())).min(ROWS_PER_TITLE_MAX);
     if rows_per_title < 2 {
-        let selection_and_row_count = (selected, chapters.len());
-        list::draw(frame, list_area, appearance, selection_and_row_count, row);
+        list::draw(frame, list_area, appearance, selected, chapters.len(), row);
         return;
     }
 
@@ -60,6 +59,6 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
     // a list of one row.
     for (index, area) in list_area.rows().step_by(rows_per_title.into()).enumerate().take(chapters.len()) {
         let selection = (index == selected).then_some(0);
-        list::draw_with_optional_selection(frame, area, appearance, (selection, 1), |_, columns| row(index, columns));
+        list::draw_with_optional_selection(frame, area, appearance, selection, 1, |_, columns| row(index, columns));
     }
 }

@@ -95,7 +95,7 @@ fn list_and_verdict_areas(area: Rect, question_count: usize, verdict_rows: usize
 fn draw_answers(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState) {
     let questions = &state.questions;
     let label_width = questions.iter().map(|question| width(&question.label)).max().unwrap_or(0);
-    let rows = list::draw(frame, area, input.appearance, (state.cursor, questions.len()), |index, columns| {
+    let rows = list::draw(frame, area, input.appearance, state.cursor, questions.len(), |index, columns| {
         let question = &questions[index];
         LineBuilder::new(input.appearance)
             .text(StyleRole::Dim, question.label.to_string())

@@ -61,11 +61,11 @@ fn wrapped_code(columns: u16) -> (CodeView, Vec<Step>) {
 /// Draws the listing with its steps, and below it the command that writes runnable code.
 fn draw_listing(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, listing: &Listing<'_>) {
     let starter_hint = wrap_prose(appearance, StyleRole::Text, recipe::STARTER_HINT, width_inside_margins(area));
-    let free_rows = area.height.saturating_sub(capped_u16(starter_hint.len()));
-    let height_with_gap = free_rows.min(listing.boxed_rows() + SPARE_ROWS_MAX);
-    // If there are spare rows, keep one blank between the listing and the sentence below it.
-    let listing_height = if height_with_gap > listing.boxed_rows() { height_with_gap - 1 } else { height_with_gap };
+    let rows_above_hint_max = area.height.saturating_sub(capped_u16(starter_hint.len()));
+    let rows_above_hint = rows_above_hint_max.min(listing.boxed_rows() + SPARE_ROWS_MAX);
+    let has_spare_row = rows_above_hint > listing.boxed_rows();
+    let gap_rows = u16::from(has_spare_row);
 
-    listing.draw(frame, Rect { height: listing_height, ..area });
-    write_paragraph(frame, skip_rows(area, height_with_gap.into()), &starter_hint);
+    listing.draw(frame, Rect { height: rows_above_hint - gap_rows, ..area });
+    write_paragraph(frame, skip_rows(area, rows_above_hint.into()), &starter_hint);
 }

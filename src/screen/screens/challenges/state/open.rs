@@ -20,7 +20,7 @@ impl Challenges {
     pub(crate) fn open_selected(&mut self, spawner: &Spawner) {
         self.open = Some(OpenChallenge::default());
         self.selected_setting_index = 0;
-        self.shown_failure = None;
+        self.failure_outside_level_rules = None;
         self.dismissed_hint = None;
         self.grading = Grading::start(self.selected_spec(), &self.grade_cache, spawner);
         self.shows_field_editor = false;

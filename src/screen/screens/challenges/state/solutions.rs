@@ -39,7 +39,7 @@ impl Challenges {
     /// In a fix-it challenge, an edit only clears the previous grade, because a fix has to be submitted.
     pub fn grade_run(&mut self, trace: &Trace) -> bool {
         self.grading.cancel_submission();
-        self.shown_failure = None;
+        self.failure_outside_level_rules = None;
         self.update_deprecated_fault_picker(trace);
 
         // For a fix-it challenge, both judges return `None`.

@@ -104,14 +104,13 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
 
     let rows = skip_rows(area, 1);
     if usize::from(rows.height) < 2 * names.len() {
-        let selection_and_row_count = (challenges.choice, names.len());
-        list::draw(frame, rows, appearance, selection_and_row_count, |index, _| row(index));
+        list::draw(frame, rows, appearance, challenges.choice, names.len(), |index, _| row(index));
         return;
     }
     // Double spacing is easier to read from a distance. Each challenge is then drawn as a list of one row.
     for (index, area) in (0..names.len()).zip(rows.rows().skip(1).step_by(2)) {
         let selection = (index == challenges.choice).then_some(0);
         let row_count = 1;
-        list::draw_with_optional_selection(frame, area, appearance, (selection, row_count), |_, _| row(index));
+        list::draw_with_optional_selection(frame, area, appearance, selection, row_count, |_, _| row(index));
     }
 }

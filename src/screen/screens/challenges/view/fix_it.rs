@@ -162,8 +162,8 @@ fn draw_heading(frame: &mut Frame<'_>, row: Rect, input: &ChallengeInput<'_>, op
 /// Usually the run has only tricks that the level offers. But the grader can also break a fix with something else, such
 /// as a 503, and then supplies its own description.
 fn describe_run(input: &ChallengeInput<'_>) -> String {
-    match &input.challenges.shown_failure {
-        Some(failure_outside_level_rules) => failure_outside_level_rules.describe(),
+    match &input.challenges.failure_outside_level_rules {
+        Some(failure) => failure.describe(),
         None => describe_tricks(input),
     }
 }

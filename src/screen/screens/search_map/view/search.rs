@@ -109,7 +109,7 @@ fn draw_results(
     let chart = whole_or_nothing(chart(appearance, search, columns), spare_rows);
     // A strategy can fail because it assumes something false, such as that no request arrives twice. `details` already
     // names the first such assumption. Add any others if they fit.
-    if let Some(sentence) = search.conclusion().and_then(verdict::further_failed_assumptions) {
+    if let Some(sentence) = search.conclusion().and_then(verdict::further_wrong_assumptions) {
         let lines = wrap_styled(appearance, StyleRole::Text, &sentence, columns);
         details.extend(whole_or_nothing(lines, spare_rows - chart.len()));
     }

@@ -33,40 +33,40 @@ const LIST_COLUMNS_MAX: u16 = 34;
 const DIVIDER_COLUMNS: u16 = 1;
 const OUTCOME_INDENT: usize = 3;
 
-pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, faults: &WhatIf) {
-    let Some(runs) = &faults.runs else { return };
-    let sentence = if !any_option_changes_outcome(input.trace(), faults) && faults.messages.len() > 1 {
+pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, what_if: &WhatIf) {
+    let Some(runs) = &what_if.runs else { return };
+    let sentence = if !any_option_changes_outcome(input.trace(), what_if) && what_if.messages.len() > 1 {
         let key_or_button = input.control_name("Tab", "messages");
         format!("{key_or_button} selects another message.")
     } else {
         comparison::identical_until_sentence(input, runs)
     };
     let remark = None;
-    let body = comparison::draw_text(frame, body, input, &headline(input.trace(), faults), &[sentence], remark);
+    let body = comparison::draw_text(frame, body, input, &headline(input.trace(), what_if), &[sentence], remark);
 
     let list_columns = (body.width / 3).clamp(LIST_COLUMNS_MIN, LIST_COLUMNS_MAX) - DIVIDER_COLUMNS;
     let scenes = runs.traces().map(|trace| comparison::scene(input, trace)).collect();
     let list_area = draw_runs(frame, body, list_columns, scenes);
-    draw_options(frame, list_area, input, faults);
+    draw_options(frame, list_area, input, what_if);
 }
 
-fn selected_message_name(trace: &Trace, faults: &WhatIf) -> String {
-    faults.selected_message().map(|message| wording::message_name(trace, message)).unwrap_or_default()
+fn selected_message_name(trace: &Trace, what_if: &WhatIf) -> String {
+    what_if.selected_message().map(|message| wording::message_name(trace, message)).unwrap_or_default()
 }
 
-fn any_option_changes_outcome(trace: &Trace, faults: &WhatIf) -> bool {
-    faults.alternatives.as_ref().is_ok_and(|options| options.iter().any(|option| changes_outcome(trace, option)))
+fn any_option_changes_outcome(trace: &Trace, what_if: &WhatIf) -> bool {
+    what_if.alternatives.as_ref().is_ok_and(|options| options.iter().any(|option| changes_outcome(trace, option)))
 }
 
 /// Says what the selected option changes.
-fn headline(trace: &Trace, faults: &WhatIf) -> String {
-    if let Err(error) = &faults.alternatives {
+fn headline(trace: &Trace, what_if: &WhatIf) -> String {
+    if let Err(error) = &what_if.alternatives {
         return error.to_string();
     }
 
-    let message = selected_message_name(trace, faults);
-    match faults.selected_alternative() {
-        Some(option) if any_option_changes_outcome(trace, faults) => {
+    let message = selected_message_name(trace, what_if);
+    match what_if.selected_alternative() {
+        Some(option) if any_option_changes_outcome(trace, what_if) => {
             format!("If {message} {}, {}.", option.words, consequence(trace, option))
         }
         _ => format!("None of these options for {message} changes the outcome."),
@@ -100,28 +100,28 @@ fn joined_reports(tally: &Tally, trace: &Trace) -> String {
 }
 
 /// Draws each option with its outcome below it.
-fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, faults: &WhatIf) {
-    let Ok(options) = &faults.alternatives else { return };
+fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_if: &WhatIf) {
+    let Ok(options) = &what_if.alternatives else { return };
     let appearance = input.appearance;
     // The first column is for the selection's marker.
     let columns = usize::from(area.width).saturating_sub(1);
-    let name = selected_message_name(input.trace(), faults);
+    let name = selected_message_name(input.trace(), what_if);
     let ellipsis = appearance.glyph(Glyph::Ellipsis);
     let heading = best_fit(appearance, &[format!("What if {name}{ellipsis}"), format!("{name}{ellipsis}")], columns);
     let mut lines = vec![Line::styled(format!(" {heading}"), appearance.style(StyleRole::Title))];
 
     // An option takes two rows, and a blank one above them if all options have room for that.
     let is_spaced = area.height > 3 * capped_u16(options.len());
-    let option_rows = if is_spaced { 3 } else { 2 };
-    let visible_options = skip_rows(area, 1).height / option_rows;
-    let selected_index = faults.alternative;
-    for index in list::visible_range(selected_index, options.len(), visible_options) {
+    let rows_per_option = if is_spaced { 3 } else { 2 };
+    let visible_option_count = skip_rows(area, 1).height / rows_per_option;
+    let selected_index = what_if.alternative;
+    for index in list::visible_range(selected_index, options.len(), visible_option_count) {
         let is_selected = index == selected_index;
         let style =
             if is_selected { appearance.filled(StyleRole::HIGHLIGHT) } else { appearance.style(StyleRole::Text) };
 
         // An option that delays the message also has a short form, such as "takes 90 s".
-        let delay = faults.selected_message().and_then(|message| delay_in(input.trace(), message, &options[index]));
+        let delay = what_if.selected_message().and_then(|message| delay_in(input.trace(), message, &options[index]));
         let mut forms = vec![options[index].words.clone()];
         forms.extend(delay.map(|delay| format!("takes {}", delay.human())));
         // The words have a space on each side.
@@ -130,8 +130,8 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, faults
         if is_spaced {
             lines.push(Line::default());
         }
-        let rows = Rect { height: 2, ..skip_rows(area, lines.len()) }.intersection(area);
-        input.add_click_target(rows, if is_selected { Action::Open } else { Action::Nth(index) });
+        let option_area = Rect { height: 2, ..skip_rows(area, lines.len()) }.intersection(area);
+        input.add_click_target(option_area, if is_selected { Action::Open } else { Action::Nth(index) });
         lines.push(LineBuilder::list_row(appearance, is_selected).styled_text(format!(" {words} "), style).into_line());
         lines.push(outcome_line(appearance, input.trace(), &options[index], columns));
     }

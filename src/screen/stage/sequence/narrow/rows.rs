@@ -27,16 +27,16 @@ use crate::widgets::lines::{write_clipped, write_line};
 use crate::widgets::pane::fill;
 
 /// From this width inside the borders, there is a blank column beside each border and between the lanes.
-const PADDED_WIDTH_MIN: u16 = 15;
-/// If a row's text area is narrower than this, its words may run into the right padding.
-const ROOMY_WIDTH_MIN: u16 = 19;
+const PADDED_INSIDE_WIDTH_MIN: u16 = 15;
+/// If the width between the two paddings is less than this, a row's words may run into the right padding.
+const ROOMY_TEXT_WIDTH_MIN: u16 = 19;
 /// The distance to the words from the rightmost lane, or from the agent's symbol in a row without lanes.
 const LANE_TO_WORDS_COLUMNS: u16 = 2;
 const SYMBOL_COLUMNS: usize = 1;
 
 /// The blank columns between each border and the text: one if the area `inside` the borders is wide enough.
 pub(super) fn padding(inside: Rect) -> u16 {
-    u16::from(inside.width >= PADDED_WIDTH_MIN)
+    u16::from(inside.width >= PADDED_INSIDE_WIDTH_MIN)
 }
 
 /// The areas in which one row is drawn.
@@ -65,13 +65,13 @@ impl Stage<'_> {
                 visible_lanes.iter().filter(|visible| visible.passes(index)).collect();
             let areas = self.narrow_row_areas(index, &lanes_in_row);
             let past_event = self.diagram.rows.get(index).filter(|row| row.is_event() && row.at <= now);
-            let has_drawn_event = match past_event {
-                Some(row) => self.draw_narrow_event(frame, &areas, row),
-                None => false,
+            let is_row_free = match past_event {
+                Some(row) => !self.draw_narrow_event(frame, &areas, row),
+                None => true,
             };
 
             // The network can copy a request and delay the copy. The word `copy` beside its lane needs a free row.
-            if !has_drawn_event {
+            if is_row_free {
                 self.draw_name_of_late_copy(frame, &areas, &lanes_in_row);
             }
             self.draw_awaiting_response_bar(frame, &areas);
@@ -87,7 +87,7 @@ impl Stage<'_> {
         let rightmost_lane_x = lanes_in_row.iter().map(|visible| visible.x).fold(without_padding.x, u16::max);
         let words_x = rightmost_lane_x + LANE_TO_WORDS_COLUMNS;
         let words_right =
-            if without_padding.width < ROOMY_WIDTH_MIN { with_padding.right() } else { without_padding.right() };
+            if without_padding.width < ROOMY_TEXT_WIDTH_MIN { with_padding.right() } else { without_padding.right() };
         RowAreas {
             without_padding,
             rightmost_lane_x,
@@ -116,11 +116,19 @@ impl Stage<'_> {
     /// free row, and is left out if a lane crosses that row.
     fn draw_ended_at_note(&self, frame: &mut Frame<'_>, visible_lanes: &[VisibleLane<'_>]) {
         let Scene { trace, snapshot, appearance, .. } = self.scene;
-        if !snapshot.ended || self.rows_in_view().any(|(_, row)| row.agent_cell.is_some() || row.effect().is_some()) {
+        if !snapshot.ended {
             return;
         }
-        let last_used = self.rows_in_view().filter(|(_, row)| row.arrow.is_some() || row.ledger.is_some()).last();
-        let first_free = last_used.map_or(self.first_row_in_view, |(index, _)| index + 1);
+        let is_agent_or_effect_in_view =
+            self.rows_in_view().any(|(_, row)| row.agent_cell.is_some() || row.effect().is_some());
+        if is_agent_or_effect_in_view {
+            return;
+        }
+
+        // Arrows, and ledger entries that are not effects, may still be in view. The note goes below them.
+        let last_arrow_or_entry =
+            self.rows_in_view().filter(|(_, row)| row.arrow.is_some() || row.ledger.is_some()).last();
+        let first_free = last_arrow_or_entry.map_or(self.first_row_in_view, |(index, _)| index + 1);
         if visible_lanes.iter().any(|visible| visible.passes(first_free)) {
             return;
         }
@@ -129,11 +137,12 @@ impl Stage<'_> {
         let text_area = inside.inner(Margin::new(padding(inside), 0));
         let lines = [format!("{} ended at", appearance.arrowhead(UP)), trace.end().to_string()];
         for (index, words) in (first_free..).zip(lines) {
-            let label = self.empty_label().with_required(StyleRole::Text, [words]);
-            write_line(frame, self.row_area(text_area, index), &label.fit_to_width(text_area.width).into_line());
+            let label = self.empty_label().with_required(StyleRole::Text, [words]).fit_to_width(text_area.width);
+            write_line(frame, self.row_area(text_area, index), &label.into_line());
         }
     }
 
+    /// Draws the horizontal line of an arrow across `columns`, for the child modules `event` and `arrival`.
     fn draw_arrow_shaft(
         &self,
         frame: &mut Frame<'_>,

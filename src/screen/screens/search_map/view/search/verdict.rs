@@ -6,8 +6,16 @@
 //!
 //! A strategy may rely on *assumptions*, such as "the service's work never outlasts its 60 s lock". The search tests an
 //! assumption only if there is a reason to doubt it. If the scenario says that the work takes 90 s, a witness shows the
-//! harm, and the assumption has *failed*. If it says 5 s, the search passes, and names the assumption:
+//! harm, and the assumption is *wrong*. If it says 5 s, the search passes, and names the assumption:
 //! "That holds, if …".
+//!
+//! One assumption has its own wording: that the service accepts the client. If a required key is missing, for example,
+//! the service rejects every request. The words "never takes effect" then replace the sentence about assumptions:
+//!
+//! | The search | Those words are in |
+//! |---|---|
+//! | Fails on a witness | The headline |
+//! | Passes, as a search for a duplicate does if nothing is charged | A warning |
 
 use retryscope_core::internal::assumption::{describe_harm, if_clause_suffix};
 use retryscope_core::internal::coverage;
@@ -62,7 +70,6 @@ fn result_sentence(forbidden_label: &str, findings: &Findings, conclusion: &Sear
             format!("{} of {combinations} {verb} in {forbidden_label}.", thousands(forbidden_run_count))
         }
         Trigger::Exhaustion => format!("If every attempt fails, the run ends in {forbidden_label}."),
-        // "The service accepts this client" is an assumption too. It fails if a required key is missing, for example.
         Trigger::Witness if conclusion.assumptions.service_always_rejects_client() => {
             "This client never takes effect.".to_owned()
         }
@@ -84,7 +91,6 @@ fn warnings(findings: &Findings, conclusion: &SearchConclusion) -> Vec<String> {
         warnings.push("The longest runs were skipped: too many events.".to_owned());
     }
 
-    // If the service rejects every request, nothing is charged, so a search for a duplicate passes.
     if has_passed && conclusion.assumptions.service_always_rejects_client() {
         warnings.push("But this client never takes effect.".to_owned());
     }
@@ -98,10 +104,10 @@ fn other_harm(findings: &Findings, conclusion: &SearchConclusion) -> Vec<String>
     let mut sentences = Vec::new();
     for kind in OutcomeKind::ALL.into_iter().filter(|kind| is_wrong(*kind)) {
         let outcome = wording::outcome_text(kind);
-        let combinations = findings.counts.of(kind);
-        if combinations > 0 {
+        let run_count = findings.counts.of(kind);
+        if run_count > 0 {
             // This follows a headline such as "None of 80 fault combinations …", so "But in 20" needs no noun.
-            sentences.push(format!("But in {}: {outcome}.", thousands(combinations)));
+            sentences.push(format!("But in {}: {outcome}.", thousands(run_count)));
         } else if let Some(run) = extra_runs.iter().find(|run| run.worst_outcome == kind) {
             sentences.push(match run.trigger {
                 Trigger::Exhaustion => format!("But if every attempt fails: {outcome}."),
@@ -115,7 +121,6 @@ fn other_harm(findings: &Findings, conclusion: &SearchConclusion) -> Vec<String>
 /// After a failure, the assumption that caused it. After a pass, all the assumptions on which the pass depends.
 fn assumption_sentence(conclusion: &SearchConclusion) -> Option<String> {
     let assumptions = &conclusion.assumptions;
-    // The headline or a warning says that the client never takes effect.
     if assumptions.service_always_rejects_client() {
         return None;
     }
@@ -128,13 +133,14 @@ fn assumption_sentence(conclusion: &SearchConclusion) -> Option<String> {
     if assumptions.relied_on.is_empty() {
         None
     } else {
+        // "That holds, if A, and if B." "That" is the headline's claim.
         Some(format!("That holds{}.", if_clause_suffix(&assumptions.relied_on)))
     }
 }
 
-/// If several assumptions have failed, a sentence about those after the first.
-pub(super) fn further_failed_assumptions(conclusion: &SearchConclusion) -> Option<String> {
-    // `describe_failed` returns at most two sentences, however many assumptions have failed.
+/// If several assumptions are wrong, a sentence about those after the first.
+pub(super) fn further_wrong_assumptions(conclusion: &SearchConclusion) -> Option<String> {
+    // `describe_failed` returns one sentence about the first wrong assumption, and one about all the others.
     match conclusion.assumptions.describe_failed().as_slice() {
         [_about_first, about_others] => Some(about_others.clone()),
         _ => None,

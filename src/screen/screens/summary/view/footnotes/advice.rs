@@ -6,7 +6,7 @@
 //! ```
 //!
 //! Each line has a priority, in case rows are short. A `Required` line always stays, and a `High` line stays if it
-//! fits. `Spacing` is the lowest priority: such a line appears only if there are rows left after the blank ones.
+//! fits. `Spacing` is the lowest priority: such a line gets a row only after the blank rows around the table.
 
 use ratatui::text::Line;
 use retryscope_core::internal::recipe;
