@@ -92,6 +92,8 @@ struct IdTables {
     task_by_agent: Vec<TaskId>,
 }
 
+// Not derived: `id_tables` and `timeline` are caches, which may be filled in only one of two equal traces.
+// The harness's `steps` are ignored too, and of the spec only the scenario is compared.
 impl PartialEq for Trace {
     fn eq(&self, other: &Self) -> bool {
         self.scenario() == other.scenario()
@@ -138,8 +140,9 @@ impl Trace {
 
     /// The scenario of this run.
     ///
-    /// Simulating this scenario alone may not reproduce the trace. A [`Scenario`] cannot hold circumstances (a file's
-    /// `whatIf`) or the keys `pinned` and `hashed`. It holds only the settings that they imply, such as a crash time.
+    /// Simulating this scenario alone may not reproduce the trace, because a [`Scenario`] cannot express pinned keys,
+    /// hashed keys or every circumstance (a file's `whatIf`). For example, it holds the crash time of
+    /// `agent-restarts`, but not the wait of `person-decides`.
     pub fn scenario(&self) -> &Scenario {
         self.spec.settings()
     }

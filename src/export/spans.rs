@@ -145,9 +145,9 @@ impl SpanBuilder<'_> {
         let at = event.at;
         let agent = event.agent;
         match event.what {
-            EventKind::AttemptStarted { attempt, key, times_out_at } => {
-                let span = self.add_attempt(agent, attempt, at, times_out_at);
-                self.describe_attempt(span, agent, attempt, key);
+            EventKind::AttemptStarted { attempt: attempt_number, key, times_out_at } => {
+                let span = self.add_attempt(agent, attempt_number, at, times_out_at);
+                self.describe_attempt(span, agent, attempt_number, key);
             }
             EventKind::Sent(message) => self.on_sent(agent, &message),
             EventKind::Arrived(id) => self.on_arrived(agent, id, at),
@@ -196,17 +196,17 @@ impl SpanBuilder<'_> {
     }
 
     /// Adds the client span of an attempt, with a link to the agent's previous one.
-    fn add_attempt(&mut self, agent: AgentId, attempt: u32, start: Time, times_out_at: Option<Time>) -> usize {
+    fn add_attempt(&mut self, agent: AgentId, attempt_number: u32, start: Time, times_out_at: Option<Time>) -> usize {
         let task_end = self.spans[agent.index()].to;
         let (end, status, error) = match self.attempts.next().and_then(|attempt| attempt.ended) {
             Some((at, AttemptEnd::Answered(answer))) => (at, answer.status(), error_message(answer)),
-            Some((at, AttemptEnd::TimedOut)) => (at, None, Some(format!("attempt {attempt} timed out"))),
+            Some((at, AttemptEnd::TimedOut)) => (at, None, Some(format!("attempt {attempt_number} timed out"))),
             Some((at, AttemptEnd::Abandoned)) => (at, None, Some(CRASHED.to_owned())),
             // The trace has no end for this attempt.
             None => (times_out_at.unwrap_or(task_end).min(task_end), None, None),
         };
 
-        let span = self.add(Actor::Agent, format!("attempt {attempt}"), (start, end), Some(agent.index()));
+        let span = self.add(Actor::Agent, format!("attempt {attempt_number}"), (start, end), Some(agent.index()));
         let previous = self.index.latest_attempts.insert(agent, span);
         self.spans[span].status = status;
         self.spans[span].error = error;
@@ -214,8 +214,8 @@ impl SpanBuilder<'_> {
         span
     }
 
-    /// Adds the client span of the lookup that follows `attempt`.
-    fn add_lookup(&mut self, agent: AgentId, attempt: u32, start: Time) -> usize {
+    /// Adds the client span of the lookup that follows an attempt.
+    fn add_lookup(&mut self, agent: AgentId, attempt_number: u32, start: Time) -> usize {
         let (end, status, error) = match self.lookups.next().and_then(|lookup| lookup.ended) {
             Some((at, LookupEnd::Found(_))) => (at, Some(200), None),
             Some((at, LookupEnd::Failed)) => (at, None, Some("the lookup failed")),
@@ -224,7 +224,7 @@ impl SpanBuilder<'_> {
             None => (self.spans[agent.index()].to, None, None),
         };
 
-        let name = format!("look up after attempt {attempt}");
+        let name = format!("look up after attempt {attempt_number}");
         let span = self.add(Actor::Agent, name, (start, end), Some(agent.index()));
         self.spans[span].status = status;
         self.spans[span].error = error.map(str::to_owned);
@@ -254,7 +254,9 @@ impl SpanBuilder<'_> {
             Payload::Finding { to: lookup, .. } | Payload::LookupFailed { to: lookup } => {
                 (format!("finding {id} to {lookup}"), self.server_span(lookup))
             }
-            Payload::Lookup { attempt, .. } => (format!("lookup {id}"), Some(self.add_lookup(agent, attempt, at))),
+            Payload::Lookup { attempt: attempt_number, .. } => {
+                (format!("lookup {id}"), Some(self.add_lookup(agent, attempt_number, at)))
+            }
         };
 
         // A response ends the service's work on its request.
@@ -289,9 +291,9 @@ impl SpanBuilder<'_> {
 
     fn on_arrived(&mut self, agent: AgentId, id: MessageId, at: Time) {
         match self.trace.message(id).payload {
-            Payload::Request { key, attempt, .. } => {
+            Payload::Request { key, attempt: attempt_number, .. } => {
                 let span = self.add_server_span(&self.trace.task_of(agent).effect().noun, id, at);
-                self.describe_attempt(span, agent, attempt, key);
+                self.describe_attempt(span, agent, attempt_number, key);
             }
             Payload::Lookup { .. } => {
                 let span = self.add_server_span("find", id, at);
@@ -333,9 +335,9 @@ impl SpanBuilder<'_> {
     }
 
     /// Adds an attempt's attributes. With several agents they include the task, so that readers can filter by it.
-    fn describe_attempt(&mut self, span: usize, agent: AgentId, attempt: u32, key: Option<Key>) {
+    fn describe_attempt(&mut self, span: usize, agent: AgentId, attempt_number: u32, key: Option<Key>) {
         self.spans[span].asks = Some(self.method_and_path("POST", agent));
-        self.spans[span].facts = vec![("attempt", attempt.to_string())];
+        self.spans[span].facts = vec![("attempt", attempt_number.to_string())];
         if self.trace.agents().len() > 1 {
             self.spans[span].facts.push(("task", self.trace.task_of(agent).id.to_string()));
         }

@@ -75,7 +75,9 @@ impl Trace {
         self.observed().is_none_or(|observed| observed.ledger_known)
     }
 
-    /// Whether a report from the client would have been observed. The client may still have made none.
+    /// Whether the run's source can capture a report. [`Trace::misses_report`] says whether the run lacks one.
+    ///
+    /// Both are true if a log records reports, but the client crashed before it made one.
     pub fn knows_report(&self) -> bool {
         self.observed().is_none_or(|observed| observed.report_known)
     }
@@ -91,7 +93,8 @@ impl Trace {
         if self.knows_contract() { self.spec.warnings() } else { Vec::new() }
     }
 
-    /// Whether this is an observed run without a report. The outcome of such a run cannot be judged.
+    /// Whether this is an observed run without a report, either because the client made none or because none was
+    /// captured. The outcome of such a run cannot be judged.
     pub fn misses_report(&self) -> bool {
         self.observed().is_some() && self.tally().report().is_none()
     }

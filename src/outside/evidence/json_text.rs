@@ -55,8 +55,9 @@ pub(crate) fn parse_to_depth(json: &str, depth: usize) -> Value {
 
 /// Serialises a `value` that was parsed from `original`, and may have been edited since.
 ///
-/// Unlike [`set_or_remove`], this keeps only the spelling of unchanged numbers. It sorts the members and drops the spacing, so
-/// `{"b": 49.50, "a": 1}` becomes `{"a":1,"b":49.50}`. For a member or item that an edit added, `original` is `""`.
+/// Unlike [`set_or_remove`], this keeps only the spelling of unchanged numbers. It sorts the members and drops the
+/// spacing, so `{"b": 49.50, "a": 1}` becomes `{"a":1,"b":49.50}`.
+/// For a member or item that an edit added, `original` is `""`.
 pub(crate) fn write_keeping_number_spelling(value: &Value, original: &str) -> String {
     match value {
         Value::Object(fields) => {

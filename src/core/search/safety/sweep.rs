@@ -65,18 +65,18 @@ impl ExtraRuns {
         if self.is_partial {
             result.mark_inconclusive();
         }
-        self.show_lowest_ranked_failure(result, settings, is_forbidden);
+        self.update_example_failure(result, settings, is_forbidden);
         self.add_exhaustion_to_totals(result, bounds, is_forbidden);
     }
 
     /// Replaces the result's example if one of these runs has a failure with a lower rank.
-    fn show_lowest_ranked_failure(
+    fn update_example_failure(
         &self,
         result: &mut SweepResult,
         settings: &Scenario,
         is_forbidden: fn(OutcomeKind) -> bool,
     ) {
-        let mut shown_rank = result.example_failure().map(|(plan, kind)| FailureRank::of(settings, plan, *kind));
+        let mut example_rank = result.example_failure().map(|(plan, kind)| FailureRank::of(settings, plan, *kind));
         for ExtraRun { run, .. } in &self.runs {
             let scenario = run.trace.scenario();
             let plan = &scenario.fault.plan;
@@ -84,8 +84,8 @@ impl ExtraRuns {
             // A run has one outcome for each agent.
             for outcome in run.outcomes.iter().copied().filter(|outcome| is_forbidden(*outcome)) {
                 let rank = FailureRank::of(scenario, plan, outcome);
-                if shown_rank.is_none_or(|shown| rank < shown) {
-                    shown_rank = Some(rank);
+                if example_rank.is_none_or(|lowest| rank < lowest) {
+                    example_rank = Some(rank);
                     result.set_example_failure(plan, outcome);
                 }
             }

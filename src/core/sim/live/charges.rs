@@ -1,5 +1,11 @@
 //! The charges of a run with real clients, including those that existed before the run.
 //!
+//! | Place | Holds | Provides |
+//! |---|---|---|
+//! | `scenario.contract.ledger` | The earlier charges | Their arguments |
+//! | `recorder.ledger` | The run's own charges | Their calls, keys and times |
+//! | `simulator.store` | Both | The ids, and the fields that lookups query |
+//!
 //! The earlier charges get the lowest ids. If the scenario's contract lists two, the run's own first charge has the id
 //! with index 2, but is row 0 of [`Live::charges`].
 

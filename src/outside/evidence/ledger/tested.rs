@@ -52,7 +52,7 @@ impl Judge<'_> {
             self.rewords_faulted_request(task)
         } else {
             // A task without an effect is assumed to be a spare attempt at another task. If it is really a lost order,
-            // the total will be too low.
+            // the total is too low, or a duplicate has taken its place. The check of the total looks for both.
             true
         }
     }

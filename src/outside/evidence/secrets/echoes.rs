@@ -80,7 +80,7 @@ fn can_be_masked_everywhere(part: &str) -> bool {
 }
 
 impl Echo {
-    /// Replaces the echo everywhere, and its start at the end of a text that was cut short.
+    /// Masks every occurrence of the echo. If `text` is cut off with `...` in the middle of one, masks that too.
     pub(super) fn replace(&self, text: &mut String, mut mask: impl FnMut() -> String) {
         if text.contains(&self.part) {
             *text = text.replace(&self.part, &mask());

@@ -9,6 +9,10 @@
 //! | A timeout | An effect in time, or there is no such log | | | Lost |
 //! | A reset | No arrival, or one that surely had no effect | Reset | | |
 //! | A reset | An arrival that may have had an effect | | | Reset |
+//! | A 5xx | An effect, or one is assumed to explain a suspected duplicate | | Error after the effect | |
+//! | A 503 | No effect | | Unavailable | |
+//! | Another 5xx | No effect | | Error before the effect | |
+//! | A 429 | Anything | | Rate limited | |
 
 mod lookups;
 mod request;
@@ -127,11 +131,11 @@ impl CallEvidence<'_> {
         self.may_be_duplicate && self.service_log == ServiceLog::Unusable && self.call.is_ambiguous()
     }
 
-    /// The travel time for `MessageDelivery::Delayed`. It replaces the normal latency, so it can also make a message
-    /// faster. `None` if the latency is between half and twice the normal one, give or take `JITTER`.
-    fn unusual_latency(&self, ns: u64) -> Option<SimDuration> {
+    /// A message's travel time, if it is far from the normal latency. If 100 ms is normal, that is over 250 ms or under
+    /// 25 ms. A fast message also becomes `Delayed`, because that fault replaces the latency instead of adding to it.
+    fn unusual_latency(&self, travel_ns: u64) -> Option<SimDuration> {
         let normal = self.scenario_without_faults.network.latency;
-        let latency = rounded_duration(ns);
+        let latency = rounded_duration(travel_ns);
         let is_much_slower = latency > normal + normal + JITTER;
         if is_much_slower {
             return Some(latency);

@@ -117,7 +117,7 @@ struct TaskBuilder<'a> {
 }
 
 impl TaskBuilder<'_> {
-    /// Builds a task, counts its effects and credits them to the level above. `None` if it has no write request.
+    /// Builds a task, counts its effects and credits them to the level above. `None` if the task only reads.
     fn build_task(&self, nodes: Vec<CallNode>, above: Option<&mut Level>) -> Option<Task> {
         let first = &nodes[0];
         let span = &self.tree.spans[first.span];

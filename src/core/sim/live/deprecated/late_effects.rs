@@ -1,14 +1,20 @@
 //! Deprecated: guesses which request caused an effect that a real service shows only later.
 //!
-//! The *caller* is the proxy that uses this API. It counts the service's effects, for example by listing its orders.
+//! The proxy that calls this API counts the service's effects, for example by listing its orders.
 //! A *candidate* is a request that may have an effect which that count does not show yet, perhaps because the listing
 //! failed. If the count later grows by one, `made_late` credits the new effect to the likeliest candidate.
 //!
 //! A wrong guess can hide a duplicate. Suppose that task A has a charge, and task B has none. The new effect is
-//! credited to B, but it may be A's second charge. Either of two signs then makes the verdict unknown:
+//! credited to B, but it may be A's second charge. The [`Reason`] of B's request decides two separate questions:
 //!
-//! - The guess is *weak*. For example, the orders were listed after B's success, and B's order was not among them.
-//! - B has a *rival*: a request of A may have an uncounted effect too.
+//! | Reason | Is it a *likely* candidate, and so tried first? | Does crediting it make the verdict unknown? |
+//! |---|---|---|
+//! | `CountUnavailable` | Yes | No |
+//! | `SuccessWithoutEffect` | Yes | Yes |
+//! | `PossibleReplay` | No | No |
+//! | `Fallback` | No | Yes |
+//!
+//! Whatever the reason, the verdict is also unknown if B has a *rival*: a request of A is still a likely candidate.
 //!
 //! All these rules are heuristics, kept for compatibility.
 
@@ -31,11 +37,10 @@ pub(super) struct Candidate {
     pub(super) reason: Reason,
 }
 
-/// Why a request is a candidate, from the likeliest cause of a late effect to the least likely. The first two reasons
-/// make it a *likely* candidate.
+/// Why a request is a candidate, from the likeliest cause of a late effect to the least likely.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Reason {
-    /// The caller could not count the effects after this request.
+    /// The proxy could not count the effects after this request.
     CountUnavailable,
     /// It succeeded, but the count that followed showed no new effect.
     SuccessWithoutEffect,
@@ -55,20 +60,22 @@ impl Live {
         // There is a fallback as soon as any request has been forwarded to the service.
         let Some(fallback) = self.heuristics.fallback else { return };
         let mut credited_tasks = BTreeSet::new();
-        let mut has_weak_guess = false;
+        let mut may_have_hidden_duplicate = false;
         for _ in 0..made {
             let candidate = self.take_likeliest_candidate().unwrap_or(fallback);
             if candidate.reason == Reason::Fallback {
                 self.warn(UNEXPLAINED_EFFECT);
             }
-            has_weak_guess |= self.is_weak_guess(candidate);
+
+            // Committing charges the candidate's task. So judge the guess before that, and look up the task after it.
+            may_have_hidden_duplicate |= self.may_hide_duplicate(candidate);
             self.commit_new_effect(candidate.request, candidate.call);
             if let Some(task) = self.charged_task_of(candidate.call) {
                 credited_tasks.insert(task);
             }
         }
 
-        if has_weak_guess || credited_tasks.iter().any(|task| self.has_rival(*task)) {
+        if may_have_hidden_duplicate || credited_tasks.iter().any(|task| self.has_rival(*task)) {
             self.mark_unknown_because(TASK_UNCERTAIN);
         }
     }
@@ -83,8 +90,8 @@ impl Live {
         }
     }
 
-    /// Whether the evidence for `candidate` is too weak to rule out a second charge of another task.
-    fn is_weak_guess(&self, candidate: Candidate) -> bool {
+    /// Whether crediting `candidate` may hide a second charge of another task.
+    fn may_hide_duplicate(&self, candidate: Candidate) -> bool {
         // The candidate's own task gets a second charge, so the run shows a duplicate anyway.
         if self.is_task_charged(candidate.call) {
             return false;
@@ -103,8 +110,7 @@ impl Live {
             Reason::SuccessWithoutEffect => true,
             // Nothing points to B's request at all.
             Reason::Fallback => true,
-            // A repeat normally belongs to a charged task, and has returned above. It gets here only if the caller has
-            // assigned it to another task than its original. That guess is trusted.
+            // A repeat's task normally has a charge already. If it has none, this keeps the released behaviour.
             Reason::PossibleReplay => false,
         }
     }

@@ -2,8 +2,8 @@
 //! it must catch a guard that has a planted bug.
 //!
 //! A client can ask for two things, here called "light on" and "light off". A guard sees whether two requests have
-//! equal arguments, but not what they mean. If "light on" ends without a clear result, a correct guard follows these
-//! rules:
+//! equal arguments, but not what they mean. If a person stops "light on", or its result only reads like a timeout, a
+//! correct guard follows these rules:
 //!
 //! - It answers the next request with a warning. Even "light off" gets one, because it may be a reworded retry.
 //! - It sends the request if the warned client asks again.

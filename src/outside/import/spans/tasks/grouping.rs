@@ -94,8 +94,8 @@ impl TaskBuilder<'_> {
         facts.expected_retry_location = retry_location::expected(self.tree, node, conversation);
     }
 
-    /// If the call succeeded, an equal call joins its task only if it has the same `repeat_scope`, and comes within the
-    /// time `repeat_window`.
+    /// If the call succeeded, an equal payload makes a later call its repeat only within the same `repeat_scope` and
+    /// the time `repeat_window`. These limits do not apply to a link by idempotency key or operation ID.
     fn set_where_to_seek_repeat(&self, facts: &mut LoggedCall<'_>, node: &CallNode) {
         facts.repeat_scope = if is_presumably_repeated_on_purpose(node) {
             // No repeat is sought.
