@@ -1,6 +1,6 @@
 //! The safety check of a policy.
 //!
-//! The check first searches every *plan* (list of faults) within [`Bounds`], such as 3 faults in 4 calls. It then adds
+//! The check first searches every *plan* (list of faults) within `Bounds`, such as 3 faults in 4 calls. It then adds
 //! the [`ExtraRuns`], for situations that the search leaves out:
 //!
 //! | [`Trigger`] | What happens in the run | Example of a defect that it exposes |
