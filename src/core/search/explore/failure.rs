@@ -9,7 +9,8 @@ use crate::model::spec::HasSpec as _;
 use crate::search::safety::assumed::Assumptions;
 use crate::search::safety::{Failure, Trigger};
 
-impl Exploration<'_> {
+#[expect(clippy::elidable_lifetime_names, reason = "the listing of the released API spells out this lifetime")]
+impl<'a> Exploration<'a> {
     /// The failure to show, from the fault plans or from the [`extra_runs`](Self::extra_runs).
     ///
     /// It is the first of these that exists:
