@@ -115,6 +115,19 @@ fn the_policy_of_nine_in_ten_random_runs_reproduces_them() {
     assert!(10 * from_records.min(from_spans) >= 9 * runs, "{from_records} and {from_spans} of {runs}");
 }
 
+/// Copy 2 waits for the key, and is then dropped. Meanwhile, copy 3 finds the key expired, and charges again.
+#[test]
+fn an_outage_that_drops_a_waiting_copy_keeps_the_effect_of_a_later_copy() {
+    let scenario = r#"{
+        "strategy": "pinned-intent-key",
+        "contract": { "inProgress": "wait", "processing": "10s", "retention": "3s" },
+        "fault": [ { "call": 1, "request": { "copies": 3, "apart": "2s" } },
+                   { "down": { "from": "9s", "until": "13s", "sees": "nothing" } } ]
+    }"#;
+    let record = to_text(&run(&Scenario::from_json(scenario).unwrap()));
+    assert_eq!(retryscope(&["import", "-", "--check"], record).status, 1);
+}
+
 #[test]
 fn a_record_is_shown_as_it_is() {
     let record = to_text(&run(&preset("verify-then-retry", "lost-ack")));

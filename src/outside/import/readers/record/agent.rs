@@ -186,10 +186,16 @@ impl Reader<'_> {
     fn read_dropped_by_service(&mut self, message: MessageId) {
         // If it is a lookup, it counts as lost.
         self.end_lookup(message, Found::Lost);
-        // If it is a request, take back the delivery that its `Arrived` event added. This assumes that no copy of the
-        // request has arrived since then.
-        if let Some(index) = self.delivery_by_request.remove(&message) {
-            self.task.calls[index.call].deliveries.pop();
+
+        // If it is a request, take back the delivery that its `Arrived` event added.
+        let Some(dropped) = self.delivery_by_request.remove(&message) else { return };
+        self.task.calls[dropped.call].deliveries.remove(dropped.delivery);
+
+        // Copies may have arrived while the request waited for its key. Their deliveries have now moved up by one.
+        for index in self.delivery_by_request.values_mut() {
+            if index.call == dropped.call && index.delivery > dropped.delivery {
+                index.delivery -= 1;
+            }
         }
     }
 }
