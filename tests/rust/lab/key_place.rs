@@ -202,9 +202,11 @@ fn the_stripe_mock_names_the_place_of_the_key_that_it_used() {
 #[test]
 fn a_mock_without_keys_is_not_blamed_for_the_networks_copy() {
     for fault in ["redelivery", "concurrent"] {
-        let lab = open(setup_as("github-create-issue", fault));
-        exchange(&lab, &request("POST", "/charges", "idempotency-key: k\r\n", ACME)).unwrap();
-        let text = one_line(&lab.engine.settle());
-        assert!(text.contains("No client can prevent this"), "{text}");
+        for headers in ["idempotency-key: k\r\n", ""] {
+            let lab = open(setup_as("github-create-issue", fault));
+            exchange(&lab, &request("POST", "/charges", headers, ACME)).unwrap();
+            let text = one_line(&lab.engine.settle());
+            assert!(text.contains("No client can prevent this"), "{text}");
+        }
     }
 }

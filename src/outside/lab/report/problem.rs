@@ -29,7 +29,7 @@ pub(super) enum Problem {
     CopiedWithoutKey,
     /// The mock's contract takes no keys.
     KeylessApi,
-    /// The network copied a request, and the mock's contract ignores its key.
+    /// The network copied a request, and the mock's contract supports no keys.
     CopiedToKeylessApi,
     /// The client resent the same key, but the mock ignored it, as it does under `--any-path --at-most-once`.
     KeysTurnedOff,

@@ -106,9 +106,9 @@ impl Problem {
 
     /// Without a repeated key, no service could have recognised the second request.
     fn of_missing_or_new_key(pair: &RepeatedEffect, simulator: &Live) -> Self {
-        // If the API supports no keys, no key would have made a resend safe.
-        if is_keyless_mock(simulator) && !are_copies(pair) {
-            return Self::KeylessApi;
+        // If the API supports no keys, no key would have made a copy or a resend safe.
+        if is_keyless_mock(simulator) {
+            return if are_copies(pair) { Self::CopiedToKeylessApi } else { Self::KeylessApi };
         }
         match (pair.first.key, pair.second.key) {
             // The advice for this problem covers APIs both with and without keys.
