@@ -16,6 +16,7 @@
 //! - `secrets` masks credentials before they are shown or saved.
 //! - `history` groups the calls of a finished log, which may hold a day of unrelated traffic, into tasks.
 //! - `arguments` and `caller_ids` compare the arguments of logged calls, and `words` splits their names.
+//! - `values` and `route_objects` notice a retry that the grouping did not recognise.
 
 pub(crate) mod arguments;
 mod assessment;
@@ -31,9 +32,11 @@ mod outline;
 pub mod payload;
 pub(crate) mod reader;
 mod response;
+pub(crate) mod route_objects;
 pub(crate) mod secrets;
 pub(crate) mod spelling;
 mod tasks;
+pub(crate) mod values;
 pub(crate) mod words;
 
 pub(crate) use assessment::Expectation;
