@@ -1,6 +1,6 @@
 //! A tool's response reports no error. Does it say that the work has not finished?
 //!
-//! "Status: pending" does. "#1 [pending] Paint the fence" does not, because that is the state of a listed item.
+//! `Status: pending` does. `#1 [pending] Paint the fence` does not, because that is the state of a listed item.
 
 use super::cleaned_lines;
 use super::data::{MARKUP, is_indented_or_timestamped, is_short_enough_for_status};
