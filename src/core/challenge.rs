@@ -6,21 +6,32 @@
 //! | `mend` | a contract | make the strategy correct under all moves, with few escalations and calls |
 //! | `read` | the ledger and the reports of a run | find the moves that reproduce them |
 //!
-//! A move adds a fault or a circumstance while the run goes on. The game's levels call such moves tricks.
 //! `docs/reference/challenges.md` describes the file format.
 //!
 //! [`Challenge`] is the released type, and lacks the newer parts of that format, such as `rules`. The program works
 //! with the internal `ChallengeSpec`, to which the grading methods here forward.
+//!
+//! Start reading at `spec.rs` and `rules.rs`. `game.rs` plays a challenge move by move, `judge.rs` grades a solution,
+//! and `search.rs` tries every combination of moves.
+//!
+//! # Terms
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | Move | One fault or circumstance that the player adds to a run. The rules *offer* the possible moves. |
+//! | Trick | Such a move in a game, in which delivering or releasing a message is also a move, but costs nothing |
+//! | Par | The fewest moves that win. A solution with more does not earn the *best mark*. |
+//! | Fix | The retry policy that a player submits in a `mend` challenge |
+//! | Reference fix | The best policy that the grader can find, with which it compares a fix |
+//! | Claim | A player's statement that no moves break the strategy |
+//! | Stop | An instant at which a game can pause for a move, as when a message is halfway |
 
 pub(crate) mod built_in;
-mod buttons;
 mod deprecated;
 mod earlier;
-pub(crate) mod exclusion;
 mod file;
 pub(crate) mod game;
 pub(crate) mod judge;
-mod level;
 pub(crate) mod monitor;
 pub(crate) mod rules;
 pub(crate) mod search;

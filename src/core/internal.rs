@@ -27,12 +27,12 @@ pub mod assumption {
 
 pub mod challenge {
     pub use crate::challenge::built_in::HEADINGS;
-    pub use crate::challenge::exclusion::Exclusion;
     pub use crate::challenge::game::deadlines::{Deadline, DeadlineKind, deadlines_at};
     pub use crate::challenge::game::search::GameSearchResult;
     pub use crate::challenge::game::{Game, Move, PlayedMove, StopReason};
     pub use crate::challenge::judge::GradedSubmission;
     pub use crate::challenge::monitor::SearchMonitor;
+    pub use crate::challenge::rules::Exclusion;
     pub use crate::challenge::rules::{ChallengeRules, Goal};
     pub use crate::challenge::search::Moves;
     pub use crate::challenge::spec::ChallengeSpec;
@@ -76,7 +76,7 @@ pub mod lesson {
 }
 
 pub mod live {
-    pub use crate::sim::live::gateway::{break_off_upstream, fail_at_gateway, lost_response};
+    pub use crate::sim::live::input::{break_off_upstream, fail_at_gateway, lost_response};
     pub use crate::sim::live::overwrites::{ResourceWrite, declare_next_write, identical_overwrite_count};
 }
 

@@ -2,6 +2,37 @@
 //! service's [`Contract`].
 //!
 //! Presets are ordinary values of these types. No code branches on a preset's name.
+//!
+//! Start reading at [`scenario`]. `Scenario` is released and cannot gain fields, so the program wraps it in the
+//! internal `RunSpec` (`spec.rs`), which adds circumstances, and pinned or hashed keys. [`participants`] prepares
+//! either for the simulator, and [`json`] reads the files.
+//!
+//! # Terms
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | Harness | The code around an agent's tool, which follows the strategy |
+//! | Transport | An SDK or HTTP client below the harness. It may *resend* a request within one attempt. |
+//! | Call | One write request with its response. Calls are numbered from 1 across all agents. |
+//! | Copy | A second delivery of the same call by the network |
+//! | Plan | A [`FaultPlan`], which says which calls and lookups get which faults |
+//! | Lease | How long a message broker waits for a response before it delivers a request again |
+//! | Outage | A period in which the service is down |
+//! | Pause | A backoff with jitter, whose length is random |
+//! | Progress | An agent's memory of its attempts and its report |
+//! | Turn | All that an agent does for one prompt. It repeats if a later step fails. |
+//! | Circumstance | An entry of a file's `whatIf`, such as a restart, which happens whatever the strategy |
+//! | Base scenario | The scenario as its file states it. With the circumstances applied, it is the run's *settings*. |
+//! | Rules | The keys and circumstances that no field of a `Scenario` can state, such as "lose every response" |
+//!
+//! [`key`] defines the *intent key*, and [`participants::ArgsClass`] the *look-alike id* and the *fingerprint* by which
+//! the simulator compares arguments.
+//!
+//! # Attributes of the file formats
+//!
+//! Saved files omit many fields that have their default value (`is_default`). `schemars(!skip_serializing_if)` makes
+//! the JSON Schema state that default all the same. A field that is read with `present` may be omitted, but must not be
+//! `null`.
 #![warn(missing_docs)]
 
 mod args;

@@ -1,6 +1,6 @@
 //! Searches fault plans, computes the probabilities of outcomes, and plots outcomes against two parameters.
 //!
-//! A *fault plan* says which calls get which faults, such as "the response to call 1 is lost".
+//! Start reading at [`bounds`], and then [`explore`]. `walk.rs` enumerates the plans.
 //!
 //! Everything here is a pure function built on the [simulator](crate::sim): no clock, no I/O, and only seeded
 //! randomness. Work runs on the caller's rayon pool and is merged in a fixed order, so results do not depend on the
@@ -24,6 +24,22 @@
 //! let findings = Exploration::new(&scenario, bounds, vec![Forbid::Duplicate]).finish();
 //! assert_eq!(findings.smallest.unwrap().plan.len(), 1);
 //! ```
+//!
+//! # Terms
+//!
+//! The model defines [plan, pause, outage and lease](crate::model#terms).
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | Counterexample | A plan with a forbidden outcome, such as a duplicate |
+//! | Target | A call or a lookup with its number, such as call 2, which can get a fault |
+//! | Critical delay | A delay at which the order of events changes |
+//! | Stretch | A range of delays that all give the same order of events |
+//! | Sweep | The runs of one policy under every plan within the bounds |
+//! | Safety check | A search within the bounds, plus the *extra runs*: crashes, and the next three rows |
+//! | Exhaustion | A run in which every attempt fails |
+//! | Ordinary event | An everyday fault from a fixed list, such as a 503 |
+//! | Witness | A run that makes one assumption of the policy false |
 
 #![warn(missing_docs)]
 

@@ -3,8 +3,7 @@
 //!
 //! A run depends only on its scenario: there is no I/O, no system clock, and all randomness comes from the seed.
 //!
-//! A run has *rules* if it has a circumstance, or a pinned or hashed key. They tell the simulator what no field of a
-//! `Scenario` can, such as "lose every response".
+//! To follow a run through the source, start at `run.rs`, and then read `harness.rs` and `service.rs`.
 //!
 //! - The clock: `run` has the event loop, which jumps from one event to the next.
 //! - The client: `harness` sends and retries, `agent` holds its state, and `crashes` interrupts it.
@@ -13,6 +12,16 @@
 //! - The service: `service` handles requests, and `store` holds the ledger and the keys.
 //! - Built on these: [`live`] runs real clients against the simulated service, [`alternatives`] simulates other fates
 //!   of a message, and [`details`] describes a run's settings and outcome.
+//!
+//! # Terms
+//!
+//! These add to [the terms of the model](crate::model#terms).
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | Current agent | The one agent that the simulator is working on. The others are *parked* in a list. |
+//! | Active agent | An agent that still has something to do. A run cannot end while it has one. |
+//! | Invocation | One execution of the tool, with all its retries, until the agent reports or restarts |
 #![warn(missing_docs)]
 
 mod agent;

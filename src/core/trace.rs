@@ -8,9 +8,12 @@
 //!
 //! Events stay small by referring to keys, arguments and messages by id, and the trace resolves those ids. For example,
 //! [`Trace::key_text`] turns the [`Key`] of the first agent's second attempt into `task-42-retry2`.
+//!
+//! Start reading at [`event`]. [`timeline`] indexes the events, and [`snapshot`] reads that index. [`outcome`] and
+//! [`judgement`] judge a run, [`story`] narrates it, [`divergence`](mod@divergence) compares two, and [`record`] saves
+//! one. The model defines [the terms](crate::model#terms).
 #![warn(missing_docs)]
 
-mod agents;
 pub mod cause;
 mod deprecated;
 mod derived;
@@ -34,10 +37,16 @@ mod state;
 pub(crate) mod steps;
 pub mod story;
 pub mod timeline;
-mod updates;
 mod warnings;
 pub mod world;
 
+use std::sync::{Arc, OnceLock};
+
+use crate::model::fault::RequestDelivery;
+use crate::model::participants::NamedArgs;
+use crate::model::spec::{HasSpec, KeySource, RunSpec};
+use crate::model::task::Args;
+use crate::model::{AgentId, Effect, Scenario, SimDuration, Strategy, Task, TaskId, Text, Time};
 pub use cause::Link;
 #[allow(deprecated, reason = "kept at its released path")]
 pub use deprecated::{Act, Answer, Books, Done, Fate, Idle, Outcome, Parting, What, first_parting, parting};
@@ -47,22 +56,15 @@ pub use event::{
     Response,
 };
 pub use idle::IdlePeriods;
+pub use log::work;
+use log::{TraceLog, count_work};
 pub use observed::Observed;
 pub use outcome::{Kind, OutcomeKind, Tally, Verdict};
 pub use snapshot::Snapshot;
-pub use timeline::{Action, ActionSubject, Expiry, LedgerStatus};
-pub use world::Belief;
-
-use std::sync::{Arc, OnceLock};
-
-use crate::model::fault::RequestDelivery;
-use crate::model::participants::NamedArgs;
-use crate::model::spec::{HasSpec, KeySource, RunSpec};
-use crate::model::{Scenario, SimDuration, TaskId, Text, Time};
-pub use log::work;
-use log::{TraceLog, count_work};
 use steps::HarnessStep;
 use timeline::Timeline;
+pub use timeline::{Action, ActionSubject, Expiry, LedgerStatus};
+pub use world::Belief;
 
 /// A scenario and the events of its run, in time order.
 ///
@@ -234,6 +236,62 @@ impl Trace {
     pub fn event_before(&self, at: Time) -> Option<Time> {
         let index = self.log.event_count_before(at).checked_sub(1)?;
         Some(self.log.events[index].at)
+    }
+
+    // ── The agents ───────────────────────────────────────────────────────────────────────────────
+
+    /// The ids of all agents.
+    pub fn agents(&self) -> impl ExactSizeIterator<Item = AgentId> {
+        let agents = (1 + self.scenario().others.len()).min(Scenario::AGENTS_MAX);
+        (0..u8::try_from(agents).unwrap_or(u8::MAX)).map(AgentId)
+    }
+
+    /// The id of an agent's task.
+    pub fn task_id_of(&self, agent: AgentId) -> TaskId {
+        self.id_tables().task_by_agent[agent.index()]
+    }
+
+    /// An agent's task.
+    pub fn task_of(&self, agent: AgentId) -> &Task {
+        let (task, ..) = self.scenario().agent_settings(agent.index());
+        task
+    }
+
+    /// An agent's retry strategy.
+    pub fn strategy_of(&self, agent: AgentId) -> &Strategy {
+        let (_, strategy, _) = self.scenario().agent_settings(agent.index());
+        strategy
+    }
+
+    /// The first agent's strategy name, or the source of an observed run.
+    pub fn client_name(&self) -> String {
+        self.observed().map_or_else(|| self.scenario().strategy.title(), |observed| observed.source.to_string())
+    }
+
+    /// The tool and arguments of an agent's task or, in an observed run, of its first request.
+    pub fn tool_call_of(&self, agent: AgentId) -> (String, &Args) {
+        let task = self.task_of(agent);
+        if self.observed().is_some()
+            && let Some(first) = self.timeline().attempts.iter().find(|attempt| attempt.agent == agent)
+            && let Some(id) = first.args
+        {
+            // Observed runs store the tool's name among the arguments.
+            let args = self.args(id);
+            let tool_name = match args.map().get("tool") {
+                Some(value) => Effect::whole("tool", value),
+                None => task.tool.to_string(),
+            };
+            return (tool_name, args);
+        }
+        (task.tool.to_string(), &task.args)
+    }
+
+    /// What an agent believes after a success: `one charge`, `one charge each` or `more than one charge`.
+    pub fn believed_done(&self, agent: AgentId, belief: Belief) -> String {
+        let has_several_tasks = self.has_more_tasks();
+        let each = if has_several_tasks { " each" } else { "" };
+        let more = if belief == Belief::Several { "more than " } else { "" };
+        format!("{more}one {}{each}", self.task_of(agent).effect().noun)
     }
 }
 

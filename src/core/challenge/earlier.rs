@@ -9,8 +9,7 @@
 
 use std::sync::LazyLock;
 
-use super::exclusion::Exclusion;
-use super::rules::ChallengeRules;
+use super::rules::{ChallengeRules, Exclusion};
 use super::spec::ChallengeSpec;
 use super::{Challenge, Kind};
 use crate::lesson::retelling::retell_for_effect;

@@ -1,14 +1,12 @@
 //! "You are the network": a run that stops wherever the player has a choice.
 //!
-//! A *stop* is such an instant, for example halfway along a message. A *move* is whatever the player does there: a
-//! trick, releasing a held message, or letting the run proceed.
+//! At each [stop](crate::challenge#terms), the player makes a [`Move`]: a trick, releasing a held message, or letting
+//! the run proceed. [`moves`] lists and applies those, and [`stops`] finds the next stop.
 //!
 //! After each move, the whole run is simulated again, and shown up to the next stop. For example, request 1 is sent at
 //! 00:00 with a latency of 2 s. Holding it at 00:01 delays it beyond the end of the run. If released at 00:36, it needs
 //! 1 s more, so the delay becomes 37 s. No move changes an event that the player has already seen.
 
-mod advance;
-mod apply;
 pub(crate) mod deadlines;
 mod moves;
 pub(crate) mod search;

@@ -7,15 +7,16 @@
 //! | `break` | The *claim* that no run breaks the strategy | A search, in [`claim`] |
 //! | `mend` | A retry policy, the *fix* | A search, in [`fix`] |
 //!
-//! Each fault or circumstance that the player adds to a run is one *move*, which a level calls a trick. The *par* is
-//! the fewest moves that win. If the par is 1, a duplicate after two moves solves the challenge, but does not earn the
-//! *best mark*.
+//! If the [par](crate::challenge#terms) is 1, a duplicate after two moves solves the challenge, but does not earn the
+//! best mark.
 
 mod claim;
 mod fix;
 
 use super::Kind;
-use super::exclusion::Exclusion;
+use super::game::Game;
+use super::game::search::GameSearchResult;
+use super::rules::Exclusion;
 use super::search::Moves;
 use super::spec::ChallengeSpec;
 use crate::model::kind::words;
@@ -86,7 +87,7 @@ impl ChallengeSpec {
     }
 
     /// Tells the player what their run has achieved. `None` if it does not meet the goal.
-    pub(super) fn describe_success(&self, trace: &Trace, moves: usize) -> Option<String> {
+    fn describe_success(&self, trace: &Trace, moves: usize) -> Option<String> {
         match self.challenge.kind {
             Kind::Break => {
                 let caused = worst_matching_outcome(trace, self.rules.goal_predicate())?;
@@ -102,7 +103,7 @@ impl ChallengeSpec {
 
     /// Grades a run that has missed the goal. `None` unless it does another kind of harm, such as a false success when
     /// the goal is a duplicate.
-    pub(super) fn judge_missed_goal(&self, trace: &Trace) -> Option<Grade> {
+    fn judge_missed_goal(&self, trace: &Trace) -> Option<Grade> {
         // Only a `break` challenge can state a goal.
         let goal = self.rules.goal?.describe();
         let caused = worst_matching_outcome(trace, is_unsafe)?;
@@ -147,6 +148,41 @@ impl ChallengeSpec {
             Kind::Mend => None,
         }
     }
+
+    /// The par. `None` if the task is to fix a strategy, or if no search finds a solution.
+    ///
+    /// A challenge that lists its tricks gets the better result of two searches. Simulating fault plans, which are
+    /// fixed before the run, tries more delays. Playing every game tries more moments for a crash or a second worker.
+    pub fn fewest_tricks(&self) -> Option<usize> {
+        let by_plans = self.best_moves().map(|moves| moves.count());
+        if !self.rules.lists_tricks() {
+            return by_plans;
+        }
+        let by_games =
+            if let GameSearchResult::Winnable { tricks } = self.play_every_game() { Some(tricks) } else { None };
+        [by_plans, by_games].into_iter().flatten().min()
+    }
+
+    /// Grades a finished game against `par`:
+    ///
+    /// - If it reaches the goal, it gets a grade.
+    /// - If it does another harm, such as a false success instead of a duplicate, it is graded as unsolved.
+    /// - Otherwise the result is `None`.
+    ///
+    /// If a challenge lists the tricks that it offers, the grade counts the tricks played. In any other challenge, the
+    /// grade counts the faults and circumstances of the finished run.
+    pub fn judge_game(&self, game: &Game, par: Option<usize>) -> Option<Grade> {
+        let trace = game.trace();
+        if !self.rules.lists_tricks() {
+            return self.judge_run_against(trace, || par);
+        }
+
+        let tricks = game.trick_count();
+        match self.describe_success(trace, tricks) {
+            Some(feedback) => Some(Grade::solved(Score::with_cost(tricks), feedback, tricks, par)),
+            None => self.judge_missed_goal(trace),
+        }
+    }
 }
 
 /// A run has one outcome for each agent. Returns the worst of those that match.
@@ -185,7 +221,7 @@ pub struct Score {
 }
 
 impl Score {
-    pub(super) fn with_cost(cost: usize) -> Self {
+    fn with_cost(cost: usize) -> Self {
         Self { escalations: 0, cost: u32::try_from(cost).unwrap_or(u32::MAX) }
     }
 }
@@ -209,7 +245,7 @@ impl Grade {
     }
 
     /// The grade of a run that solves the challenge in this many `moves`. If no par is known, it earns the best mark.
-    pub(super) fn solved(score: Score, feedback: String, moves: usize, par: Option<usize>) -> Self {
+    fn solved(score: Score, feedback: String, moves: usize, par: Option<usize>) -> Self {
         match par {
             Some(par) if par < moves => Self::short_of_best(score, format!("{feedback} It can be done with {par}.")),
             _ => Self::best(score, feedback),

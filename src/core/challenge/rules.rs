@@ -1,21 +1,22 @@
 //! The rules of a challenge: what the player has to cause, and what they may add to the run to cause it.
 //!
-//! Each added fault or circumstance is one *move*, which a level calls a trick. For example, these rules ask for a
-//! duplicate in at most two moves. The player may add a restart, and any fault except a copied request:
+//! For example, these rules ask for a duplicate in at most two [moves](crate::challenge#terms). The player may add a
+//! restart, and any fault except a copied request:
 //!
 //! ```json
 //! { "goal": "duplicate", "moves": 2, "circumstances": ["agent-restarts"], "without": ["copies"] }
 //! ```
 //!
-//! Some challenges ask for a *fix* instead: a retry policy that survives all the moves that the rules allow.
+//! Some challenges ask for a fix instead, which survives all the moves that the rules allow.
 
 use serde::Deserialize;
 
-use super::exclusion::Exclusion;
 use super::trick::Trick;
-use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
+use crate::model::fault::{MessageDelivery, RequestDelivery};
 use crate::model::spec::RunSpec;
+use crate::model::{FaultPlan, SimDuration};
+use crate::search::bounds::FaultKind;
 use crate::search::fix::is_unsafe;
 use crate::trace::OutcomeKind;
 
@@ -38,9 +39,8 @@ pub struct ChallengeRules {
     pub discouraged_faults: Vec<Exclusion>,
     /// The lifetimes that a fix can give its pinned key.
     pub key_lifetimes: Vec<SimDuration>,
-    /// A player's fix is compared with a *reference fix*: the best policy that the program can find. If this is set,
-    /// the reference fix may not look up an effect by its arguments.
-    /// Only one challenge of version 0.1.1 has this rule.
+    /// A player's fix is compared with the [reference fix](crate::challenge#terms). If this is set, the reference fix
+    /// may not look up an effect by its arguments. Only one challenge of version 0.1.1 has this rule.
     pub(super) reference_fix_avoids_lookup_by_arguments: bool,
 }
 
@@ -103,6 +103,63 @@ impl Goal {
         match self {
             Self::Duplicate => "a duplicate",
             Self::FalseSuccess => "a false report of \"completed\"",
+        }
+    }
+}
+
+/// A group of faults that a challenge leaves out, because they would bypass the cause that it teaches.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Exclusion {
+    /// Every fault, so the network is perfect.
+    #[serde(rename = "faults")]
+    AllFaults,
+    /// Requests that arrive late.
+    LateRequests,
+    /// Requests that are delivered more than once.
+    Copies,
+}
+
+impl Exclusion {
+    /// The faults that a solution may not use, in words: `a late request or a copy`.
+    pub fn describe(exclusions: &[Self]) -> String {
+        let noun = |exclusion: &Self| match exclusion {
+            Self::AllFaults => "a fault",
+            Self::LateRequests => "a late request",
+            Self::Copies => "a copy",
+        };
+        exclusions.iter().map(noun).collect::<Vec<_>>().join(" or ")
+    }
+
+    /// Its name in a sentence such as "Not tested: late requests, redelivery."
+    pub(super) const fn name_in_untested_list(self) -> &'static str {
+        match self {
+            Self::AllFaults => "faults",
+            Self::LateRequests => "late requests",
+            Self::Copies => "redelivery",
+        }
+    }
+
+    pub(super) fn covers(self, kind: FaultKind) -> bool {
+        match self {
+            Self::AllFaults => true,
+            Self::LateRequests => kind == FaultKind::RequestLate,
+            // `Leased` makes copies too: a queue redelivers the request when its lease expires without a response.
+            Self::Copies => matches!(kind, FaultKind::Copied | FaultKind::Leased),
+        }
+    }
+
+    pub(super) fn occurs_in(self, plan: &FaultPlan) -> bool {
+        let mut requests = plan.calls.iter().map(|call| call.request);
+        match self {
+            Self::AllFaults => !plan.is_empty(),
+            // `Delayed` has a fixed delay, and `Drawn` has a random one.
+            Self::LateRequests => requests.any(|request| {
+                matches!(request, RequestDelivery::Once(MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. }))
+            }),
+            Self::Copies => requests
+                .any(|request| matches!(request, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. })),
         }
     }
 }

@@ -2,9 +2,6 @@
 //!
 //! For example, `{"retention": "20s", "mismatch": "answer"}` is a service that keeps a key for 20 s, and replays its
 //! response even if the arguments differ.
-//!
-//! A field that has its default value (`is_default`) is not written to files.
-//! `schemars(!skip_serializing_if)` makes the JSON Schema state that default all the same.
 
 use std::sync::LazyLock;
 

@@ -17,7 +17,6 @@
 //! A *payment* is a call with the argument `amountCents`, which selects the defaults. A *charge* is an effect whose
 //! noun is "charge", which selects the grammar. A task with the noun "refund" can be a payment, but is not a charge.
 
-mod excerpt;
 mod grammar;
 
 pub(crate) mod argument;
@@ -214,7 +213,7 @@ impl Effect {
         } else if value.is_number() {
             value.to_string()
         } else {
-            excerpt::leading_text(value, columns)
+            argument::leading_text(value, columns)
         };
         fit(&text, columns, "...")
     }

@@ -5,8 +5,6 @@
 //! ```json
 //! [{ "call": 1, "response": "lose" }, { "lookup": 1, "request": "lose" }]
 //! ```
-//!
-//! `schemars(!skip_serializing_if)` makes the JSON Schema state a default value that saved files omit.
 
 use std::sync::LazyLock;
 

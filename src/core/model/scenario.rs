@@ -3,11 +3,6 @@
 //!
 //! Agent 0 has the scenario's own `task` and `strategy`. Agent 1 is `others[0]`, and so on. Text for users counts
 //! agents from 1.
-//!
-//! Saved files omit many fields that have their default value. `schemars(!skip_serializing_if)` makes the JSON Schema
-//! state that default all the same.
-//!
-//! A field that is read with `present` may be omitted, but must not be `null`.
 
 use std::collections::BTreeMap;
 

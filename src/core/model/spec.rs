@@ -21,24 +21,21 @@ pub(crate) mod conversion;
 mod describe;
 pub(crate) mod file;
 mod inlining;
-mod key;
 mod parts;
 mod pin;
 mod policy;
 mod presets;
 #[cfg(feature = "schema")]
 pub(crate) mod schema;
-mod warnings;
 
 use std::ops::Deref;
 use std::sync::Arc;
 
 pub use describe::SetupDescription;
 pub(crate) use inlining::rename_changed_presets;
-pub use key::KeySource;
 pub use parts::SpecParts;
 pub use pin::PinOptions;
-pub use policy::Policy;
+pub use policy::{KeySource, Policy};
 
 use super::circumstance::{Circumstance, Rewording};
 use super::{AgentId, Fault, Scenario, SimDuration, Strategy};

@@ -13,7 +13,7 @@
 //! The four main strategies need only the fields of [`Strategy`] up to `on_exhausted`. The later ones are for rarer
 //! cases, such as a reaction to one kind of error, an SDK's own retries, or a crash.
 //!
-//! The *intent key* is an idempotency key that is computed from the operation ID, the tool and the arguments.
+//! Several policies send the [intent key](super::key).
 //!
 //! The doc comments of these types are published in the JSON Schema of scenario files.
 

@@ -1,9 +1,8 @@
 //! Finds the setting that explains a run's first duplicate or false report. This affects the wording, but no verdict.
 //!
 //! A run can fail without any lost message. For example, if a response takes 45 s and the timeout is 30 s, a naive
-//! retry charges twice, and the *culprit* is the timeout. The other culprits are a second agent and a short lease.
-//!
-//! A *lease* is the time that a queue waits for a response before it delivers the request again.
+//! retry charges twice, and the *culprit* is the timeout. The other culprits are a second agent and a short
+//! [lease](crate::model#terms).
 
 use super::duplicate::{self, DuplicateOrigin};
 use crate::model::fault::RequestDelivery;

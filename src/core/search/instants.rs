@@ -18,8 +18,8 @@
 //!
 //! The times include deadlines that never become events, such as that timeout or the expiry of a key.
 //!
-//! The same method finds the critical lengths of a *pause*, which is a backoff with jitter. `x` is then the time at
-//! which the pause ends.
+//! The same method finds the critical lengths of a [pause](crate::model#terms). `x` is then the time at which the pause
+//! ends.
 
 mod deadlines;
 
@@ -76,8 +76,8 @@ pub struct Sweep {
 }
 
 impl Sweep {
-    /// Splits `from..=until` into *stretches*, which are ranges with the same order of events. Returns
-    /// `(stretches, is_complete)`, in which the flag is false if the sweep gave up after [`CROSSINGS_MAX`].
+    /// Splits `from..=until` into stretches. Returns `(stretches, is_complete)`, in which the flag is false if the
+    /// sweep gave up after [`CROSSINGS_MAX`].
     ///
     /// `run` simulates an arrival at the given time into an empty event list. `plan` holds the other faults.
     ///

@@ -1,7 +1,7 @@
 //! The safety check of a policy.
 //!
-//! The check first searches every *plan* (list of faults) within `Bounds`, such as 3 faults in 4 calls. It then adds
-//! the [`ExtraRuns`], for situations that the search leaves out:
+//! The check first searches every [plan](crate::model#terms) within `Bounds`, such as 3 faults in 4 calls. It then
+//! adds the [`ExtraRuns`], for situations that the search leaves out:
 //!
 //! | [`Trigger`] | What happens in the run | Example of a defect that it exposes |
 //! |---|---|---|
@@ -13,26 +13,27 @@
 //! does harm, the check fails. A far-fetched witness, such as a request that is a day late, is not simulated. The
 //! report only lists its assumption: "Safe, if …".
 //!
-//! This file has the results: the finished [`ExtraRuns`], and a [`Failure`] for a run that does harm.
+//! This file simulates the [`ExtraRuns`], and makes a [`Failure`] of a run that does harm.
 //! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
 
 pub(crate) mod assumed;
-mod simulate;
 pub(crate) mod sweep;
 mod text;
 pub(crate) mod variants;
 
+use super::assumption;
 use super::assumption::Assumption;
-use super::assumption::witness::JudgedRun;
-use super::bounds::Forbid;
+use super::assumption::witness::{JudgedRun, WitnessError};
+use super::bounds::{Bounds, FaultKind, Forbid};
 use super::counterexample::Counterexample;
 pub use super::extra::Trigger;
 use super::extra::ordinary::OrdinaryCoverage;
-use super::extra::priority;
+use super::extra::{crash, exhaustion, ordinary, priority};
 use super::fix::is_duplicate_or_false_report;
 use crate::model::Scenario;
 use crate::model::spec::{HasSpec, RunSpec};
-use crate::trace::{OutcomeKind, Verdict};
+use crate::sim::TooManyEvents;
+use crate::trace::{OutcomeKind, Trace, Verdict};
 
 /// The runs that the check adds to the bounded search.
 #[derive(Clone, Debug, Default)]
@@ -58,6 +59,84 @@ struct ExtraRun {
 }
 
 impl ExtraRuns {
+    /// Simulates the runs. There are none if `bounds` allows no fault, or leaves out one of [`FaultKind::USUAL`].
+    pub fn new(scenario: &Scenario, bounds: &Bounds) -> Self {
+        Self::of_spec(&RunSpec::from_scenario(scenario.clone()), bounds)
+    }
+
+    /// Like [`Self::new`], for a [`RunSpec`].
+    pub(crate) fn of_spec(spec: &RunSpec, bounds: &Bounds) -> Self {
+        if bounds.has_extra_runs() {
+            Self::simulate_all(spec, bounds)
+        } else {
+            Self::with_assumptions_but_no_runs(spec)
+        }
+    }
+
+    pub(super) fn simulate_all(spec: &RunSpec, bounds: &Bounds) -> Self {
+        Self::crashes_and_exhaustion(spec, bounds).with_ordinary_events(spec, bounds).with_witnesses(spec, bounds)
+    }
+
+    fn crashes_and_exhaustion(spec: &RunSpec, bounds: &Bounds) -> Self {
+        let mut extra = Self::default();
+        for (agent, run) in crash::runs(spec) {
+            match run {
+                Ok(run) => extra.runs.push(ExtraRun::new(Trigger::Crash(agent), run)),
+                Err(TooManyEvents) => extra.is_partial = true,
+            }
+        }
+
+        let exhaustion = exhaustion::runs(spec, &bounds.delays);
+        extra.add(Trigger::Exhaustion, exhaustion.finished);
+        extra.is_partial |= exhaustion.is_partial;
+        extra
+    }
+
+    pub(crate) fn with_ordinary_events(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
+        // There are many such runs, so only a few examples of each outcome are kept.
+        let (examples, coverage) = ordinary::runs(spec, bounds);
+        self.add(Trigger::OrdinaryEvent, examples);
+        self.is_partial |= coverage.has_skipped_runs;
+        self.ordinary_coverage = coverage;
+        self
+    }
+
+    /// Adds the policy's assumptions, and those of their witnesses that can affect the verdict.
+    fn with_witnesses(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
+        self.assumptions = assumption::of(spec);
+        for (index, assumption) in self.assumptions.iter().enumerate() {
+            for witness in assumption.witnesses() {
+                let trigger = witness.trigger;
+                match witness.run_within(bounds, spec) {
+                    Ok(run) => self.runs.push(ExtraRun { trigger, run, assumption_index: Some(index) }),
+                    Err(WitnessError::TooManyEvents) => self.is_partial = true,
+                    // These witnesses are skipped on purpose, so the check is not partial. The report still names
+                    // their assumption: "Safe, if …".
+                    // - `OutsideCheck`: the run is far-fetched, or copies a request although the bounds exclude copies.
+                    // - `InvalidScenario`: the run is undefined. For example, the key `per-intent` does not say whether
+                    //   a reworded retry keeps its key.
+                    Err(WitnessError::OutsideCheck | WitnessError::InvalidScenario) => {}
+                }
+            }
+        }
+        self.runs.sort_by_key(|extra| extra.trigger.order_in_check());
+        self
+    }
+
+    fn add(&mut self, trigger: Trigger, runs: Vec<Trace>) {
+        self.runs.extend(runs.into_iter().map(|run| ExtraRun::new(trigger, run)));
+    }
+
+    pub(super) fn with_assumptions_but_no_runs(spec: &RunSpec) -> Self {
+        Self { assumptions: assumption::of(spec), ..Self::default() }
+    }
+
+    /// Only the crashes and the runs in which every attempt fails. A level of the game adds only these runs to
+    /// the faults that it allows.
+    pub(crate) fn for_challenge(spec: &RunSpec, bounds: &Bounds) -> Self {
+        if bounds.has_extra_runs() { Self::crashes_and_exhaustion(spec, bounds) } else { Self::default() }
+    }
+
     /// Each trigger that was tried, with its worst outcome. The crashes of all agents count as one.
     pub(crate) fn worst_outcome_by_trigger(&self) -> Vec<(Trigger, OutcomeKind)> {
         let groups = self.runs.chunk_by(|one, next| one.trigger.is_same_kind(next.trigger));
@@ -90,6 +169,22 @@ impl ExtraRuns {
             .filter_map(|extra| failure_of(extra.trigger, &extra.run, forbid))
             // `false` sorts first, so a failure that needs no change to the service wins.
             .min_by_key(Failure::needs_service_change)
+    }
+}
+
+impl ExtraRun {
+    /// A run that is not a witness. It is judged by the agent's report and the number of effects. Only a witness also
+    /// checks the effect's arguments, such as the amount charged.
+    fn new(trigger: Trigger, trace: Trace) -> Self {
+        Self { trigger, run: JudgedRun::ignoring_arguments(trace), assumption_index: None }
+    }
+}
+
+impl Bounds {
+    /// Whether the check makes its [`ExtraRuns`]. It does so only if the bounds allow all the usual kinds of fault.
+    /// A user who selects only lost responses, for example, has not asked about crashes.
+    pub(super) fn has_extra_runs(&self) -> bool {
+        self.faults > 0 && FaultKind::USUAL.iter().all(|kind| self.kinds.contains(kind))
     }
 }
 

@@ -17,18 +17,15 @@
 //! and an arrival at 40 s after it. This order leaves only one path to each plan. It also ensures that no fault is
 //! planned for a call that is never made.
 //!
-//! Each kind of decision has a module:
+//! [`branches`] makes four kinds of decision, and [`frontier`] keeps them in order:
 //!
-//! - [`faults`]: the fault of a [`Target`], such as call 2 or lookup 1.
-//! - [`delays`]: the arrival time of a late message.
-//! - [`outage`]: the start or the end of a period in which the service is down.
-//! - [`pauses`]: the length of a *pause*, which is a backoff with jitter. A pause does not count as a fault.
+//! - The fault of a [`Target`], such as call 2 or lookup 1.
+//! - The arrival time of a late message.
+//! - The start or the end of an outage.
+//! - The length of a [pause](crate::model#terms), which does not count as a fault.
 
-mod delays;
-mod faults;
+mod branches;
 mod frontier;
-mod outage;
-mod pauses;
 mod target;
 
 use std::ops::ControlFlow;

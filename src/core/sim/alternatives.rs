@@ -7,7 +7,6 @@
 //! `{"call": 1, "response": "lose"}` into the plan, and is described as "is lost".
 
 pub(crate) mod delay;
-mod kind;
 mod target;
 
 use std::sync::Arc;
@@ -15,17 +14,15 @@ use std::sync::Arc;
 use rayon::prelude::*;
 use strum::{Display, VariantArray};
 
-use self::kind::AlternativeKind;
 use self::target::FaultTarget;
 pub use super::deprecated::Fixed;
 use super::{Simulator, TooManyEvents};
 use crate::model::by_name::Preset;
-use crate::model::fault::{CallFault, LookupFault};
+use crate::model::fault::{CallFault, Copies, LookupFault, MessageDelivery, RequestDelivery};
 use crate::model::spec::HasSpec as _;
 use crate::model::text::Text;
 use crate::model::{AgentId, Fault, FaultPlan, Scenario, SimDuration, Time};
-use crate::trace::divergence;
-use crate::trace::{MessageId, Tally, Trace};
+use crate::trace::{MessageId, Tally, Trace, divergence};
 
 /// One way to deliver a message, and the resulting run.
 #[derive(Clone, Debug)]
@@ -101,6 +98,67 @@ impl Alternative {
     /// Whether this is the current run: "present" as opposed to hypothetical.
     pub const fn is_present(&self) -> bool {
         self.run.is_none()
+    }
+}
+
+/// In display order.
+///
+/// The methods choose the delivery that the fault plan needs for each kind.
+#[derive(Clone, Copy, PartialEq, Eq, VariantArray)]
+enum AlternativeKind {
+    /// The message and its response both arrive normally.
+    OnTime,
+    Lost,
+    ResponseLost,
+    /// The connection is reset.
+    Reset,
+    /// It arrives long after the timeout.
+    Late,
+    Twice,
+}
+
+impl AlternativeKind {
+    /// The delivery of a request under this alternative. `current` is its delivery in the run that the user is looking
+    /// at. `late_delay` is how long a late message takes.
+    fn request_delivery(self, current: RequestDelivery, late_delay: SimDuration) -> RequestDelivery {
+        if self == Self::Twice {
+            return match current {
+                // The request is already repeated, by the network (`Copied`) or by a message queue (`Leased`).
+                RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. } => current,
+                _ => RequestDelivery::Copied { copies: Copies::new(2), apart: SimDuration::secs(1) },
+            };
+        }
+
+        match current {
+            // A refused connection already counts as a reset, so keep the refusal.
+            RequestDelivery::Refused if self == Self::Reset => current,
+            RequestDelivery::Once(delivery) => RequestDelivery::Once(self.message_delivery(delivery, late_delay)),
+            // Drop the current fault, and apply the alternative to a request that is delivered normally.
+            _ => RequestDelivery::Once(self.message_delivery(MessageDelivery::Delivered, late_delay)),
+        }
+    }
+
+    /// Like [`Self::request_delivery`], for any message that is sent only once. `Late` never shortens an existing
+    /// delay.
+    fn message_delivery(self, current: MessageDelivery, late_delay: SimDuration) -> MessageDelivery {
+        match (self, current) {
+            (Self::Lost, _) => MessageDelivery::Lost,
+            (Self::Reset, _) => MessageDelivery::Reset,
+            // A random delay already counts as late, so keep that delay.
+            (Self::Late, MessageDelivery::Drawn { .. }) => current,
+            (Self::Late, MessageDelivery::Delayed(by)) => MessageDelivery::Delayed(by.max(late_delay)),
+            (Self::Late, _) => MessageDelivery::Delayed(late_delay),
+            // Under these alternatives, the message itself arrives normally.
+            (Self::OnTime | Self::ResponseLost | Self::Twice, _) => MessageDelivery::Delivered,
+        }
+    }
+
+    /// What happens to the response if this alternative is applied to a request or a lookup.
+    const fn response_delivery(self) -> MessageDelivery {
+        match self {
+            Self::ResponseLost => MessageDelivery::Lost,
+            Self::OnTime | Self::Lost | Self::Reset | Self::Late | Self::Twice => MessageDelivery::Delivered,
+        }
     }
 }
 

@@ -3,8 +3,8 @@
 //! An agent can crash twice. Its strategy can have a `crash` field, and the circumstance `agent-restarts` can give it
 //! an *additional* crash. The two downtimes never overlap, because overlapping crashes are merged before the run.
 //!
-//! An agent's *progress* is its memory of its attempts and its report. For example, an agent reports at 00:04 and
-//! crashes at 00:10. If that crash loses its progress, the agent runs the operation again.
+//! A crash can lose the agent's [progress](crate::model#terms). For example, an agent reports at 00:04 and crashes at
+//! 00:10. If that crash loses its progress, the agent runs the operation again.
 //!
 //! Only the next crash is *scheduled*, in `Agent::crashes_at`:
 //!
@@ -14,9 +14,6 @@
 //! | crashes | Its other crash, if that is still ahead |
 //! | reports | The next crash that loses its progress. Any other crash is *harmless* to an agent that has finished. |
 //! | gets work again after its report | The next crash, harmless or not |
-//!
-//! The simulator works on one *current* agent at a time, `self.agent`, and *parks* the others in a list. `self.rules`
-//! holds the run's circumstances, and its pinned or hashed keys. It is `None` if there are none.
 
 use super::Run;
 use super::agent::{Agent, Phase};
@@ -32,7 +29,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         let until = self.now + crash.resume_after;
         self.agent.crashes_at = self.first_crash_strictly_after_now();
         self.agent.enter_phase(Phase::Down, until);
-        // A crash ends the agent's *invocation*, its execution of the tool. Runs without `rules` track no invocations.
+        // A crash ends the agent's invocation. Runs without `rules` track no invocations.
         if self.rules.is_some() {
             self.end_invocation_and_log(StepKind::Restarts);
         }

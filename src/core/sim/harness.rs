@@ -1,4 +1,4 @@
-//! The client side of a run. The *harness* is the code that sends an agent's tool call, retries it and reports the
+//! The client side of a run. The [harness](crate::model#terms) sends an agent's tool call, retries it and reports the
 //! result. It takes its decisions from the agent's `Strategy`.
 //!
 //! For example, this is `naive-retry` if the first response is lost:
@@ -12,22 +12,20 @@
 //!
 //! The event loop calls `on_timer` when a timer fires, and `on_response` or `on_lookup_result` when a message arrives.
 //!
-//! An SDK below the harness, the *transport*, may *resend* a request within one attempt. The strategy reacts only when
-//! the attempt ends.
+//! The transport may resend a request within one attempt. The strategy reacts only when the attempt ends.
 //!
 //! With a pinned key, the harness also consults the operation's record before each attempt (see `pinning.rs`), and
 //! stores the result there. For any other key, the methods that update or check the record do nothing.
 
 mod backoff;
-mod success_cache;
-mod transport;
 
 use super::Run;
 use super::agent::{Agent, Phase};
 use super::queue::{LookupQuery, LookupResult, SentCall};
 use crate::model::contract::ReadPath;
+use crate::model::draw::Stream;
 use crate::model::participants::AgentSpec;
-use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, RetryTrigger, Verify};
+use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, RetryTrigger, SuccessCache, Verify};
 use crate::model::{SimDuration, Time};
 use crate::trace::steps::RecordState;
 use crate::trace::{EventKind, Key, MessageId, Recorder, Refusal, Report, Response};
@@ -67,8 +65,6 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     pub(super) fn start_attempt(&mut self) {
-        // A run has `rules` if it has a circumstance, or a pinned or hashed key.
-        // The rules choose the arguments and key.
         if let Some(rules) = self.rules {
             return self.start_attempt_with_rules(rules);
         }
@@ -90,8 +86,6 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn key_of_strategy(&self) -> Option<Key> {
         let AgentSpec { strategy, args, .. } = *self.agent_spec;
         let agent = &self.agent;
-        // The *intent key* is computed from the operation ID, the tool and the original arguments. With `key_follows`,
-        // it is computed from this attempt's arguments instead.
         let intent = match &strategy.drift {
             Some(drift) if drift.key_follows => Key::Intent(agent.args),
             _ => Key::Intent(args),
@@ -218,8 +212,6 @@ impl<R: Recorder> Run<'_, R> {
     #[inline]
     fn verify_or_retry(&mut self) {
         let Agent { attempt, args, key, first_attempt_at, .. } = self.agent;
-        // A look-alike is a charge with, for example, the same customer and amount.
-        // `args_classes` gives the same `look_alike` number to all arguments that a lookup cannot tell apart.
         let look_alike_query =
             |since| Some(LookupQuery::LookAlike { look_alike_id: self.args_classes.of(args).look_alike, since });
         let query = match self.agent_spec.strategy.verify {
@@ -309,6 +301,81 @@ impl<R: Recorder> Run<'_, R> {
         if report == Report::UnknownEscalate {
             self.ask_person_if_any();
         }
+    }
+
+    // ── Resends by the transport ─────────────────────────────────────────────────────────────────
+
+    #[inline]
+    fn may_resend(&self, after: RetryTrigger) -> bool {
+        let Some(transport) = &self.agent_spec.strategy.transport else { return false };
+        self.agent.resend_count < transport.retries.get() && transport.retry_on.has(after)
+    }
+
+    /// Abandons a call and schedules its resend.
+    ///
+    /// For example, a request gets a 500. The SDK backs off, sends the request again, and gets a success. That makes
+    /// two calls, but the agent sees one successful attempt.
+    #[cold]
+    fn schedule_resend(&mut self, call: u32, at_least: SimDuration) {
+        let Some(transport) = &self.agent_spec.strategy.transport else { return };
+        let resend_count = self.agent.resend_count;
+        let draw = |shortest, longest| self.draw_pause(Stream::Resend, u64::from(call), shortest, longest);
+        let pause = transport.backoff.pause(resend_count, draw);
+        let until = self.now + pause.max(at_least);
+        let ends_at = self.attempt_ends_at();
+
+        self.agent.resend_count += 1;
+        self.agent.resends_at = Some(until);
+        self.agent.enter_phase(Phase::WaitingToResend, until.min(ends_at));
+        self.log_event(self.agent_id, EventKind::Resending { attempt: self.agent.attempt, until });
+    }
+
+    #[cold]
+    fn send_again(&mut self) {
+        let repeats_key = self.agent_spec.strategy.transport.as_ref().is_some_and(|transport| transport.repeats_key);
+        let key = if repeats_key { self.agent.key } else { None };
+        self.start_call(key, self.attempt_ends_at());
+    }
+
+    // ── The cache of successes, which a strategy's `memo` turns on ───────────────────────────────
+
+    #[inline]
+    fn cache_success_if_enabled(&mut self) {
+        if self.caches_successes() {
+            self.state.cached_successes.push((self.agent_spec.task, self.agent.args));
+        }
+    }
+
+    /// Reports success without sending if the client has cached one for this request. Returns whether it did.
+    #[inline]
+    pub(super) fn try_report_cached_success(&mut self) -> bool {
+        let is_cached = self.caches_successes() && self.has_cached_success();
+        if is_cached {
+            self.log_event(self.agent_id, EventKind::Remembered);
+            self.report(Report::Completed);
+        }
+        is_cached
+    }
+
+    /// Whether an agent has cached a success of the same task or with the same arguments, as the strategy's `memo`
+    /// says.
+    ///
+    /// For example, a harness caches by arguments, and has charged `acme` $49.00 for `invoice-7`. If `invoice-8` has
+    /// the same arguments, the harness reports "completed" for it, and sends nothing.
+    #[cold]
+    fn has_cached_success(&self) -> bool {
+        let AgentSpec { strategy, task: own_task, .. } = *self.agent_spec;
+        let fingerprint = self.args_classes.of(self.agent.args).fingerprint;
+        self.state.cached_successes.iter().any(|(task, args)| match strategy.memo {
+            SuccessCache::None => false,
+            SuccessCache::ByTask => *task == own_task,
+            SuccessCache::ByArguments => self.args_classes.of(*args).fingerprint == fingerprint,
+        })
+    }
+
+    #[inline]
+    fn caches_successes(&self) -> bool {
+        self.agent_spec.strategy.memo != SuccessCache::None
     }
 }
 

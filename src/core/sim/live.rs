@@ -22,19 +22,16 @@ use crate::model::task::Args;
 use crate::model::{AgentId, ArgsId, Scenario, SimDuration, TaskId, Text, Time};
 use crate::trace::{ChargeId, Event, EventKind, Key, MessageId, Observed, Payload, Recorder, Report, Response, Trace};
 
-mod arrivals;
 mod charges;
 mod clock;
 mod deprecated;
 mod faults;
-pub(crate) mod gateway;
-mod input;
+pub(crate) mod input;
 mod intents;
 mod interner;
 mod lookups;
 pub(crate) mod overwrites;
 mod recorder;
-mod step;
 mod tasks;
 mod upstream;
 

@@ -7,8 +7,7 @@
 //!
 //! - A `MessageDelivery` is what the fault plan asks for, such as "delayed by 90 s".
 //! - A `RequestDelivery` is the plan for a request. It is usually `Once`, which wraps a `MessageDelivery`. A request
-//!   can also be refused, copied or *leased*. A leased request comes through a message broker, which delivers it again
-//!   unless a response arrives in time.
+//!   can also be refused, copied or [leased](crate::model#terms).
 //! - A `Delivery` is the result for a message that has been sent, such as "arrives at 01:30".
 
 use super::Run;

@@ -6,8 +6,7 @@
 //! For example, a request takes 90 s and the person waits only 10 s. They find nothing, the agent sends a second
 //! request, and both take effect.
 //!
-//! An agent is *active* while it still has something to do, and the run cannot end until `active_agents` is zero.
-//! The person counts as one more active agent until they have decided.
+//! The person counts as one more [active agent](crate::sim#terms) until they have decided.
 
 use super::Run;
 use super::agent::Phase;
@@ -20,7 +19,7 @@ impl<R: Recorder> Run<'_, R> {
     /// Starts the person's wait, after the current agent has reported an unknown outcome.
     #[cold]
     pub(super) fn ask_person_if_any(&mut self) {
-        // `rules` holds the run's circumstances, if it has any. Only the circumstance `person-decides` adds a person.
+        // Only the circumstance `person-decides` adds a person.
         let Some(rules) = self.rules else { return };
         let Some(wait) = rules.person_wait_time else { return };
         // Only a pinned key has a record to resolve.
@@ -93,7 +92,7 @@ impl<R: Recorder> Run<'_, R> {
             self.active_agents += 1;
         }
 
-        // An *invocation* is one execution of the tool, with all its retries. The agent starts a new invocation.
+        // The agent starts a new invocation.
         self.end_invocation_and_log(StepKind::RunsAgain);
         self.agent.forget_attempts();
         self.reschedule_crashes();

@@ -6,20 +6,19 @@
 //! For example, attempt 1 saves a key and the arguments in the record, and times out. The model rewords the arguments
 //! for attempt 2, but the harness sends what it saved.
 //!
-//! If several agents pin a key for the same operation, they share one record. An agent's *invocation* is its use of
-//! that record, from its first attempt until it reports or restarts.
+//! If several agents pin a key for the same operation, they share one record. Each agent's
+//! [invocation](crate::sim#terms) uses that record.
 //!
-//! The run's `rules` say which kind of key each agent has. They also hold the arguments that each `ArgsId` stands for.
-
-mod results;
+//! The harness then stores what each attempt has proved, and checks the agent's report against the record. Those
+//! methods do nothing if the [current agent](crate::sim#terms) does not pin its key.
 
 use super::Run;
 use super::agent::Phase;
-use super::record::{Invocation, OperationRecord, PendingAttempt, RecordDecision, wait_before_resend};
+use super::record::{AttemptResult, Invocation, OperationRecord, PendingAttempt, RecordDecision, wait_before_resend};
 use crate::model::ArgsId;
 use crate::model::spec::{KeySource, PinOptions};
 use crate::trace::steps::{RecordState, StepKind};
-use crate::trace::{EventKind, Key, Recorder, Report};
+use crate::trace::{EventKind, Key, Recorder, Refusal, Report, Response};
 
 impl<'a, R: Recorder> Run<'a, R> {
     /// The options of the current agent's pinned key. `None` if it does not pin its key.
@@ -99,8 +98,7 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     /// The key for an operation that has no record yet.
     ///
-    /// Any unique value would do. The simulator normally uses the *intent key*, a hash of the operation ID and the
-    /// arguments.
+    /// Any unique value would do. The simulator normally uses the [intent key](crate::model::key).
     fn first_key(&self) -> Key {
         // Another agent may send the intent key without using the record. A real pinned key is random, so it differs
         // from that agent's key. The simulated key must differ too.
@@ -147,11 +145,92 @@ impl<'a, R: Recorder> Run<'a, R> {
         let task = self.agent_spec.task;
         for (agent, spec) in self.state.agents.iter_mut().zip(self.participants.agents()) {
             if agent.phase == Phase::WaitingForRecord && spec.task == task {
-                // Move the end of the agent's wait to now.
                 agent.enter_phase(Phase::WaitingForRecord, self.now);
             }
         }
-        // Every agent but the current one is *parked*. The event loop caches their earliest timer, so refresh that.
+        // The event loop caches the parked agents' earliest timer, so refresh that.
         self.refresh_parked_timer();
+    }
+}
+
+impl<R: Recorder> Run<'_, R> {
+    // ── After an attempt ─────────────────────────────────────────────────────────────────────────
+
+    /// Stores the current attempt's response. Returns the record's new state, if the agent pins its key.
+    #[inline]
+    pub(super) fn store_response_in_record(&mut self, response: Response) -> Option<RecordState> {
+        let pin = self.pin_options()?;
+        self.finish_attempt(Some(response), pin)
+    }
+
+    /// Like `store_response_in_record`, for an attempt that got no response.
+    #[inline]
+    pub(super) fn store_timeout_in_record(&mut self) -> Option<RecordState> {
+        let pin = self.pin_options()?;
+        self.finish_attempt(None, pin)
+    }
+
+    #[cold]
+    fn finish_attempt(&mut self, response: Option<Response>, pin: &PinOptions) -> Option<RecordState> {
+        let agent = self.agent_id;
+        let number = self.agent.attempt;
+        let record = self.operation_mut().record.as_mut()?;
+
+        record.finish_attempt(agent, number, result_of(response, pin));
+        let state = record.state;
+        self.log_step(StepKind::Stores(response, state));
+        self.wake_waiting_agents();
+        Some(state)
+    }
+
+    /// Marks the record as completed, because a lookup has found the effect.
+    #[cold]
+    pub(super) fn mark_record_completed(&mut self) {
+        if self.pin_options().is_some()
+            && let Some(record) = &mut self.operation_mut().record
+        {
+            record.state = RecordState::Completed;
+            self.log_step(StepKind::Confirms);
+            self.wake_waiting_agents();
+        }
+    }
+
+    /// Corrects a report of failure if the record shows that the operation took effect, or may have.
+    ///
+    /// For example, attempt 1 times out, so the record becomes `Unknown`. Attempt 2 is rejected, and the agent wants to
+    /// report "failed". But attempt 1 may have charged, so the report becomes "unknown".
+    #[inline]
+    pub(super) fn checked_against_record(&mut self, report: Report) -> Report {
+        let is_failure = matches!(report, Report::Failed | Report::FailedBecause(_));
+        if self.pin_options().is_none() || !is_failure {
+            return report;
+        }
+        match self.operation_mut().record.as_ref().map(|record| record.state) {
+            Some(RecordState::Completed) => Report::Completed,
+            Some(RecordState::Sending | RecordState::Unknown) => Report::UnknownEscalate,
+            Some(RecordState::Ready | RecordState::Failed) | None => report,
+        }
+    }
+}
+
+/// What a response proves, by the default rules of `once`. `None` is a timeout.
+///
+/// `TryLater` means that the attempt had no effect, so it is safe to send the request again.
+const fn result_of(response: Option<Response>, pin: &PinOptions) -> AttemptResult {
+    match response {
+        Some(Response::Success { .. }) => AttemptResult::Success,
+        // The connection was refused, so the request never reached the service.
+        Some(Response::Broken { refused: true }) => AttemptResult::TryLater,
+        // A 429 is normally `Unclear`, because it may answer an SDK's hidden retry of a request that has charged.
+        //
+        // The exception is a harness for a service without keys (`sends_once`). Such a harness never resends after an
+        // unclear result, so every rate limit would need a person. It therefore assumes that the 429 had no effect,
+        // which is true if the SDK does not retry.
+        Some(Response::Refused(Refusal::RateLimited { .. })) if pin.sends_once() => AttemptResult::TryLater,
+        // `Status` is a refusal such as the 402 for a declined card.
+        Some(Response::Refused(
+            Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. },
+        )) => AttemptResult::Rejected,
+        _ => AttemptResult::Unclear,
     }
 }

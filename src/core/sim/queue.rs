@@ -1,6 +1,4 @@
-//! The event queue: message arrivals, finished work and lease expiries, in time order.
-//!
-//! A *lease* is the time for which a message broker waits for a response before it delivers a request again.
+//! The event queue: message arrivals, finished work and [lease](crate::model#terms) expiries, in time order.
 //!
 //! An event names its request or lookup by number. The run keeps the content as a [`SentCall`] or a [`LookupQuery`].
 

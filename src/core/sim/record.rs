@@ -1,7 +1,7 @@
 //! The record that a pinning harness keeps of one operation.
 //!
-//! An *invocation* is all the attempts of one agent, until it reports or restarts. A retry belongs to the same
-//! invocation. A restarted agent or a second worker begins another invocation, which finds the same record.
+//! A retry belongs to the same [invocation](crate::sim#terms). A restarted agent or a second worker begins another
+//! invocation, which finds the same record.
 //!
 //! For example, a first invocation saves a key (the state is `Ready`), sends it (`Sending`) and times out (`Unknown`).
 //! A second invocation sends the same key again or, if the service may have forgotten it, is blocked. A person can then

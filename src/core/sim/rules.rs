@@ -1,26 +1,25 @@
-//! Starts the attempts of a run with *rules*, and keeps that run's extra state. Rules are the settings that a
-//! `Scenario` cannot hold, such as a pinned or hashed key, or a reworded call.
+//! Starts the attempts of a run with [rules](crate::model#terms), and keeps that run's extra state.
 //!
 //! For example, the model writes "March invoice", and after a restart "Invoice for March". A hashed key then changes.
 //! A pinned key does not, because the operation's record stays here, with the first key and arguments.
 //!
 //! `#[cold]` keeps this work out of the fast path of runs that need only a `Scenario`.
 
-mod repeated_turn;
-
 use super::Run;
+use super::agent::Phase;
 use super::record::{Invocation, OperationRecord, RecordVersion};
 use crate::model::participants::rules::RunRules;
 use crate::model::spec::KeySource;
+use crate::model::strategy::KeyPolicy;
+use crate::model::{AgentId, Time};
 use crate::trace::steps::{HarnessStep, StepKind};
-use crate::trace::{ChargeId, Key, KeyId, Recorder};
+use crate::trace::{ChargeId, EventKind, Key, KeyId, Recorder};
 
 #[derive(Debug, Default)]
 pub(super) struct RulesState {
     /// Indexed by task. An operation's state survives an agent's restart.
     pub(super) operations: Vec<OperationState>,
-    /// Each agent's current *invocation*: one execution of the tool, with all its retries. A restart ends it. Only an
-    /// agent that pins its key has an invocation.
+    /// Each agent's current [invocation](crate::sim#terms). Only an agent that pins its key has an invocation.
     invocations: Vec<Option<Invocation>>,
     has_repeated_turn: bool,
     pub(super) harness_steps: Vec<HarnessStep>,
@@ -112,5 +111,39 @@ impl<'a, R: Recorder> Run<'a, R> {
             events_before: self.event_count,
             kind,
         });
+    }
+}
+
+impl<R: Recorder> Run<'_, R> {
+    /// Called when the current agent reports. Returns when it will repeat its turn, or `None` if it will not.
+    ///
+    /// For example, under `turn-repeats` an agent charges a customer, fails to send the receipt, and starts its
+    /// [turn](crate::model#terms) over with no memory of the charge.
+    #[inline]
+    pub(super) fn time_of_repeated_turn(&self) -> Option<Time> {
+        let earliest = self.rules?.turn_repeats_at?;
+        // Only the first agent repeats its turn, and only once.
+        if self.agent_id != AgentId(0) || self.state.rules_state.has_repeated_turn {
+            return None;
+        }
+        Some(earliest.max(self.now))
+    }
+
+    /// Runs the operation again. `EventKind` has no variant for this, so it is logged as a crash that takes no time.
+    #[cold]
+    pub(super) fn repeat_turn(&mut self) {
+        self.state.rules_state.has_repeated_turn = true;
+        self.end_invocation_and_log(StepKind::RepeatsTurn);
+
+        // Suppose that a crash is planned for 00:20, and that the agent's memory would survive it. A report at 00:04
+        // has cancelled that crash as harmless. If the turn repeats at 00:10, the crash matters again.
+        self.agent.crashes_at = self.first_crash_strictly_after_now();
+        self.agent.enter_phase(Phase::Down, self.now);
+        self.log_event(self.agent_id, EventKind::HarnessCrashed { until: self.now });
+
+        // A `per-run` key is generated each time that the agent starts its work, so a repeated turn loses that key.
+        let key_kept = self.agent_spec.strategy.key != KeyPolicy::PerRun;
+        let progress_kept = false;
+        self.resume_with(key_kept, progress_kept);
     }
 }

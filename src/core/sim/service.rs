@@ -13,13 +13,11 @@
 //! A request first goes through `admit`, which may refuse it, replay a response, or make it wait. Otherwise it goes on
 //! to `commit`, `store_result` and `send_response`.
 //!
-//! The service is a group of methods on `Run`, the simulation in progress. `Run::rules` says what the circumstances
-//! change, if there are any. The lab also uses this service, as the mock that real clients talk to.
+//! The service is a group of methods on `Run`, the simulation in progress. The lab also uses this service, as the mock
+//! that real clients talk to.
 //!
-//! The service never reads a request's arguments. It compares two numbers, which it gets from the table `args_classes`:
-//!
-//! - `fingerprint` is the same for requests with the same tool and arguments.
-//! - `look_alike` is the same for requests that a lookup cannot tell apart, such as two charges of $49.00 to `acme`.
+//! The service never reads a request's arguments. It compares their
+//! [`ArgsClass`](crate::model::participants::ArgsClass).
 
 use super::Run;
 use super::queue::{LookupQuery, LookupResult, ScheduledAction, ScheduledEvent, SentCall};

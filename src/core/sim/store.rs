@@ -1,7 +1,7 @@
 //! The service's storage: the ledger and the idempotency key store.
 //!
 //! `ServiceStore::decide` applies the contract to a request. Under the default contract, a new key runs. A known key is
-//! replayed if the request has the same *fingerprint*, which is a number for its tool and arguments, and else refused.
+//! replayed if the request has the same [fingerprint](crate::model::participants::ArgsClass), and else refused.
 //!
 //! A contract sets two time limits. Its *retention* is how long the service remembers a key. Its *lock* is how long an
 //! unfinished request reserves its key. For example, a request crashes under a lock of 60 s, and leaves its key behind.

@@ -1,6 +1,4 @@
 //! What a trace derives from its events. The [`Timeline`] computes all of it on first use.
-//!
-//! An [`Action`] is an event that a view lists under an agent or the service, such as an attempt's start or a commit.
 
 use super::timeline::{self, Timeline};
 use super::world::Charge;

@@ -1,7 +1,7 @@
 //! Names for messages and effects in text and on screen. Attempt 2 sends "request 2" and gets "response 2".
 //!
-//! A request can be repeated within one attempt. A *resend* comes from a layer below the harness, such as an SDK. A
-//! *copy* is a second delivery by the network. A suffix tells them apart, as in "request 2 (resend)".
+//! A request can be repeated within one attempt, as a [resend or a copy](crate::model#terms). A suffix tells them
+//! apart, as in "request 2 (resend)".
 
 use super::{ChargeId, Message, MessageId, Payload, Trace};
 use crate::model::AgentId;

@@ -3,16 +3,14 @@
 //!
 //! The state follows from applying the events in order. For example, `AttemptStarted` opens an attempt, and `Sent`
 //! puts its request in flight. If that request is lost, it stays listed until `TimedOut` closes the attempt. The
-//! agent's *belief*, which is what it can conclude from what it has seen, then changes from `Waiting` to `Unknown`.
+//! agent's [belief](knowledge) then changes from `Waiting` to `Unknown`.
 
-mod charges;
 mod knowledge;
 
 use super::event::{ChargeId, Event, EventKind, Message, MessageId, Payload, Report, Response, service_event};
 use super::log::TraceLog;
 use super::world::{Activity, AttemptEnd, Belief, Gap, InFlight, LookupEnd};
-use crate::model::{AgentId, TaskId, Time};
-use charges::ChargeCounts;
+use crate::model::{AgentId, Scenario, TaskId, Time};
 use knowledge::Knowledge;
 
 /// The state after some number of events. The lists of attempts, lookups and charges only grow, so the run's
@@ -306,5 +304,36 @@ impl TraceState {
 
     pub(super) fn agent_ids(&self) -> impl Iterator<Item = AgentId> + use<> {
         (0..u8::try_from(self.agents.len()).unwrap_or(u8::MAX)).map(AgentId)
+    }
+}
+
+/// Counts the charges that a run has made so far, in a fixed amount of memory.
+///
+/// Suppose that three tasks have 1, 2 and 1 charges. A simulation has at most one task per agent, so all three counts
+/// are kept. A real client can have any number of tasks. Only its highest count, 2, is kept, as the count of task 0.
+/// That is enough to show a duplicate.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ChargeCounts {
+    pub(super) total: usize,
+    pub(super) by_task: [u32; Scenario::AGENTS_MAX],
+}
+
+impl ChargeCounts {
+    /// Only a real client's run states `number_in_task`. It is 1 for a task's first charge, and 2 for a duplicate.
+    fn count(&mut self, task: TaskId, number_in_task: Option<u32>) {
+        self.total += 1;
+        match number_in_task {
+            None => self.by_task[task.index()] += 1,
+            Some(number) => self.by_task[0] = self.by_task[0].max(number),
+        }
+    }
+
+    /// Once a real client has charged two tasks, its total exceeds its highest count.
+    fn has_real_client_charged_several_tasks(&self) -> bool {
+        self.total > self.by_task.iter().sum::<u32>() as usize
+    }
+
+    pub(super) fn has_duplicate(&self) -> bool {
+        self.by_task.iter().any(|charges| *charges > 1)
     }
 }

@@ -53,7 +53,6 @@ impl Actor {
 /// The party that an event is attributed to.
 pub fn who(trace: &Trace, event: &Event) -> Actor {
     match event.what {
-        // Each macro is a pattern for a group of events.
         attempt_event!() | agent_event!() | EventKind::ArrivedToNobody(_) => Actor::Agent,
         EventKind::Sent(message) => sending_actor(trace, &message),
         EventKind::Arrived(id) if !trace.message(id).is_outbound() => Actor::Agent,
@@ -127,7 +126,7 @@ pub(super) fn sentence_without_agent(trace: &Trace, event: &Event) -> String {
         EventKind::Resending { attempt, until } => {
             format!("The transport layer schedules a resend of request {attempt} for {until}, unseen by the agent.")
         }
-        // A *turn* is all that an agent does for one prompt. If the agent repeats its turn, the simulator logs a crash.
+        // If the agent repeats its turn, the simulator logs a crash.
         EventKind::HarnessCrashed { .. } if steps::repeats_turn(trace, event.agent, event.at) => {
             "A later step fails, so the agent repeats its turn.".to_owned()
         }

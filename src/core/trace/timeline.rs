@@ -9,11 +9,7 @@
 //! The *state* says, for example, which attempts are open. Its checkpoints make it cheap to jump to any time: the state
 //! after 200 events is the checkpoint after 192 events, with the next 8 applied to it.
 
-mod actions;
 mod expiries;
-
-pub use actions::{Action, ActionSubject};
-pub use expiries::Expiry;
 
 #[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::{Act, Books, Done};
@@ -26,8 +22,8 @@ use super::state::{EndedWait, TraceState};
 use super::world::{Attempt, Belief, Charge, Gap, Lookup};
 use crate::model::contract::Contract;
 use crate::model::{AgentId, ArgsId, SimDuration, TaskId, Time};
-use actions::{Prominence, push_action};
 use expiries::Expiries;
+pub use expiries::Expiry;
 
 /// The number of events between checkpoints.
 const CHECKPOINT_INTERVAL: usize = 64;
@@ -302,4 +298,67 @@ fn push_if_changed<T: PartialEq>(list: &mut Vec<(Time, T)>, at: Time, value: T) 
 /// The prefix of a time-ordered list up to and including `until`.
 pub(super) fn up_to<T>(list: &[T], until: Time, time_of: impl Fn(&T) -> Time) -> &[T] {
     &list[..list.partition_point(|item| time_of(item) <= until)]
+}
+
+/// An action of an agent or the service, with running totals that let a view scroll without scanning. The names of
+/// its fields are released.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Action {
+    /// When it happened.
+    pub at: Time,
+    /// The attempt, lookup or event.
+    pub done: ActionSubject,
+    /// The number of *major* actions up to and including this one. All are major, except backoff and routine work.
+    pub told: usize,
+    /// The number of actions up to and including this one that need an extra line for a key or charge.
+    pub with_more: usize,
+}
+
+impl Action {
+    const fn majors_so_far(self) -> usize {
+        self.told
+    }
+
+    const fn detailed_count_so_far(self) -> usize {
+        self.with_more
+    }
+}
+
+/// A reference to the subject of an action.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ActionSubject {
+    /// The attempt at this index started.
+    Attempt(usize),
+    /// The lookup at this index was sent.
+    Lookup(usize),
+    /// The event at this index.
+    Other(usize),
+}
+
+/// How much space an action needs in a view.
+///
+/// Each [`Action`] carries running totals of that space:
+///
+/// | Action | Prominence | Major actions so far | Detailed actions so far |
+/// |---|---|---|---|
+/// | Attempt 1 starts, with a key. | `Detailed` | 1 | 1 |
+/// | The agent backs off. | `Minor` | 1 | 1 |
+/// | The agent sends a lookup. | `Major` | 2 | 1 |
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Prominence {
+    Minor,
+    Major,
+    /// Major, with an extra line for a key or charge.
+    Detailed,
+}
+
+fn push_action(actions: &mut Vec<Action>, at: Time, subject: ActionSubject, prominence: Prominence) {
+    let (majors_before, detailed_before) =
+        actions.last().map_or((0, 0), |last| (last.majors_so_far(), last.detailed_count_so_far()));
+    let (majors, detailed) = match prominence {
+        Prominence::Minor => (majors_before, detailed_before),
+        Prominence::Major => (majors_before + 1, detailed_before),
+        Prominence::Detailed => (majors_before + 1, detailed_before + 1),
+    };
+    actions.push(Action { at, done: subject, told: majors, with_more: detailed });
 }

@@ -3,7 +3,7 @@
 //! For example: "The fault on call 3 is never injected: the run makes 2 calls." A fault has up to three parts, for the
 //! request, the service and the response. If only some are injected, the warning starts with "Part of the fault".
 //!
-//! A run that was *observed* on real systems may lack events, so some checks are skipped for it.
+//! A run that was [observed](crate::trace) on real systems may lack events, so some checks are skipped for it.
 
 use super::{Event, EventKind, Message, Payload, Refusal, Trace, steps};
 use crate::model::fault::{
@@ -75,8 +75,6 @@ impl Trace {
     /// | A server error | The request arrives, and causes no error | "the service never processes it" |
     /// | A lost response | The request is lost | "there is no response to it" |
     /// | Only a redelivery after a lease | The response is in time | "it is acknowledged within its lease" |
-    ///
-    /// A *lease* is how long a message broker waits for a response before it delivers the request again.
     fn unused_call_fault(&self, fault: &CallFault) -> Option<String> {
         if *fault == CallFault::none(fault.call) {
             return None;

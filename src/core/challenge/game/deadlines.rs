@@ -1,4 +1,5 @@
-//! The timers that are running when a game stops for the player's move. The screen shows them at each such *stop*.
+//! The timers that are running when a game stops for the player's move. The screen shows them at each such
+//! [stop](crate::challenge#terms).
 //!
 //! For example, after a request at 00:00 with a timeout of 30 s, the agent has the deadline `Timeout` at 00:30. A
 //! response at 00:04 cancels it. The game has already simulated the whole run, but deadlines are computed only from

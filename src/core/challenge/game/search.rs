@@ -1,6 +1,6 @@
 //! Plays every possible game of a challenge, to find the fewest tricks that win.
 //!
-//! A *stop* is an instant at which the player has a choice. The search tries every move at every stop, depth first.
+//! The search tries every move at every [stop](crate::challenge#terms), depth first.
 
 use super::{Game, Move};
 use crate::challenge::spec::ChallengeSpec;

@@ -2,7 +2,7 @@
 //!
 //! To test the claim, up to two searches try to break the strategy:
 //!
-//! - The search *by plans* simulates every combination of the *moves* (faults and circumstances) that the challenge
+//! - The search *by plans* simulates every combination of the [moves](crate::challenge#terms) that the challenge
 //!   offers. Each circumstance, such as a crash, happens at one fixed time.
 //! - If the challenge lists its tricks, a crash is played during the run, at a moment that the player chooses. So a
 //!   second search plays every possible game. A game is *won* if it breaks the strategy.

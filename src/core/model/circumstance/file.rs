@@ -1,8 +1,8 @@
 //! An entry of a scenario file's `whatIf` list: the name of a circumstance, or an object that also gives its times.
 //!
-//! A bare name takes its times from the *base* scenario, which is the file without any circumstance. For example,
-//! `"key-expires"` keeps a key for two thirds of the timeout, so that the key expires before the retry. With a timeout
-//! of 30 s, that means `{"key-expires": {"retention": "20s"}}`.
+//! A bare name takes its times from the [base scenario](crate::model#terms). For example, `"key-expires"` keeps a key
+//! for two thirds of the timeout, so that the key expires before the retry. With a timeout of 30 s, that means
+//! `{"key-expires": {"retention": "20s"}}`.
 
 use std::fmt;
 

@@ -1,11 +1,8 @@
 //! Writes circumstances into the fields of a scenario. For example, `key-expires` shortens the contract's retention,
 //! and `second-worker` adds an agent, unless the file has an identical agent already.
 //!
-//! Some circumstances fit no field, such as "lose every response". Those are *rules*, which the simulator applies.
-//! A rewording needs both: "March invoice" goes into the task's arguments, and a rule rewords the retry.
-//!
-//! A scenario's `strategy` and `task` are those of its first agent. An agent in `others` inherits them if its own are
-//! `None`.
+//! A rewording also needs a [rule](super): "March invoice" goes into the task's arguments, and the rule rewords the
+//! retry.
 
 use super::Circumstance;
 use super::restart::apply_restart;

@@ -5,7 +5,7 @@
 //! | Any message | `"deliver"`, `"lose"`, `"reset"` | `{"delay": "90s"}`, `{"delay": {"from": "40s", "to": "2h"}}` |
 //! | Only a call's request | `"refuse"` | `{"copies": 2, "apart": "1s"}`, `{"lease": "30s", "deliveries": 3}` |
 //!
-//! With a *lease*, a queue delivers the request again whenever that time passes without a response.
+//! `deliveries` limits how often a request with a [lease](crate::model#terms) is delivered.
 
 use std::fmt;
 

@@ -1,13 +1,11 @@
 //! Assigns the ids of a scenario's tasks and arguments, in order of first appearance.
 //!
 //! For example, two workers that both run `invoice-7` share `TaskId(0)` and `ArgsId(0)`. If a strategy's `drift`
-//! changes the description in a retry, the changed arguments get `ArgsId(1)`. Both sets have the *look-alike id* 0,
-//! because a lookup by customer and amount cannot tell them apart. They have different *fingerprints*, which are
-//! the same only for exactly equal arguments.
+//! changes the description in a retry, the changed arguments get `ArgsId(1)`. Each set also gets an [`ArgsClass`].
 
 use serde_json::{Map, Value};
 
-use super::{AgentSpec, ArgsClass, ArgsId, NamedArgs, TaskId};
+use super::{AgentSpec, ArgsId, NamedArgs, TaskId};
 use crate::model::contract::PriorCharge;
 use crate::model::number::find_or_push;
 use crate::model::task::{Args, Task};
@@ -95,4 +93,66 @@ impl<'a> IdTable<'a> {
 /// Converts an index to an id. It always fits, because each agent needs only a few ids.
 fn to_id(index: usize) -> u32 {
     u32::try_from(index).unwrap_or(u32::MAX)
+}
+
+/// Two numbers by which one set of arguments is compared with another.
+///
+/// For example, a lookup compares only the customer and the amount, so it cannot tell the first two rows apart:
+///
+/// | [`ArgsId`] | Arguments | `look_alike` | `fingerprint` |
+/// |---|---|---|---|
+/// | 0 | `acme`, $49.00, "March invoice" | 0 | 0 |
+/// | 1 | `acme`, $49.00, "Bill for March" | 0 | 1 |
+/// | 2 | `acme`, $99.00, "March invoice" | 2 | 2 |
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ArgsClass {
+    /// The look-alike id. Equal if the arguments agree in the fields that a lookup compares.
+    pub look_alike: u32,
+    /// Equal if the tool and all arguments are equal.
+    pub fingerprint: u32,
+}
+
+/// A table with the [`ArgsClass`] of each [`ArgsId`] in a run. Empty if all arguments are equal.
+#[derive(Clone, Debug, Default)]
+pub struct ArgsClasses {
+    classes: Vec<ArgsClass>,
+    /// Lets a real client in the lab ask for all charges of one customer. It maps each look-alike id to the id of
+    /// its customer, and is empty if the client is simulated.
+    customers: Vec<u32>,
+}
+
+impl ArgsClasses {
+    pub(super) const ALL_ALIKE: &Self = &Self { classes: Vec::new(), customers: Vec::new() };
+
+    /// The complete table of a simulated run, whose arguments are all known before it starts.
+    pub(super) const fn known_in_advance(classes: Vec<ArgsClass>) -> Self {
+        Self { classes, customers: Vec::new() }
+    }
+
+    /// The class of `args`.
+    #[inline]
+    pub fn of(&self, args: ArgsId) -> ArgsClass {
+        self.classes.get(args.index()).copied().unwrap_or_default()
+    }
+
+    /// Registers the class of the next [`ArgsId`].
+    ///
+    /// In the lab, the table grows during the run, because a real client's arguments are known only when they arrive.
+    pub fn learn(&mut self, class: ArgsClass) {
+        self.classes.push(class);
+    }
+
+    /// Registers the customer of a new look-alike id. Does nothing if that id is already known. The caller
+    /// numbers the customers itself, and must register new look-alike ids in numerical order.
+    pub fn learn_customer(&mut self, look_alike: u32, customer: u32) {
+        let is_next_id = look_alike as usize == self.customers.len();
+        if is_next_id {
+            self.customers.push(customer);
+        }
+    }
+
+    /// The customer of a look-alike id.
+    pub fn customer(&self, look_alike: u32) -> Option<u32> {
+        self.customers.get(look_alike as usize).copied()
+    }
 }

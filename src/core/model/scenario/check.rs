@@ -1,6 +1,6 @@
 //! Validation across fields: errors for contradictions, and warnings for valid but risky settings.
 //!
-//! Agent 0 has the scenario's own `task` and `strategy`. Agent 1 is `others[0]`, which inherits them by default.
+//! The [parent module](super) explains how agents are numbered.
 
 use super::{Expect, Scenario, agent_path};
 use crate::model::Task;

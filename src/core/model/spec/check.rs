@@ -1,17 +1,21 @@
 //! Finds the errors in a run's input, such as a circumstance that is listed twice.
 //!
-//! [`SpecParts`] hold what the user wrote: the *base scenario*, the circumstances, and any pinned or hashed keys.
-//! If the user wrote only a scenario, `parts()` is `None`. `settings()` is the scenario with the circumstances applied.
+//! It also warns about input that is valid, but probably not what its author meant. For example, a file adds the
+//! circumstance `person-decides`, but no agent has a record for that person to resolve.
 
 use super::file::short_strategy_json;
-use super::{PinOptions, RunSpec, SpecParts};
-use crate::model::Scenario;
+use super::{KeySource, PinOptions, RunSpec, SpecParts};
 use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::json::{Error, Errors, one_of, quote};
 use crate::model::scenario::agent_path;
+use crate::model::text::capital;
+use crate::model::{Scenario, Text};
 
 /// The maximum number of argument names that an error suggests.
 const NAMES_LISTED: usize = 8;
+
+const NO_RECORD_TO_RESOLVE: &str =
+    "The circumstance person-decides has no effect: only the key \"pinned\" has a record for a person to resolve.";
 
 impl RunSpec {
     /// Rejects contradictory settings and exceeded limits. Errors name fields as a scenario file does.
@@ -45,6 +49,21 @@ impl RunSpec {
             }
         }
         copy.check()
+    }
+
+    /// One sentence for each setting that is valid but probably a mistake, and for each circumstance that is not
+    /// simulated because the run already has the maximum number of agents.
+    pub fn warnings(&self) -> Vec<String> {
+        let Some(parts) = self.parts() else { return self.settings().warnings() };
+        let mut warnings = parts.scenario_without_unsent_keys().warnings();
+        let unsimulated_circumstances = self.describe_setup().left_out;
+        warnings.extend(unsimulated_circumstances.iter().map(|clause| capital(clause) + "."));
+
+        let has_person_decides = self.person_wait_time().is_some();
+        if has_person_decides && !self.participants().can_person_decide() {
+            warnings.push(NO_RECORD_TO_RESOLVE.to_owned());
+        }
+        warnings
     }
 }
 
@@ -119,5 +138,27 @@ impl SpecParts {
             errors.push(Error::at_path(agent_path(agent, "strategy.material"), message));
         }
         errors
+    }
+
+    /// A copy of the scenario in which a strategy has no key if its harness never sends that key.
+    ///
+    /// A harness with a pinned key can be configured to send each call only once. If the service stores no keys, such
+    /// a harness leaves the key out of its request. It must not get the warning "The strategy sends an idempotency key,
+    /// but the service ignores it."
+    fn scenario_without_unsent_keys(&self) -> Scenario {
+        if self.base_scenario.contract.stores_keys() {
+            return self.base_scenario.clone();
+        }
+
+        let mut copy = self.clone();
+        for agent in self.agents_with_own_policy() {
+            if self.key_source_of(agent).pin_options().is_some_and(PinOptions::sends_once) {
+                let strategy = copy.ensure_own_strategy(agent);
+                // Without its key, a strategy that is named after a preset would get a warning that it differs from it.
+                strategy.name = Text::default();
+                KeySource::None.write_to_strategy(strategy);
+            }
+        }
+        copy.base_scenario
     }
 }

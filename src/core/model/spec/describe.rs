@@ -1,8 +1,7 @@
 //! Describes a run's keys, service, strategies and circumstances in words.
 //!
-//! A strategy is described as a list of *habits*, such as how it makes its key or when it gives up. Each `Habit`
-//! becomes a sentence. A `Strategy` cannot say that its key is pinned or hashed, so this file corrects those sentences
-//! from the [`KeySource`], which is the kind of key that the agent really sends.
+//! Each [`Habit`] of a strategy becomes a sentence. A `Strategy` cannot say that its key is pinned or hashed, so this
+//! file corrects those sentences from the [`KeySource`], which is the kind of key that the agent really sends.
 
 use serde::Serialize;
 

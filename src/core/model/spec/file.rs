@@ -1,4 +1,5 @@
-//! Reads a scenario file into a [`RunSpec`]. A file is a [`Scenario`] plus a `whatIf` list, and pinned or hashed keys:
+//! Reads a scenario file into a [`RunSpec`], and writes one. A file is a [`Scenario`] plus a `whatIf` list, and pinned
+//! or hashed keys:
 //!
 //! ```json
 //! { "strategy": { "key": "pinned", "material": ["amountCents"] }, "fault": "lost-ack", "whatIf": ["agent-restarts"] }
@@ -6,33 +7,30 @@
 //!
 //! [`SpecFile::resolve`] collects the spec's [`SpecParts`] in three steps:
 //!
-//! 1. The *base scenario*, which is all that a `Scenario` can hold: here, the fault and the retry settings.
+//! 1. The [base scenario](crate::model#terms), which is all that a `Scenario` can hold: here, the fault and the retry
+//!    settings.
 //! 2. The circumstances in `whatIf`: here, the restart.
 //! 3. Each agent's exact key: here, `pinned`, which the base scenario can only hold as `per-intent`.
-//!
-//! Agent 0 has the top-level `task` and `strategy`. The entries of `others` are agents 1, 2 and so on.
 //!
 //! The structs here repeat the fields of [`Scenario`] and [`Agent`]. With `#[serde(flatten)]`, errors would lose their
 //! positions and their suggestions.
 //!
-//! A field that is read with `present` may be omitted, but must not be `null`.
+//! Writing starts from the JSON of the base scenario, and adds the other two.
 
 mod policy;
-mod write;
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize, Serializer};
+use serde_json::{Value, json};
 use strum::VariantArray;
 
-use policy::ParsedPolicy;
-pub(super) use policy::built_in_policy;
-pub(crate) use write::short_strategy_json;
-
-use super::{RunSpec, SpecParts};
+use super::{KeySource, PinOptions, RunSpec, SpecParts};
 use crate::model::by_name::{self, present};
 use crate::model::circumstance::{CircumstanceKind, WhatIfEntry};
 use crate::model::json::{self, Error, Errors};
 use crate::model::scenario::{About, Agent, Expect, Network, agent_path, default_horizon};
-use crate::model::{Contract, Fault, Scenario, SimDuration, Task, Text};
+use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Task, Text};
+use policy::ParsedPolicy;
+pub(super) use policy::built_in_policy;
 
 /// How many entries of `whatIf` are resolved: one more than there are kinds of circumstance. A list that long must
 /// repeat a kind, so validation fails even if the remaining entries are ignored.
@@ -45,6 +43,42 @@ impl RunSpec {
             let (spec, checked) = file.resolve(&Task::default());
             checked.map(|()| spec)
         })
+    }
+
+    /// The spec as JSON with presets expanded, so that their fields can be edited.
+    pub fn to_expanded_json(&self) -> Value {
+        self.add_keys_and_what_if(self.base_scenario().to_expanded_json())
+    }
+
+    /// Like [`Serialize`], but also writes `pinned-key` and `hashed-key` as names, instead of spelling them out.
+    pub fn to_json_with_names(&self) -> Value {
+        let mut document = json!(self);
+        let Some(parts) = self.parts() else { return document };
+        for agent in parts.agents_with_own_policy() {
+            if let Some(name) = parts.preset_name_of(agent) {
+                *strategy_field(&mut document, agent) = json!(name);
+            }
+        }
+        document
+    }
+
+    fn add_keys_and_what_if(&self, mut document: Value) -> Value {
+        let Some(parts) = self.parts() else { return document };
+        for agent in parts.agents_with_own_policy() {
+            let key = parts.key_source_of(agent);
+            if !key.is_expressible_in_strategy() {
+                *strategy_field(&mut document, agent) = strategy_json(parts.strategy_of(agent), key);
+            }
+        }
+        if !parts.circumstances.is_empty() {
+            // A circumstance with default options is written as only its name, such as "agent-restarts".
+            let entries = parts
+                .circumstances
+                .iter()
+                .map(|circumstance| WhatIfEntry::shortest_for(circumstance, &parts.base_scenario));
+            document["whatIf"] = json!(entries.collect::<Vec<_>>());
+        }
+        document
     }
 }
 
@@ -149,4 +183,47 @@ impl SpecFile {
         }
         Ok(())
     }
+}
+
+impl Serialize for RunSpec {
+    /// Writes a scenario file that gives exactly this run.
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if self.parts().is_none() {
+            return self.base_scenario().serialize(serializer);
+        }
+        self.add_keys_and_what_if(json!(self.base_scenario())).serialize(serializer)
+    }
+}
+
+fn strategy_field(document: &mut Value, agent: usize) -> &mut Value {
+    if agent == 0 { &mut document["strategy"] } else { &mut document["others"][agent - 1]["strategy"] }
+}
+
+/// A strategy with a pinned or a hashed key.
+fn strategy_json(strategy: &Strategy, key: &KeySource) -> Value {
+    let mut object = json!(strategy);
+    object["key"] = json!(key);
+    if let Some(pin) = key.pin_options() {
+        object["keyLifetime"] = json!(pin.key_lifetime);
+        if let Some(material) = &pin.material {
+            object["material"] = json!(material);
+        }
+    }
+    object
+}
+
+/// Like [`strategy_json`], without the name and the fields that have their default, for a user to paste.
+pub(crate) fn short_strategy_json(strategy: &Strategy, pin: PinOptions) -> Value {
+    let default_policy = built_in_policy(r#"{"key": "pinned"}"#);
+    let defaults = strategy_json(&default_policy.strategy, &default_policy.key);
+
+    let mut object = strategy_json(strategy, &KeySource::Pinned(pin));
+    if let Some(fields) = object.as_object_mut() {
+        fields.retain(|field, value| match field.as_str() {
+            "key" => true,
+            "name" => false,
+            _ => defaults[field] != *value,
+        });
+    }
+    object
 }

@@ -1,7 +1,7 @@
 //! The editable form of a run's input: a scenario, its circumstances, and its pinned or hashed keys.
 //!
-//! A *policy* is a [`Strategy`] with a [`KeySource`]. The strategy's own `key` field cannot express a pinned or a
-//! hashed key, and says `per-intent` for both. [`SpecParts`] therefore stores those two sources beside the scenario.
+//! The key of a [`Policy`] is a [`KeySource`]. The strategy's own `key` field cannot express a pinned or a hashed key,
+//! and says `per-intent` for both. [`SpecParts`] therefore stores those two sources beside the scenario.
 //!
 //! An agent *owns* its policy if it is the first, or has a strategy of its own. Every other agent shares the first
 //! one's strategy and key. With `"others": [{}, {"strategy": "naive-retry"}]`, agents 0 and 2 own their policies, and

@@ -1,7 +1,4 @@
 //! The options of a pinned key: how long the harness may resend it, and which arguments are material.
-//!
-//! A run can have several agents. The scenario's `task` and `strategy` belong to the first agent, and `others` lists
-//! the remaining agents.
 
 use std::collections::BTreeSet;
 

@@ -7,10 +7,10 @@
 //! |---|---|---|
 //! | `Hashed`, `Pinned` | `PerIntent` | No. That is why a [`Policy`] carries the source beside the strategy. |
 //! | `HashedWithId` | `PerIntent` | Yes, because `strategy.drift.key_follows` says that the key changes with the arguments. |
-//!
-//! Two sources hash the arguments of each call: `HashedWithId` includes the operation ID, and `Hashed` does not.
 
-use super::KeySource;
+use serde::{Deserialize, Serialize};
+
+use super::PinOptions;
 use crate::model::Strategy;
 use crate::model::strategy::{Drift, KeyPolicy};
 
@@ -28,6 +28,43 @@ impl Policy {
     pub fn from_strategy(strategy: Strategy) -> Self {
         Self { key: KeySource::of_strategy(&strategy).clone(), strategy }
     }
+}
+
+/// How an agent makes its key. A scenario file names it in its strategy, as in `"key": "per-attempt"`.
+///
+/// Four kinds of key are easy to confuse, because each stays the same if a retry repeats its call exactly:
+///
+/// | [`KeySource`] | The key is | A reworded retry sends |
+/// |---|---|---|
+/// | `Pinned` | Saved in a record, with the first arguments | The same key, and the first arguments |
+/// | `PerIntent` | The intent key of the first call's arguments | The same key, but the new arguments |
+/// | `HashedWithId` | The intent key of the current call's arguments | A new key |
+/// | `Hashed` | A hash of the current call, without the operation ID | A new key |
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum KeySource {
+    /// It sends no key.
+    None,
+    /// A new key for each attempt.
+    PerAttempt,
+    /// The [intent key](crate::model::key) of the first call's arguments, on every attempt. The harness keeps no
+    /// record.
+    PerIntent,
+    /// A key that the agent generates when it starts. If a restart loses the key, the agent generates another.
+    PerRun,
+    /// No key on the first attempt, and the intent key from the second on.
+    AfterFirst,
+    /// A hash of the tool and the arguments of each call. Two operations with equal arguments get the same key.
+    Hashed,
+    /// A key that is saved in a record with the first arguments. Every retry resends both.
+    ///
+    /// A scenario file gives the options in separate fields, such as `keyLifetime`.
+    Pinned(#[serde(skip)] PinOptions),
+    /// The intent key, computed again from the arguments of each call.
+    ///
+    /// A scenario file selects this with `"key": "per-intent"` and `"keyFollows": true` in the strategy's `drift`.
+    #[serde(skip)]
+    HashedWithId,
 }
 
 impl From<KeyPolicy> for KeySource {
@@ -73,7 +110,7 @@ impl KeySource {
         !matches!(self, Self::Hashed | Self::Pinned(_))
     }
 
-    /// Sets the strategy's fields to the closest key that they can describe, as in the table above.
+    /// Sets the strategy's fields to the closest key that they can describe, as in the module's table.
     pub(super) fn write_to_strategy(&self, strategy: &mut Strategy) {
         strategy.key = self.to_key_policy();
         // `HashedWithId` and `PerIntent` have the same `strategy.key`. Only `key_follows` tells them apart.
@@ -82,5 +119,30 @@ impl KeySource {
             (Self::PerIntent, Some(drift)) => drift.key_follows = false,
             _ => {}
         }
+    }
+
+    /// The options of a pinned key.
+    pub const fn pin_options(&self) -> Option<&PinOptions> {
+        if let Self::Pinned(pin) = self { Some(pin) } else { None }
+    }
+
+    /// Whether the key is computed from the arguments of each call, so that a reworded call gets a new key.
+    pub const fn is_hashed(&self) -> bool {
+        matches!(self, Self::Hashed | Self::HashedWithId)
+    }
+
+    /// Whether the harness sends the intent key on any attempt, without saving it in a record.
+    pub(crate) const fn is_unpinned_intent_key(&self) -> bool {
+        matches!(self, Self::PerIntent | Self::HashedWithId | Self::AfterFirst)
+    }
+
+    /// Whether it is known which key the harness sends after the model rewords its call. If not, a rewording cannot be
+    /// simulated.
+    ///
+    /// Only `"key": "per-intent"` without a `drift` is ambiguous. It is read as `PerIntent`, but its author may have
+    /// meant `HashedWithId`. A `drift` settles that, because it must set `keyFollows` to true or false.
+    pub fn is_known_after_rewording(&self, strategy: &Strategy) -> bool {
+        let is_ambiguous = *self == Self::PerIntent && strategy.drift.is_none();
+        !is_ambiguous
     }
 }

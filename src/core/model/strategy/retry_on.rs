@@ -1,4 +1,4 @@
-//! The failures after which the *transport*, an SDK or HTTP client below the agent, resends a request by itself.
+//! The failures after which the [transport](crate::model#terms) resends a request by itself.
 //!
 //! [`RetryOn`] is a bit set, in which bit `n` stands for variant `n` of [`RetryTrigger`].
 

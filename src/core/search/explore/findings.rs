@@ -1,5 +1,4 @@
-//! What has a search found? This file counts the fault plans by outcome, and keeps the smallest *counterexample*: a
-//! plan with a forbidden outcome, such as a duplicate.
+//! Counts a search's plans by outcome, and keeps the smallest [counterexample](crate::search#terms).
 //!
 //! For example, a naive retry charges again after one lost response, and also after two. Both plans are counted, and
 //! the plan with one fault is kept.

@@ -2,9 +2,9 @@
 //!
 //! The *size* is the work of a search, in runs of typical length. Each fault plan needs one run.
 //!
-//! A late message adds a plan for each *critical delay*: one at which the order of events changes. For example, if one
-//! of 3 requests can be lost, or late by any of 10 critical delays, there are 3 × (1 + 10) plans with a fault. A
-//! *pause* (a backoff with jitter) is also tried at several lengths.
+//! A late message adds a plan for each [critical delay](crate::search#terms). For example, if one of 3 requests can be
+//! lost, or late by any of 10 critical delays, there are 3 × (1 + 10) plans with a fault. A pause is also tried at
+//! several lengths.
 //!
 //! The number of critical delays is not known in advance. So [`estimate`] takes the highest of four rules of thumb:
 //!
@@ -23,11 +23,10 @@
 
 use std::ops::ControlFlow;
 
-use super::calls::calls_at_most;
 use crate::model::fault::{FaultPlan, Outage};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::Verify;
-use crate::model::{Participants, Scenario, SimDuration};
+use crate::model::{AgentId, Participants, Scenario, SimDuration};
 use crate::search::bounds::{Bounds, Delays};
 use crate::search::walk::{PlanNode, PlanWalk, every_plan_while};
 use crate::sim::{EVENTS_MAX, Simulator};
@@ -220,4 +219,24 @@ fn plans_at_most(participants: &Participants<'_>, bounds: &Bounds, critical_dela
     let looks_up = participants.agents().any(|agent| agent.strategy.verify != Verify::None);
     let faultable_lookups = if looks_up { faultable_calls } else { 0 };
     bounds.at_most(faultable_calls, faultable_lookups, critical_delays)
+}
+
+/// The number of calls if every agent uses all its attempts, and its SDK all its resends. With 3 attempts, 2
+/// resends and one crash, an agent makes at most 3 × (1 + 2) × (1 + 1) = 18 calls.
+pub(in crate::search) fn calls_at_most(participants: &Participants<'_>) -> u32 {
+    let rules = participants.rules();
+    // Under the circumstance `turn-repeats`, an agent finishes its operation and then runs it again.
+    let repeats_operation = rules.is_some_and(|rules| rules.turn_repeats_at.is_some());
+    let calls = participants.agents().zip((0..).map(AgentId)).map(|(agent, id)| {
+        // An agent can crash twice: once as its strategy says, and once under the circumstance `agent-restarts`.
+        let crashes_again = rules.is_some_and(|rules| rules.for_agent(id).additional_restart.is_some());
+        let strategy = agent.strategy;
+        let resends = strategy.transport.as_ref().map_or(0, |transport| transport.retries.get());
+        // After each crash, repeated operation or person's decision, the agent may use all its attempts again.
+        let reasons_to_restart =
+            [strategy.crash.is_some(), crashes_again, repeats_operation, participants.can_person_decide()];
+        let restarts: u32 = reasons_to_restart.into_iter().map(u32::from).sum();
+        strategy.max_attempts.get() * (1 + resends) * (1 + restarts)
+    });
+    calls.fold(0, u32::saturating_add)
 }

@@ -7,16 +7,13 @@
 //! settings. If the strategy has no `crash` field, nothing survives.
 
 mod hint;
-mod shared;
-mod text;
 
 pub(in crate::search) use self::hint::hint;
-pub(in crate::search) use self::text::{describe, describe_late_restart};
 use super::with_fault_plan;
 use crate::model::by_name::Preset;
 use crate::model::fault::{Call, CallFault, MessageDelivery};
 use crate::model::spec::RunSpec;
-use crate::model::strategy::{Crash, Survival};
+use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{AgentId, FaultPlan, Scenario, SimDuration, Strategy, Text, Time};
 use crate::sim::TooManyEvents;
 use crate::trace::{EventKind, Payload, Trace};
@@ -42,8 +39,7 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Vec<CrashRun> {
         }
     }
 
-    // In one rare case, agents that share a strategy must also crash together. The module `shared` describes it.
-    runs.extend(shared::runs(spec));
+    runs.extend(shared_crash_runs(spec));
     runs
 }
 
@@ -114,4 +110,85 @@ fn strategy_with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> 
         strategy.name = Text::new(&format!("{}-with-crash", original.name));
     }
     strategy
+}
+
+/// One run for each agent that shares a strategy and also crashes under `agent-restarts`. The shared crash comes just
+/// after that agent's charge.
+///
+/// Suppose that agent B uses the strategy of the first agent, A. Its `crash` field says 20 s, and `agent-restarts`
+/// crashes both agents at 60 s. The safety check wants B to crash at 1 s, just after its charge:
+///
+/// | The check edits the `crash` field of | A crashes at | B crashes at |
+/// |---|---|---|
+/// | Nothing | 20 s and 60 s | 20 s and 60 s |
+/// | A copy of the strategy for B, as it normally does | 20 s and 60 s | 1 s |
+/// | The shared strategy, as these runs do | 1 s and 60 s | 1 s and 60 s |
+///
+/// The copy loses the crash at 60 s, because only the first agent's strategy can crash twice in the simulator. That
+/// would hide any harm that needs both of B's crashes, so the check tries both edits.
+fn shared_crash_runs(spec: &RunSpec) -> Vec<CrashRun> {
+    let mut runs = Vec::new();
+    for agent in agents_sharing_two_crashes(spec) {
+        if let Some(run) = crash_at_worst_moment(spec, agent, with_shared_crash).transpose() {
+            runs.push((agent, run));
+        }
+    }
+    runs
+}
+
+/// The agents that crash twice on one shared strategy, like A and B above. Most runs have none.
+fn agents_sharing_two_crashes(spec: &RunSpec) -> Vec<AgentId> {
+    let crashing_twice: Vec<AgentId> = spec.agent_ids().filter(|agent| crashes_twice(spec, *agent)).collect();
+    let is_strategy_shared = crashing_twice.len() > 1;
+    if is_strategy_shared { crashing_twice } else { Vec::new() }
+}
+
+/// Whether `agent-restarts` crashes the agent, in addition to the `crash` field of its strategy.
+fn crashes_twice(spec: &RunSpec, agent: AgentId) -> bool {
+    let mut circumstances = spec.circumstances().iter();
+    circumstances.any(|circumstance| circumstance.additional_restart_of(agent.index(), spec.settings()).is_some())
+}
+
+/// Replaces the `crash` field of the first agent's strategy, which `agent` must own or share. If `crash` is `None`,
+/// only the crash from `agent-restarts` remains.
+fn with_shared_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
+    let new_strategy = strategy_with_crash(spec, agent, crash);
+    spec.edited(|parts| {
+        // An agent cannot crash before it starts. An agent that starts after the new crash therefore keeps a copy of
+        // the original strategy. As with any copy, that agent then crashes only once.
+        for (agent_index, other) in (1..).zip(&spec.base_scenario().others) {
+            let starts_after_crash = new_strategy.crash.as_ref().is_some_and(|crash| other.starts_at > crash.at);
+            if starts_after_crash {
+                parts.ensure_own_strategy(agent_index);
+            }
+        }
+        parts.base_scenario.strategy = new_strategy;
+    })
+}
+
+/// Describes a crash just after the effect: "the agent crashes after the charge, and starts over".
+pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String {
+    let strategy = strategy_of(scenario, agent);
+    let crash = strategy.crash.as_ref().unwrap_or(&DEFAULT_CRASH);
+    let Crash { key: key_survival, progress: progress_survival, .. } = crash;
+    let restart = match (strategy.key, key_survival, progress_survival) {
+        // Only a `PerRun` key, which is random and held in memory, can be lost.
+        (KeyPolicy::PerRun, Survival::Lost, _) => "restarts with a new key",
+        (_, _, Survival::Lost) => "starts over",
+        (_, _, Survival::Kept) => "resumes",
+    };
+    let clause = format!("{} crashes after the charge, and {restart}", agent_name(scenario, agent));
+    // If the task is not a payment, replace the word "charge".
+    scenario.task.effect().substitute_nouns(&clause)
+}
+
+/// Describes another kind of crash, in which the agent stays down until the service has forgotten its key.
+pub(in crate::search) fn describe_late_restart(scenario: &Scenario, agent: AgentId) -> String {
+    let downtime = strategy_of(scenario, agent).crash.as_ref().unwrap_or(&DEFAULT_CRASH).resume_after.human();
+    let agent_name = agent_name(scenario, agent);
+    format!("{agent_name} crashes after its first request, and resends an expired key {downtime} later")
+}
+
+fn agent_name(scenario: &Scenario, agent: AgentId) -> String {
+    if scenario.others.is_empty() { "the agent".to_owned() } else { agent.to_string() }
 }

@@ -132,7 +132,6 @@ fn shortest_pause(backoff: &Backoff, earlier_pauses: u32) -> SimDuration {
 
 /// Adds the times that are known before the run: when each agent starts or crashes, and the outages.
 fn add_scheduled_times(participants: &Participants<'_>, plan: &FaultPlan, times_ms: &mut Vec<u64>) {
-    // `rules` holds what a plain `Scenario` cannot express: circumstances, and pinned or hashed keys.
     let rules = participants.rules();
     // The circumstance `turn-repeats` makes the first agent run its operation again.
     times_ms.extend(rules.and_then(|rules| rules.turn_repeats_at).map(Time::as_ms));

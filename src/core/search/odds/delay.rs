@@ -1,8 +1,6 @@
 //! The probability and the mean of a random delay within a range of lengths.
 //!
-//! The delay belongs to a late message or to a *pause*, which is a backoff with jitter. It has too many possible
-//! lengths to simulate each. So `Tree::split_by_event_order` splits them into ranges, within which every length gives
-//! the same order of events.
+//! The [tree](super::tree) splits the delay of a late message or a pause into such ranges.
 //!
 //! For example, a pause lasts from 0 to 999 ms. The range from 0 to 249 ms then has the probability 0.25, and is
 //! simulated once, at its mean of 124 ms.

@@ -1,11 +1,9 @@
 //! Enumerates the runs of a policy under random faults, each with its probability.
 //!
-//! The runs are the leaves of a tree, which branches at each message into the faults that the message can have. A
-//! branch that is too unlikely is *pruned*: it counts as a leaf.
+//! The [parent module](super) describes the tree and its approximations.
 //!
-//! A late message or a *pause* (a backoff with jitter) has a *random delay*, with too many lengths to try each. But
-//! only the order of events matters. So the search *splits* the lengths into ranges with the same order of events. If a
-//! late request takes 40 s to 2 h, and a lookup comes at 60 s:
+//! A random delay has too many lengths to try each, so it is split into ranges with the same order of events. If a late
+//! request takes 40 s to 2 h, and a lookup comes at 60 s:
 //!
 //! ```text
 //! request 1 is late
@@ -15,17 +13,11 @@
 //!
 //! Each range is a branch with its own probability, and is simulated at its mean length. A fault further down the tree
 //! may add an event, such as a timeout at 90 s. The range that contains 90 s is then split again.
-//!
-//! Two approximations limit the splitting:
-//!
-//! - Only the latest random delay of a branch is split. An earlier one stays at the mean of its range.
-//! - A pause is split only if it is the run's first random delay. The simulator draws one length for any other pause.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::Odds;
 use super::delay::{DelaySource, RandomDelay};
-use super::sums::CompensatedSum;
+use super::{CompensatedSum, Odds};
 use crate::model::fault::FaultPlan;
 use crate::model::spec::RunSpec;
 use crate::model::{Participants, SimDuration};
@@ -114,7 +106,7 @@ impl Branch {
 /// A random choice, at which a branch divides.
 #[derive(Clone, Copy)]
 enum Choice {
-    /// Which fault a *target* gets, if any. A target is one call or one lookup.
+    /// Which fault a [target](crate::search#terms) gets, if any.
     FaultOf(Target),
     LengthOf(JitteredPause),
 }

@@ -1,7 +1,7 @@
 //! Runs the safety check for `retryscope advise`, the command that recommends a fix for a retry policy.
 //!
-//! The check searches every *plan* (list of faults) within the bounds, such as 3 faults. It then adds [`ExtraRuns`],
-//! such as an agent crash, or an *exhaustion*, in which every attempt fails.
+//! The check searches every plan within the bounds. It then adds [`ExtraRuns`], such as an agent crash, or an
+//! [exhaustion](crate::search#terms).
 //!
 //! Both parts go into one [`SweepResult`], which holds one failure to show to the user, and totals over the plans:
 //!
@@ -12,17 +12,16 @@
 //!
 //! So a policy that fails only after a crash has an example of a failure, but zero failing plans.
 
-mod rebuild;
-
+use std::cell::LazyCell;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-pub(crate) use self::rebuild::rebuild_failure;
-use super::{ExtraRun, ExtraRuns, Trigger};
+use super::{ExtraRun, ExtraRuns, Failure, Trigger, failure_of};
 use crate::model::spec::RunSpec;
 use crate::model::{FaultPlan, Scenario};
-use crate::search::bounds::Bounds;
-use crate::search::extra::exhaustion;
+use crate::search::assumption::witness::JudgedRun;
+use crate::search::bounds::{Bounds, Forbid};
 use crate::search::extra::priority::FailureRank;
+use crate::search::extra::{exhaustion, with_fault_plan};
 use crate::search::fix::{self, SweepResult, is_duplicate_or_false_report};
 use crate::trace::OutcomeKind;
 
@@ -114,6 +113,10 @@ impl ExtraRuns {
             }
         }
     }
+
+    fn has_plan(&self, plan: &FaultPlan) -> bool {
+        self.runs.iter().any(|extra| extra.run.trace.scenario().fault.plan == *plan)
+    }
 }
 
 /// Whether an `Exhaustion` plan is within the bounds of the search. For example, if a client makes two attempts, losing
@@ -121,4 +124,32 @@ impl ExtraRuns {
 fn is_counted_by_search(plan: &FaultPlan, bounds: &Bounds) -> bool {
     // The search injects a limited number of faults, and none into lookups.
     plan.len() <= bounds.faults as usize && plan.lookups.is_empty()
+}
+
+/// Recovers the failing run, so that a report can describe it. `result` must come from a check of `spec` within
+/// `bounds`. Returns `None` if it has no failure that recurs.
+///
+/// A [`SweepResult`] stores only the plan and the outcome of one failing run, its *example*. The plan may not be the
+/// whole cause:
+///
+/// | Stored example | The plan alone gives | So the failing run is |
+/// |---|---|---|
+/// | Response 1 is lost, and there is a duplicate. | A duplicate | The run of that plan |
+/// | No message has a fault, and there is a duplicate. | One charge | One of the [`ExtraRuns`], such as a crash |
+pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepResult) -> Option<Failure> {
+    let (plan, stored_outcome) = result.example_failure()?;
+    let extra_runs = LazyCell::new(|| ExtraRuns::of_spec(spec, bounds));
+
+    // Judge the run as the search did: count the charges, and do not check details such as their amounts.
+    let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
+
+    // A failure's `Trigger` says which part of the check found it, but the result has not stored that. Here it matters
+    // for the wording: `Faults` lists every fault, whereas `Exhaustion` abridges them to "…; the same up to call 9".
+    let should_abridge = exhaustion::is_too_long_to_list(plan) && extra_runs.has_plan(plan);
+    let trigger_for_wording = if should_abridge { Trigger::Exhaustion } else { Trigger::Faults };
+
+    // Look for a run with exactly the stored outcome, by treating only that outcome as forbidden.
+    let forbidden = [Forbid::Kind(*stored_outcome)];
+    let failure_from_plan_alone = failure_of(trigger_for_wording, &run, &forbidden);
+    failure_from_plan_alone.or_else(|| extra_runs.failure(&forbidden))
 }

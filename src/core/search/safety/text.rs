@@ -75,8 +75,7 @@ impl Failure {
     /// if the description of a fault or a circumstance already names it.
     fn describe_harmful_setting(&self) -> Option<String> {
         let culprit = CulpritSetting::find(&self.spec.simulate().ok()?, self.counterexample.kind)?;
-        // In one kind of fault, a message queue delivers a request again after a time limit, its *lease*. The
-        // description of that fault already names the lease.
+        // The description of a leased request's fault already names the lease.
         let is_described_as_fault = matches!(culprit, CulpritSetting::ExpiredLease(_));
         if is_described_as_fault || culprit.comes_from_circumstance(&self.spec) {
             return None;

@@ -1,12 +1,6 @@
 //! Keeps a search from reaching the same combination of faults twice.
 //!
-//! The search builds a combination one decision at a time. There are four kinds of decision:
-//!
-//! 1. The fault of a *target*, which is a call or a lookup: "request 1 is late".
-//! 2. The arrival time of a late message, which is chosen separately: "request 1 arrives at 40 s". Until that time is
-//!    chosen, the message never arrives.
-//! 3. The start or the end of an outage.
-//! 4. The length of a *pause*, which is a backoff with jitter.
+//! The search builds a combination one [decision](super) at a time.
 //!
 //! Making two decisions in either order would give the same combination. So they must be made in the order of simulated
 //! time: once the search has decided something at 40 s, a call that was sent at 31 s can no longer get a fault.

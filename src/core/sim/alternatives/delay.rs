@@ -1,7 +1,7 @@
 //! Finds how late a message is in an [`Alternative`].
 //!
-//! An alternative is the same run with one message delivered differently: "request 1 arrives late, after 90 s". The
-//! released struct has no field for those 90 s, so [`delay_in`] looks the message up in the alternative's fault plan.
+//! The released struct has no field for the delay, so [`delay_in`] looks the message up in the alternative's fault
+//! plan. This is a separate module because its parent is public, and the function is not API.
 
 use super::{Alternative, FaultTarget};
 use crate::model::SimDuration;

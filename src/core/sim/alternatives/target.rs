@@ -1,10 +1,9 @@
 //! Finds, changes and describes the part of a fault plan that controls one message.
 //!
 //! A plan has entries for calls and lookups, by number. For example, "response 2" is controlled by the `response` field
-//! of the entry for call 2. Its target is `Response(2)`, and an *alternative* is another fate for that message.
-//! The alternative `Lost` sets the field to "lose".
+//! of the entry for call 2. Its target is `Response(2)`.
 
-use super::kind::AlternativeKind;
+use super::AlternativeKind;
 use crate::model::fault::{Call, Copies, MessageDelivery, RequestDelivery};
 use crate::model::{FaultPlan, SimDuration};
 use crate::trace::{Delivery, Message, MessageId, Payload, Trace};

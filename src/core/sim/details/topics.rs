@@ -1,7 +1,7 @@
 //! The paragraphs of a run's description, each with its topic.
 //!
-//! An *observed* run comes from a real client or a log. Built-in sentences speak of charges, and `substitute_nouns`
-//! adapts them to a task with another effect, such as an e-mail.
+//! Built-in sentences speak of charges, and `substitute_nouns` adapts them to a task with another effect, such as an
+//! e-mail.
 
 use super::{key_reuse, sources};
 use crate::model::Scenario;

@@ -10,14 +10,11 @@
 //! The scenario's plan is therefore only the starting point for two others: the plan that the simulator reads, and
 //! the plan that the user sees.
 
-mod shown;
-
 use super::Live;
 use crate::model::draw::{self, Stream};
-use crate::model::fault::{CallFault, FaultIndex, Outage};
+use crate::model::fault::{Call, CallFault, FaultIndex, Outage};
 use crate::model::number::find_or_push;
-use crate::model::{Fault, FaultPlan, Scenario, Time};
-use shown::ShownFault;
+use crate::model::{Fault, FaultPlan, Scenario, Text, Time};
 
 /// Selects the calls that get a fault.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -193,4 +190,71 @@ impl LiveFaults {
 /// A number from 0 to 1, which depends only on the seed and the call.
 fn random_fraction(seed: u32, call: u32) -> f64 {
     draw::share(draw::bits(u64::from(seed), Stream::CallFault, u64::from(call)))
+}
+
+/// The fault that the trace shows. Its plan grows as the calls come. For example, if every third call loses its
+/// response, the plan gains an entry for call 3, and later another for call 6.
+#[derive(Debug)]
+struct ShownFault {
+    fault: Fault,
+    /// Whether the trace needs a new copy of `fault`.
+    has_changed: bool,
+}
+
+impl ShownFault {
+    /// Starts with the scenario's fault, which a new trace shows already.
+    const fn new(fault: Fault) -> Self {
+        Self { fault, has_changed: false }
+    }
+
+    /// A copy of the fault, if it has changed since the last copy was taken.
+    fn take_update(&mut self) -> Option<Fault> {
+        std::mem::take(&mut self.has_changed).then(|| self.fault.clone())
+    }
+
+    /// Shows `entry` as the fault of a call. `None` means that the call has no fault.
+    ///
+    /// A plan limits both its call numbers and its length. An entry that exceeds either limit is not listed.
+    fn set_call(&mut self, call: u32, entry: Option<&CallFault>) {
+        let Ok(call) = Call::try_from(u64::from(call)) else { return };
+        self.fault.plan.calls.retain(|other| other.call != call);
+        if self.free_entries() > 0 {
+            self.fault.plan.calls.extend(entry.map(|entry| CallFault { call, ..*entry }));
+        }
+        self.has_changed = true;
+    }
+
+    /// Shows a fault that the user has armed for this one call.
+    fn set_armed_call(&mut self, call: u32, armed: &Fault) {
+        let entry = armed.plan.calls.first();
+        self.set_call(call, entry);
+
+        match (entry, self.fault.plan.len()) {
+            // The armed fault describes the whole plan.
+            (Some(_), 1) | (None, 0) => self.fault.name.clone_from(&armed.name),
+            (Some(_), _) => self.fault.name = Text::new("several faults"),
+            // The user has armed `none` in a run that has other faults, so their name stays.
+            (None, _) => {}
+        }
+    }
+
+    fn add_outage(&mut self, outage: Outage) {
+        self.fault.plan.outages.push(outage);
+        self.has_changed = true;
+    }
+
+    fn clear_calls(&mut self) {
+        self.fault.plan.calls.clear();
+        self.has_changed = true;
+    }
+
+    fn clear_outages(&mut self) {
+        self.fault.plan.outages.clear();
+        self.has_changed = true;
+    }
+
+    /// How many more call faults and outages fit in the plan.
+    fn free_entries(&self) -> usize {
+        Fault::LONGEST_PLAN.saturating_sub(self.fault.plan.len())
+    }
 }

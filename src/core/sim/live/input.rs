@@ -1,21 +1,18 @@
-//! Feeds a real client's actions into the run.
+//! A real client's [call](super), from its request to its response.
 //!
-//! A real client, such as an SDK, talks to the server of `retryscope lab`. That server calls these methods to tell the
-//! run what the client did. The run does no I/O: it queues items in `outgoing`, and the server acts on them.
-//!
-//! A *call* is one request with its response. Calls are numbered from 1 across all clients. Each call is also one
-//! *attempt*, but every client (`agent`) numbers its own attempts. A call goes through these steps:
+//! Calls are numbered from 1 across all clients. Each call is also one *attempt*, but every client (`agent`) numbers
+//! its own attempts. A call goes through these steps:
 //!
 //! 1. `request` *opens* the call, which means that its client waits. The request enters the simulated network.
-//! 2. Normally the response arrives. `arrivals.rs` then closes the call, and queues `Outgoing::Answer`.
+//! 2. Normally the response arrives. `on_response` then closes the call, and queues `Outgoing::Answer`.
 //! 3. Under a fault such as `lost-ack`, no response arrives. The call stays open until the client gives up (`hang_up`),
 //!    gets an error (`replace_lost_response`), or reconnects to fetch the response (`resend_response`).
 
 use super::{Full, KEYS_MAX, Live, OpenCall, Outgoing, WARNINGS_MAX};
 use crate::model::task::Args;
 use crate::model::{AgentId, Text};
-use crate::sim::queue::SentCall;
-use crate::trace::{Delivery, EventKind, Message, Notice, Observed, Payload, Report, Response};
+use crate::sim::queue::{ScheduledEvent, SentCall};
+use crate::trace::{Delivery, EventKind, Message, MessageId, Notice, Observed, Payload, Report, Response};
 
 /// A connection that broke after it was made. Unlike a refused one, it may have delivered its request.
 const CONNECTION_BROKEN: Response = Response::Broken { refused: false };
@@ -49,7 +46,6 @@ impl Live {
         let request = self.next_message_id();
         self.open_calls.insert(call, OpenCall { agent, attempt, request, wants_progress, lost_response: None });
         self.log_event(agent, EventKind::AttemptStarted { attempt, key, times_out_at: None });
-        // `run_step` lends the simulator to the closure, and attributes the resulting events to `call`.
         self.run_step(call, |simulator| simulator.send_request(agent, sent));
         // On a network without latency, the request arrives at once.
         self.process_until(self.now);
@@ -63,6 +59,47 @@ impl Live {
         }
         // At the limit of keys, only a request with a new key is refused.
         self.interner.keys.len() < KEYS_MAX || key.is_none_or(|key| self.interner.keys.contains_key(key))
+    }
+
+    // ── Arrivals ─────────────────────────────────────────────────────────────────────────────────
+
+    /// Passes a request that has arrived to the real service (`upstream`), or else to the mock.
+    pub(super) fn on_request(&mut self, call: u32, arrival: ScheduledEvent) {
+        // Tell the server that the service has the request, so that it can send its client a progress notification.
+        self.outgoing.push_back(Outgoing::InHand { call });
+        // An outage is planned by time, so only the arrival shows whether it hits this call.
+        if self.faults.simulator_plan().outage(self.now).is_some() {
+            self.faulted_calls.insert(call);
+        }
+
+        if self.upstream.is_some() {
+            self.forward(arrival.agent, arrival.message, call);
+        } else {
+            self.serve(call, arrival);
+        }
+
+        // A client that asked for a progress notification gets only one, even if a copy of its request arrives too.
+        if let Some(open) = self.open_calls.get_mut(&call)
+            && open.wants_progress
+        {
+            open.wants_progress = false;
+            self.log_notice(call, Notice::Progress);
+        }
+    }
+
+    pub(super) fn on_response(&mut self, agent: AgentId, message: MessageId, call: u32, answer: Response) {
+        // Under some faults, the network delivers a request again and again until a response acknowledges it.
+        self.run_step(call, |simulator| simulator.acknowledge(call, answer));
+
+        let was_awaited = self.close_call(call, answer).is_some();
+        if was_awaited {
+            self.log_event(agent, EventKind::Arrived(message));
+            self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer });
+        } else {
+            self.log_event(agent, EventKind::ArrivedToNobody(message));
+        }
+        // A server that proxies a real service may have to forward a late copy, so it needs to know when none is left.
+        self.announce_if_call_over(call);
     }
 
     // ── Closing a call ────────────────────────────────────────────────────────────────────────────
@@ -103,7 +140,7 @@ impl Live {
 
     /// Ends the wait for a call. Returns `None` if the call is not open. `response` is not logged: only the deprecated
     /// API uses it, to tell a success from a failure.
-    pub(super) fn close_call(&mut self, call: u32, response: Response) -> Option<OpenCall> {
+    fn close_call(&mut self, call: u32, response: Response) -> Option<OpenCall> {
         let open = self.open_calls.remove(&call)?;
         self.remember_for_deprecated_api(call, response);
         Some(open)
@@ -117,7 +154,7 @@ impl Live {
     }
 
     /// Logs a progress or cancellation notice, if the call is open.
-    pub(super) fn log_notice(&mut self, call: u32, notice: Notice) {
+    fn log_notice(&mut self, call: u32, notice: Notice) {
         if let Some(OpenCall { agent, attempt, .. }) = self.open_calls.get(&call).copied() {
             self.log_instant_message(agent, Payload::Notice { attempt, call, notice });
         }
@@ -152,4 +189,22 @@ impl Live {
     pub fn report(&mut self, agent: AgentId, report: Report) {
         self.log_event(agent, EventKind::Reported(report));
     }
+}
+
+/// Sends the client a server error in place of a call's lost response, as a gateway in front of the service would.
+pub fn fail_at_gateway(live: &mut Live, call: u32) {
+    live.replace_lost_response(call, Response::Error { replayed: false });
+}
+
+/// The response that the service sent for a call, if it was lost and the client still waits.
+pub fn lost_response(live: &Live, call: u32) -> Option<Response> {
+    let Payload::Response { answer, .. } = live.open_calls.get(&call)?.lost_response? else { return None };
+    Some(answer)
+}
+
+/// Records that a real service's response broke off in its body. Returns false if an injected error or crash replaces
+/// that response, or if the service was not handling this request.
+pub fn break_off_upstream(live: &mut Live, request: MessageId) -> bool {
+    let Some(call) = live.end_forwarding(request) else { return false };
+    live.send_upstream_response(request, call, Response::Broken { refused: false })
 }

@@ -3,9 +3,7 @@
 //! The simulator compares numbers instead of text. The trace *learns* each new value: it stores a key under a `KeyId`,
 //! and a set of arguments under an `ArgsId`. If a client sends the same value again, the interner returns the same id.
 //!
-//! A lookup compares only some fields, such as the customer and the amount. Arguments that agree in those fields share
-//! a *look-alike id*. For example, two charges of $49.00 to `acme` with different descriptions have two `ArgsId`s, but
-//! one look-alike id.
+//! It also gives each set of arguments its [`ArgsClass`].
 
 use std::collections::BTreeMap;
 

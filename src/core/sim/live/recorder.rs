@@ -1,8 +1,9 @@
-//! Records a *live* run, which has real clients. Its service is either simulated or real.
-//! The trace is bounded, but the ledger counts every charge.
+//! Records a [live run](super). Its service is either simulated or real. The trace is bounded, but the ledger counts
+//! every charge.
 //!
-//! The live run uses the simulator one *step* at a time. The simulator knows nothing of real clients, and reports what
-//! happens as events, so the recorder translates in both directions. Suppose that call 2 reaches the service:
+//! The live run uses the simulator one [step](super::clock) at a time. The simulator knows nothing of real clients, and
+//! reports what happens as events, so the recorder translates in both directions. Suppose that call 2 reaches the
+//! service:
 //!
 //! 1. The live run tells `begin_step` that this is call 2, and that it belongs to task 0.
 //! 2. The simulator commits a charge. `record` adds the task to that event, and the charge to the ledger.

@@ -1,22 +1,20 @@
 //! Connects real clients to a real service, the upstream. [`Live`] injects the faults, but does no I/O. A proxy
 //! forwards the requests for it, and reports their effects and responses.
 //!
-//! A *call* is a client's request with any copies that the network makes. This is a call under `lost-ack`:
+//! A [call](super) includes any copies that the network makes of its request. This is a call under `lost-ack`:
 //!
 //! 1. `forward` queues `Outgoing::Work`, and the proxy sends the request to the upstream.
-//! 2. The proxy reports the request's effect to `commit_upstream`, in the module `effects`.
+//! 2. The proxy reports the request's effect to `commit_upstream`.
 //! 3. The proxy passes the response to `respond_upstream`, and the simulated network loses it.
 //! 4. The client disconnects. Nothing of its call is left, so `Outgoing::Over` tells the proxy to forget the call.
 //!
 //! The proxy sends every request as the first agent, `AgentId::default()`, so effects and responses go to that agent.
 
-mod effects;
-
 use std::collections::BTreeMap;
 
 use super::{Live, LiveRecorder, Outgoing};
-use crate::model::AgentId;
 use crate::model::fault::ServiceOutcome;
+use crate::model::{AgentId, TaskId};
 use crate::sim::Run;
 use crate::sim::queue::SentCall;
 use crate::trace::{ChargeId, EventKind, MessageId, Refusal, Response};
@@ -103,6 +101,44 @@ impl Live {
             self.outgoing.push_back(Outgoing::Work { call, request });
         }
         self.announce_if_call_over(call);
+    }
+
+    /// Records an effect of a forwarded request.
+    ///
+    /// If the effect `already_existed`, the request has only revealed it. For example, the service
+    /// replays its response to a key from before the run.
+    pub fn commit_upstream(&mut self, request: MessageId, call: u32, already_existed: bool) {
+        // A task gets its id at its first effect. By default, later calls with the same key or arguments join it.
+        let task = self.task_to_charge(call);
+        self.commit_to_task(request, call, task, already_existed);
+    }
+
+    /// Records a further effect of a bulk request, as a task of its own so that it does not count as a duplicate.
+    pub fn commit_upstream_item(&mut self, request: MessageId, call: u32) {
+        let already_existed = false;
+        self.commit_to_task(request, call, self.task_of_unrelated_charge(), already_existed);
+    }
+
+    fn commit_to_task(&mut self, request: MessageId, call: u32, task: TaskId, already_existed: bool) {
+        let sent = self.sent_call(call);
+        // The simulator's `commit` knows only new charges. So the recorder, which writes the trace, adds this flag to
+        // the event. Every upstream commit sets the flag afresh.
+        self.recorder.is_earlier_charge = already_existed;
+        self.run_step_for_task(call, task, |step| step.commit(AgentId::default(), request, sent));
+
+        // Remember the new charge, so that a response or a later replay can name it.
+        if let Some(entry) = self.recorder.ledger.last() {
+            self.upstream_charges.insert((entry.task, entry.key), entry.charge);
+        }
+    }
+
+    /// The latest charge that has both the task and the key of this call.
+    ///
+    /// For example, call 1 creates an order under the key `a`, which becomes the first charge of its task. Call 2 is a
+    /// retry under the same key. The upstream replays its response, so the trace shows a replay of that charge.
+    fn latest_charge_of_task_and_key(&self, call: u32) -> Option<ChargeId> {
+        let task = self.charged_task_of(call)?;
+        self.upstream_charges.get(&(task, self.sent_call(call).key)).copied()
     }
 
     /// Records the upstream's response. Returns whether the client gets it instead of an injected error or crash.

@@ -50,7 +50,6 @@ fn comparable_events(trace: &Trace, other: &Trace) -> impl Iterator<Item = (Even
         let all_details = observable(event, |id| trace.message(id).payload)?;
         let details = without_unlogged_details(all_details)?;
         let is_comparable = match (details.kind, details.arriving_payload) {
-            // Each macro is a pattern for a group of events.
             (ledger_event!() | service_event!(), _)
             | (EventKind::Arrived(_), Some(Payload::Request { .. } | Payload::Lookup { .. })) => both_show_service,
             (EventKind::Reported(_), _) => both_show_report,

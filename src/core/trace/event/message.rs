@@ -1,4 +1,4 @@
-//! Messages and their contents. A *copy* is a second delivery of the same call.
+//! Messages and their contents.
 
 use serde::{Deserialize, Serialize};
 use strum::Display;

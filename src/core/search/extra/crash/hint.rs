@@ -1,7 +1,7 @@
 //! The safety check has found that the user's agent goes wrong after a crash, for example by charging again with a new
 //! key. This file says what the agent has to save, with JSON to paste into the scenario file.
 //!
-//! An agent can save its key, and its *progress*: the attempts so far. The run is simulated again with the key saved,
+//! An agent can save its key, and its [progress](crate::model#terms). The run is simulated again with the key saved,
 //! and if that is not enough, with the progress saved too. A finished hint looks like this:
 //!
 //! ```text
@@ -9,9 +9,7 @@
 //! "crash": {"at": "2s", "resumeAfter": "5s", "key": "kept", "progress": "lost"}
 //! ```
 
-use super::shared::{agents_sharing_two_crashes, with_shared_crash};
-use super::text::agent_name;
-use super::{strategy_of, with_own_crash};
+use super::{agent_name, agents_sharing_two_crashes, strategy_of, with_own_crash, with_shared_crash};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{AgentId, Scenario, SimDuration};
