@@ -1,4 +1,8 @@
 //! Sentences and code that explain a run. Nothing here draws.
+//!
+//! [`causes`] says why a run ends as it does, [`fix`] what would prevent that, and [`what_if`] what a change does to
+//! it. [`details`] lists its settings, and [`code`] shows them as pseudocode. [`wording`] has the words that they
+//! share.
 
 pub(crate) mod causes;
 pub(crate) mod code;

@@ -1,4 +1,7 @@
 //! The frame around every screen, such as its title bar and key bar, and the data that every view is given.
+//!
+//! Start reading at [`input`], which is that data. [`chrome`] draws the frame, and has a sketch that names its parts.
+//! While they draw, views add [`annotations`] for the mouse and for screen readers.
 
 pub(crate) mod annotations;
 pub(crate) mod chrome;

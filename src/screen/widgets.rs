@@ -1,4 +1,7 @@
 //! Text, lists, borders and geometry. Nothing here knows which screen it is on.
+//!
+//! Start reading at [`lines`], which fits, wraps and writes text. [`text_block`] drops optional sections if rows are
+//! short. The other modules each draw one thing, such as a [`list`] or a [`pane`].
 
 pub(crate) mod code;
 pub(crate) mod geometry;

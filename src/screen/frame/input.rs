@@ -1,6 +1,6 @@
 //! The data that every view draws from, apart from the state of its own screen.
 //!
-//! A *target* is an area that can be clicked or tapped.
+//! It also collects the views' [annotations](super::annotations), such as the targets of clicks.
 
 use std::cell::RefCell;
 use std::time::Duration;

@@ -14,26 +14,23 @@
 mod build;
 mod circumstances;
 mod column;
-mod column_list;
-mod contracts;
-mod same_runs;
-mod selection;
 mod specs;
 mod summary;
 mod user_specs;
-mod what_if;
 
 use std::sync::{Arc, OnceLock};
 
-use circumstances::GridCircumstances;
-use column::ColumnKey;
-pub use contracts::{named_contracts, own_first};
 use retryscope_core::internal::names;
-use retryscope_core::internal::spec::{Policy, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use retryscope_core::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope_core::trace::{OutcomeKind, Tally, Trace};
+
+use super::clock;
+use circumstances::GridCircumstances;
+use column::ColumnKey;
 use specs::SpecTemplate;
 use user_specs::UserSpecs;
+pub use user_specs::{named_contracts, own_first};
 
 /// A position in the grid, as indices into [`Grid::strategies`] and [`Grid::faults`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -163,6 +160,86 @@ impl Grid {
         let standard = Strategy::presets();
         let mut pairs = self.strategies.iter().zip(&standard);
         self.strategies.len() == standard.len() && pairs.all(|(shown, preset)| Policy::is_same_strategy(shown, preset))
+    }
+
+    /// The [current run](crate::runs#terms).
+    pub(crate) fn current_run(&self) -> &Arc<Trace> {
+        match &self.seen {
+            Some(recorded) if self.shows_seen => recorded,
+            _ => self.run(self.chosen).expect("a run with too many events is never opened"),
+        }
+    }
+
+    pub(crate) fn current_spec(&self) -> &RunSpec {
+        self.current_run().spec()
+    }
+
+    /// Makes `cell` the chosen cell, and returns the time at which to show its run.
+    ///
+    /// The *requested* time is normally `time_before_switch`. The time that is *shown* can be earlier, because it is
+    /// limited to the end of the new run, and rounded down to a whole second or an event.
+    ///
+    /// Both times are remembered, so that a short run does not make the user lose their place. Suppose that they switch
+    /// at 90 s to a run that ends at 34 s. Then 90 s is requested, and 34 s is shown. If they switch again without
+    /// moving the clock, 90 s is requested again.
+    pub(crate) fn select_cell(&mut self, cell: Cell, time_before_switch: Time) -> Time {
+        self.chosen = cell;
+        self.shows_seen = false;
+
+        let [last_requested, last_shown] = self.clock;
+        let has_clock_moved = time_before_switch != last_shown;
+        let requested = if has_clock_moved { time_before_switch } else { last_requested };
+
+        let run = self.current_run();
+        let shown = clock::stop_at_or_before(&[run], requested.min(run.end()));
+        self.clock = [requested, shown];
+        shown
+    }
+
+    /// Replaces both the requested and the shown time that [`Self::select_cell`] remembers.
+    pub(crate) const fn set_requested_time(&mut self, at: Time) {
+        self.clock = [at; 2];
+    }
+
+    /// The cell under the cursor on the Summary screen.
+    pub(crate) const fn cursor(&self) -> Cell {
+        self.choice
+    }
+
+    pub(crate) const fn set_cursor(&mut self, cell: Cell) {
+        self.choice = cell;
+    }
+
+    pub(crate) const fn move_cursor_to_column(&mut self, column: usize) {
+        self.choice.strategy = column;
+    }
+
+    /// Whether the grid holds a run that was recorded from a real client, even if another run is on screen.
+    pub(crate) const fn has_recorded_run(&self) -> bool {
+        self.seen.is_some()
+    }
+
+    pub(crate) fn inherit_recorded_run(&mut self, other: &Self) {
+        self.seen.clone_from(&other.seen);
+    }
+
+    /// The cell of `other` with this grid's chosen strategy and fault.
+    pub(crate) fn chosen_cell_in(&self, other: &Self) -> Cell {
+        self.matching_cell_in(other, self.chosen)
+    }
+
+    /// The cell of `other` with the same strategy and fault as `cell`. If the strategy is missing there, this falls
+    /// back to the chosen column of `other`. A missing fault falls back to its chosen row.
+    fn matching_cell_in(&self, other: &Self, cell: Cell) -> Cell {
+        let strategy = other.column_of(&self.strategies[cell.strategy]);
+        let fault = other.faults.iter().position(|fault| *fault == self.faults[cell.fault]);
+        Cell { strategy: strategy.unwrap_or(other.chosen.strategy), fault: fault.unwrap_or(other.chosen.fault) }
+    }
+
+    /// The column with this strategy. If there is none, `pinned-key` also matches its older name, `pinned-intent-key`.
+    fn column_of(&self, strategy: &Strategy) -> Option<usize> {
+        let exact = self.strategies.iter().position(|other| other == strategy);
+        exact.or_else(|| self.strategies.iter().position(|other| Policy::is_same_strategy(other, strategy)))
     }
 
     const fn index(&self, cell: Cell) -> usize {

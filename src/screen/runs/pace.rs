@@ -1,9 +1,9 @@
 //! How long each part of a run takes to play. A [`PlaybackSchedule`](super::schedule::PlaybackSchedule) applies a pace
-//! to runs.
+//! to runs. The parent module defines [playing time and hold](super#terms).
 
 use std::time::Duration;
 
-/// Playing times at normal speed. A *hold* is a period in which the clock stands still.
+/// Playing times at normal speed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pace {
     /// The hold before anything moves.

@@ -1,4 +1,4 @@
-//! A pure map from *playing time*, which passes for the viewer, to the simulated time of some runs.
+//! A pure map from [playing time](crate::runs#terms) to the simulated time of some runs.
 //!
 //! A schedule is a list of *segments*. For example, a lost response starts like this on the run screen:
 //!
@@ -10,31 +10,29 @@
 //! | 4.2 to 5.0 s | 00:02 to 00:04 | the response leaves, and is lost |
 //! | 5.0 to 7.4 s | 00:04 to 00:30 | the wait for the timeout, fast-forwarded |
 //!
-//! In a *hold*, the simulated clock stands still. A *tick* is one simulated second.
-//!
 //! A lesson page can *stop* for the speaker. [`SpeakerStop::at`] is that point in simulated time, and the schedule
 //! computes its playing time. Above, a stop at 00:02 would be reached after 2.5 s.
 //!
 //! Building a schedule takes time in proportion to the events that it plays. Every query is a binary search.
 
-mod captions;
 mod divide;
-mod fit;
 mod instants;
 mod segment;
 
 use std::time::Duration;
 
-use captions::ScheduledCaption;
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
-use segment::{Segment, SegmentKind};
 
 use super::clock::tick_at_or_before;
 use super::pace::{Pace, Picture};
+use segment::{Segment, SegmentKind};
 
 /// The time between two frames of a moving picture.
 pub const FRAME_INTERVAL: Duration = Duration::from_millis(33);
+
+/// No caption is replaced sooner than this.
+const READING_MIN: Duration = Duration::from_secs(1);
 
 /// The part of the runs that plays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,7 +102,7 @@ impl PlaybackSchedule {
         let range = PlaybackRange { start, stop, ..requested_range };
 
         let segments = divide::divide_range(runs, &pace, range);
-        let captions = if pace.caption_hold.is_zero() { Vec::new() } else { captions::schedule(&segments) };
+        let captions = if pace.caption_hold.is_zero() { Vec::new() } else { schedule_captions(&segments) };
         let stop_playing_time =
             segments.iter().find(|segment| segment.kind == SegmentKind::Stop).map(|stop| stop.playing_start);
         Self { range, picture: pace.picture, segments, captions, stop_playing_time }
@@ -210,4 +208,35 @@ impl PlaybackSchedule {
     fn started_caption_count(&self, played: Duration) -> usize {
         self.captions.partition_point(|caption| caption.start <= played)
     }
+}
+
+/// A *turning point* is an event that gets a caption, such as a timeout. A caption's `instant` is the simulated time
+/// that it describes, and its `start` is how far into the playback it appears.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct ScheduledCaption {
+    start: Duration,
+    instant: Time,
+}
+
+/// The captions of the turning points, in order.
+///
+/// If playback is sped up to fit a time limit, some captions come late or are skipped.
+///
+/// For example, turning points play at 0, 0.4 and 0.8 s. The first caption stays until 1 s. By then the second is out
+/// of date, so the third follows directly.
+fn schedule_captions(segments: &[Segment]) -> Vec<ScheduledCaption> {
+    let playback_end = segments.last().map_or(Duration::ZERO, Segment::playing_end);
+
+    let mut captions: Vec<ScheduledCaption> = Vec::new();
+    let mut turning_points = segments.iter().filter(|segment| segment.kind == SegmentKind::Caption).peekable();
+    while let Some(segment) = turning_points.next() {
+        let earliest = captions.last().map_or(Duration::ZERO, |previous| previous.start + READING_MIN);
+        let start = segment.playing_start.max(earliest);
+        let is_outdated = turning_points.peek().is_some_and(|next| next.playing_start <= start);
+        let has_time_to_be_read = start + READING_MIN <= playback_end;
+        if !is_outdated && has_time_to_be_read {
+            captions.push(ScheduledCaption { start, instant: segment.last_event_at });
+        }
+    }
+    captions
 }

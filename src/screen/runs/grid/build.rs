@@ -1,4 +1,4 @@
-//! Builds the grid of runs that the summary shows, with a column for each strategy and a row for each fault.
+//! Builds a [`Grid`], and rebuilds it after a change.
 //!
 //! Suppose that the user opens a scenario whose strategy, "mine", times out after 10 s. The grid for that scenario has
 //! five columns: the four preset strategies, and "mine". All use the scenario's task, contract and network.
@@ -13,21 +13,18 @@
 //! | `around` | The run with which the app starts | The timeout |
 //! | `with_presets_adapted_to` | A run that is opened later | All three settings |
 //! | `around_edited_spec` | A run that the user has edited | All three settings |
-//!
-//! The *chosen* cell holds the run that is open. The summary's *cursor* starts there, and can move to other cells.
-//! Besides its simulated cells, a grid can hold one recording of a real client, in the field `seen`.
 
 use std::sync::{Arc, OnceLock};
 
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec, crash_and_rewording_of_strategy};
+use retryscope_core::internal::what_if::RunChange;
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Time};
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::Trace;
 
 use super::circumstances::GridCircumstances;
-use super::column::StrategyColumn;
-use super::column_list::list_columns;
+use super::column::{StrategyColumn, list_columns};
 use super::specs::SpecTemplate;
 use super::user_specs::UserSpecs;
 use super::{Cell, Grid, Sets};
@@ -102,7 +99,7 @@ impl Grid {
         Some(self.to_builder().share_crash_and_rewording(&chosen_run).build(&chosen_run))
     }
 
-    pub(super) fn to_builder(&self) -> GridBuilder {
+    fn to_builder(&self) -> GridBuilder {
         GridBuilder {
             preset_sets: self.sets.clone(),
             user_specs: self.user_specs(),
@@ -110,16 +107,126 @@ impl Grid {
             preset_timeout: self.preset_timeout,
         }
     }
+
+    // ── Whether a grid can be reused ─────────────────────────────────────────────────────────────
+
+    /// Whether this grid has the same runs as a fresh grid for `spec`.
+    ///
+    /// A *fresh* grid for a spec has the four preset strategies and faults, unchanged. If the spec's strategy or fault
+    /// is not among those, it adds a column or a row.
+    ///
+    /// When a speaker presses `s`, the app needs a fresh grid, to show the talk's 16 runs. A grid may be open already,
+    /// but the speaker may have changed its contract or its timeout. Building a fresh grid to compare with would
+    /// simulate every cell, so this compares only the inputs.
+    pub(crate) fn matches_fresh_grid_for(&self, spec: &RunSpec) -> bool {
+        let has_standard_presets = self.sets == Sets::default();
+        // A fresh grid has only simulated runs, and none that was recorded from a real client.
+        !self.has_recorded_run()
+            && has_standard_presets
+            && self.circumstances() == spec.circumstances()
+            && self.has_keys_and_timeouts_for(spec)
+            && self.has_cell_for(spec.base_scenario())
+            && !self.has_custom_cells_besides(spec.base_scenario())
+    }
+
+    /// Whether each column has the same kind of key and the same timeout as in a fresh grid.
+    ///
+    /// For example, editing the timeout to 10 s changes the presets of the open grid too. In a fresh grid, the presets
+    /// always wait 30 s.
+    fn has_keys_and_timeouts_for(&self, spec: &RunSpec) -> bool {
+        let columns_from_edits = [];
+        let timeout_override = None;
+        // If the model rewords its retries, a grid also gets a column with a hashed key, to show that key failing.
+        let model_rewords = self.has_rewording();
+        let fresh_columns = list_columns(
+            &self.sets,
+            &columns_from_edits,
+            &StrategyColumn::of_spec(spec),
+            model_rewords,
+            timeout_override,
+        );
+
+        let has_same_keys = fresh_columns.iter().map(|column| &column.key).eq(&self.column_keys);
+        let has_same_timeouts = fresh_columns
+            .iter()
+            .zip(&self.strategies)
+            .all(|(column, actual)| column.strategy.timeout == actual.timeout);
+        has_same_keys && has_same_timeouts
+    }
+
+    /// Whether one of the cells is exactly `scenario`. A cell takes its strategy from its column, its fault from its
+    /// row, and all other settings from `self.base`.
+    fn has_cell_for(&self, scenario: &Scenario) -> bool {
+        let Scenario { strategy, fault, .. } = scenario;
+        if !self.strategies.contains(strategy) || !self.faults.contains(fault) {
+            return false;
+        }
+        // The column and the row exist. Their cell may still differ in another setting, such as the contract.
+        let cell = Scenario { strategy: strategy.clone(), fault: fault.clone(), ..self.base.clone() };
+        cell == *scenario
+    }
+
+    /// Whether the user's scenario adds a column or a row that a fresh grid for `wanted` would lack.
+    fn has_custom_cells_besides(&self, wanted: &Scenario) -> bool {
+        let presets = &self.sets;
+        let user_scenarios = &self.own;
+        user_scenarios.iter().any(|Scenario { strategy, fault, .. }| {
+            let adds_column = *strategy != wanted.strategy && !presets.strategies.contains(strategy);
+            let adds_row = *fault != wanted.fault && !presets.faults.contains(fault);
+            adds_column || adds_row
+        })
+    }
+
+    // ── Changes from the "What if" screen ────────────────────────────────────────────────────────
+
+    /// The whole grid after a change.
+    ///
+    /// A new fault, such as a lost request, moves the current run (the cell `chosen`) to that fault's row. A new
+    /// circumstance, such as a restart, applies to every cell.
+    pub(crate) fn with_change(&self, change: &RunChange) -> Self {
+        let mut builder = self.to_builder();
+        builder.circumstances = self.circumstances_after(change);
+        if let RunChange::Fault(fault) = change {
+            // A grid has rows for the preset faults, and for the fault of the user's own scenario. Record the new fault
+            // as an edit of that scenario, so that its row stays even after the user moves to another row.
+            builder.user_specs.latest = builder.user_specs.latest.with_fault(fault.clone());
+        }
+        builder.build(&self.spec_with_fault_after(change))
+    }
+
+    /// The current run's whole spec after a change. This builds no grid, and simulates nothing.
+    pub(crate) fn spec_after(&self, change: &RunChange) -> RunSpec {
+        let spec = self.spec_with_fault_after(change);
+        self.in_circumstances(&spec, self.chosen.strategy, &self.circumstances_after(change))
+    }
+
+    fn spec_with_fault_after(&self, change: &RunChange) -> RunSpec {
+        let current = self.spec_without_circumstances(self.chosen);
+        match change {
+            RunChange::Fault(fault) => current.with_fault(fault.clone()),
+            RunChange::Circumstance(_) => current,
+        }
+    }
+
+    fn circumstances_after(&self, change: &RunChange) -> GridCircumstances {
+        let mut circumstances = self.circumstances.clone();
+        // A scenario file can state the result that it expects. That result may no longer hold after the change.
+        circumstances.clears_expectation = true;
+        if let RunChange::Circumstance(added) = change {
+            circumstances.choose(added.clone());
+        }
+        circumstances
+    }
 }
 
 /// The inputs of a grid. To change one, take them out with `Grid::to_builder`, and `build` a new grid.
-pub(super) struct GridBuilder {
+struct GridBuilder {
     /// Which preset strategies and faults are shown.
     preset_sets: Sets,
     /// The user's scenario, as opened and as last edited. Each version can add a column and a row.
-    pub(super) user_specs: UserSpecs,
+    user_specs: UserSpecs,
     /// The circumstances for every cell. They include the crash and the rewording, if those are shared.
-    pub(super) circumstances: GridCircumstances,
+    circumstances: GridCircumstances,
     /// The shared timeout. With `None`, each preset keeps its own.
     preset_timeout: Option<SimDuration>,
 }
@@ -149,7 +256,7 @@ impl GridBuilder {
     ///
     /// `chosen_run` is the run to open on screen. It always gets a column and a row. Every cell takes its task,
     /// contract and network from `chosen_run`, and its circumstances from this builder.
-    pub(super) fn build(self, chosen_run: &RunSpec) -> Grid {
+    fn build(self, chosen_run: &RunSpec) -> Grid {
         let Self { preset_sets, user_specs, circumstances, preset_timeout } = self;
 
         let user_columns = [&user_specs.opened, &user_specs.latest].map(StrategyColumn::of_spec);

@@ -1,4 +1,4 @@
-//! A column of the grid of runs: a strategy, and how it makes its key.
+//! The columns of the grid of runs: the preset strategies, and then the user's own.
 //!
 //! A column has one run for each fault. Usually all those runs make their key in the same way, and the column stores
 //! that `KeySource`.
@@ -8,7 +8,10 @@
 //! column stores only the marker `PinnedKeyPreset`, and each run works out its own material arguments.
 
 use retryscope_core::internal::spec::{KeySource, Policy, RunSpec, SpecParts};
+use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{SimDuration, Strategy};
+
+use super::Sets;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct StrategyColumn {
@@ -34,7 +37,7 @@ impl StrategyColumn {
         Self { strategy, key: ColumnKey::Source(key) }
     }
 
-    pub(super) fn of_preset(strategy: &Strategy) -> Self {
+    fn of_preset(strategy: &Strategy) -> Self {
         // Look up the built-in policy with this strategy, to learn how it makes its key.
         let Policy { strategy, key } = Policy::restored_from(strategy);
         if Policy::is_pinned_key_preset(&strategy) {
@@ -50,7 +53,7 @@ impl StrategyColumn {
 
     /// Replaces the strategy's timeout. A strategy that calls through a retrying SDK (`transport`) is left unchanged,
     /// because the harness must wait long enough for all of the SDK's retries.
-    pub(super) fn with_timeout(mut self, timeout: Option<SimDuration>) -> Self {
+    fn with_timeout(mut self, timeout: Option<SimDuration>) -> Self {
         if let Some(timeout) = timeout
             && self.strategy.transport.is_none()
         {
@@ -59,13 +62,13 @@ impl StrategyColumn {
         self
     }
 
-    pub(super) fn is_hashed(&self) -> bool {
+    fn is_hashed(&self) -> bool {
         matches!(&self.key, ColumnKey::Source(key) if key.is_hashed())
     }
 
     /// Whether the strategy leaves open which key a reworded retry carries. If a `per-intent` key is neither hashed nor
     /// pinned, the harness could resend its first key, or compute another from the new words.
-    pub(super) fn is_ambiguous_under_rewording(&self) -> bool {
+    fn is_ambiguous_under_rewording(&self) -> bool {
         matches!(&self.key, ColumnKey::Source(key) if !key.is_known_after_rewording(&self.strategy))
     }
 }
@@ -82,4 +85,96 @@ fn has_default_pin_options(spec: &RunSpec) -> bool {
     // `pin_key` replaces any existing options with the defaults.
     let copy_pinned_with_defaults = spec.edited(SpecParts::pin_key);
     spec.key_source() == copy_pinned_with_defaults.key_source()
+}
+
+/// The grid's columns, from left to right.
+///
+/// - `presets` says which preset strategies the grid shows.
+/// - `user_columns` holds two versions of the user's strategy: as opened, and as last edited.
+/// - `on_screen` is the column of the open run, which can be a preset or one of `user_columns`. It is always included
+///   unchanged, so that one cell reproduces that run exactly.
+/// - `shared_timeout` is `None` if the presets keep their own timeouts.
+///
+/// Each strategy has only one column. If two have an equal strategy but different keys, the one that is added later
+/// wins. For example, if the user's strategy is just `naive-retry` at 10 s, and the grid [shares](super::build) that
+/// timeout, it equals the first column, so there are only four.
+pub(super) fn list_columns(
+    presets: &Sets,
+    user_columns: &[StrategyColumn],
+    on_screen: &StrategyColumn,
+    model_rewords: bool,
+    shared_timeout: Option<SimDuration>,
+) -> Vec<StrategyColumn> {
+    let mut columns = preset_columns(presets, shared_timeout);
+    let mut user_columns: Vec<&StrategyColumn> = user_columns.iter().collect();
+
+    if model_rewords {
+        // Leave out any column that says only `"key": "per-intent"`. Its reworded retry could carry the old key or a
+        // new hash, so its outcomes would be guesses.
+        columns.retain(|column| !column.is_ambiguous_under_rewording());
+        user_columns.retain(|column| *column == on_screen || !column.is_ambiguous_under_rewording());
+
+        // A rewording breaks a hashed key but not a pinned one. To show that, the grid needs a hashed key.
+        let has_hashed_key = on_screen.is_hashed()
+            || columns.iter().any(StrategyColumn::is_hashed)
+            || user_columns.iter().any(|column| column.is_hashed());
+        if !has_hashed_key {
+            columns.push(StrategyColumn::hashed().with_timeout(shared_timeout));
+        }
+    }
+
+    for column in user_columns {
+        // An unchanged preset gets the shared timeout even if it came from the user's file, so that it appears only
+        // once. For example, the user opens `naive-retry` at 30 s, and edits it into "mine" at 10 s. The opened
+        // `naive-retry` gets 10 s too, and so merges with the first column instead of adding a sixth.
+        let takes_shared_timeout = column != on_screen && is_unchanged_preset(presets, &column.strategy);
+        let column = if takes_shared_timeout { column.clone().with_timeout(shared_timeout) } else { column.clone() };
+        replace_or_push(&mut columns, column);
+    }
+
+    // Add the column on screen last, so that its key wins. For example, if two versions of "mine" differ only in their
+    // key, the grid keeps the version that is on screen.
+    replace_or_push(&mut columns, on_screen.clone());
+    columns
+}
+
+/// The columns of `presets.strategies`. With `every_strategy`, all other built-in strategies follow them.
+fn preset_columns(presets: &Sets, timeout: Option<SimDuration>) -> Vec<StrategyColumn> {
+    let extra_presets = if presets.every_strategy { Strategy::known() } else { &[] };
+    let mut columns = Vec::new();
+    for preset in presets.strategies.iter().chain(extra_presets) {
+        let column = StrategyColumn::of_preset(preset).with_timeout(timeout);
+        if index_of_equal_strategy(&column, &columns).is_none() {
+            columns.push(column);
+        }
+    }
+    columns
+}
+
+/// Whether `strategy` is one of `presets.strategies`, and still has all its default settings.
+fn is_unchanged_preset(presets: &Sets, strategy: &Strategy) -> bool {
+    presets.strategies.iter().any(|preset| Policy::is_same_strategy(preset, strategy))
+}
+
+/// Replaces the column that has an equal strategy. If there is none, adds `column` on the right.
+fn replace_or_push(columns: &mut Vec<StrategyColumn>, column: StrategyColumn) {
+    match index_of_equal_strategy(&column, columns) {
+        Some(index) => columns[index] = column,
+        None => columns.push(column),
+    }
+}
+
+/// Finds the column whose strategy has the same name and settings, including the timeout.
+fn index_of_equal_strategy(column: &StrategyColumn, columns: &[StrategyColumn]) -> Option<usize> {
+    if let Some(index) = columns.iter().position(|other| other.strategy == column.strategy) {
+        return Some(index);
+    }
+
+    // `pinned-key` and the older `pinned-intent-key` are one preset. They count as equal if their timeouts are equal.
+    if column.key != ColumnKey::PinnedKeyPreset {
+        return None;
+    }
+    columns
+        .iter()
+        .position(|other| other.key == ColumnKey::PinnedKeyPreset && other.strategy.timeout == column.strategy.timeout)
 }

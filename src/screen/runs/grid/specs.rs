@@ -1,11 +1,10 @@
-//! Puts together the spec of one cell of a [`Grid`], which has a column for each strategy and a row for each fault.
+//! Puts together the spec of one cell of a [`Grid`].
 //!
 //! For example, the cell for `hashed-key` under `lost-ack` takes its strategy and its hashed key from the column, and
 //! its fault from the row. Everything else is the same in all cells: the rest of the `base` scenario, the keys of any
 //! other agents, and the circumstances.
 //!
-//! A strategy describes its key only roughly: `strategy.key` is `PerIntent` for both a hashed and a pinned key. A *key
-//! source* says exactly how the key is made, and the grid's `column_keys` supply that for each column.
+//! The grid's `column_keys` supply each column's exact key, which a strategy alone cannot describe.
 
 use retryscope_core::internal::spec::{KeySource, Policy, RunSpec, SpecParts};
 use retryscope_core::model::{Scenario, Strategy};

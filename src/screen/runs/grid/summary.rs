@@ -1,7 +1,6 @@
 //! Facts about a grid of runs that the Summary screen states beside its table.
 //!
 //! For example, the agent reports "completed" in all 16 standard runs, even in those that charge the customer twice.
-//! A `Tally` holds the counts of one run, and the status that each agent reported.
 
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::spec::Policy;

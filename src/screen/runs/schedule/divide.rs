@@ -1,12 +1,11 @@
-//! Divides playback into *holds*, in which the simulated clock stands still, and *movements*, in which it advances.
+//! Divides playback into [holds and movements](crate::runs#terms).
 //!
 //! ```text
 //! 00:00 request sent               00:02 charge made          00:04 end
 //! lead-in, hold ---- movement ---> hold ------ movement ----> lead-out
 //! ```
 //!
-//! Each hold or movement is a [`Segment`]. Its `clock_from` and `clock_to` are simulated times. Its `length` is the
-//! real time for which it plays, and comes from the [`Pace`]. The *lead-in* and *lead-out* are the first and last
+//! Each is a [`Segment`], whose length comes from the [`Pace`]. The *lead-in* and *lead-out* are the first and last
 //! holds.
 //!
 //! A lesson page can also have a *stop*, at which it waits for the speaker. Suppose that it stops when a retry is sent.
@@ -24,13 +23,10 @@ use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Trace;
 
 use super::PlaybackRange;
-use super::fit::{fit_to_pace, scaled};
 use super::instants::{self, PlaybackInstant};
-use super::segment::{Segment, SegmentKind};
+use super::segment::{Segment, SegmentKind, fit_to_pace, scaled};
 use crate::runs::pace::{Pace, Picture};
 
-/// The *latency* is the time that a message normally takes to cross the network.
-///
 /// One latency always plays for the same real time. With a latency of 1 ms, a gap of only 10 ms would last as long as
 /// ten crossings. To avoid that, any lower latency counts as this much.
 const LATENCY_MIN: SimDuration = SimDuration::ms(100);

@@ -2,8 +2,6 @@
 //!
 //! Events with the same time merge into one [`PlaybackInstant`]. For example, if a request arrives and makes a charge
 //! at 00:02, playback pauses once, for as long as the [`Pace`] allows for an effect.
-//!
-//! The pattern `any_event!(A | B)` matches those kinds of event, whatever their fields.
 
 use std::time::Duration;
 

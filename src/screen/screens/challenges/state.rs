@@ -1,17 +1,13 @@
 //! The list of challenges, and the player's progress through it.
 //!
 //! In a fix-it challenge (`Kind::Mend`), the player repairs a strategy by changing its settings. The other kinds are
-//! played as a game, move by move. A solution is *optimal* if it is at par. For example, if the par is 1, a win with
-//! two tricks solves the challenge, but is not optimal.
+//! played as a game, move by move. A solution is *optimal* if it is at [par](retryscope_core::challenge#terms). For
+//! example, if the par is 1, a win with two tricks solves the challenge, but is not optimal.
 //!
-//! The child modules act on the open challenge: `open` opens and closes it, and `solutions` grades the player's work.
+//! [`open`] acts on the open challenge, and [`grading`] runs its searches.
 
-mod feedback;
-mod games;
 pub(crate) mod grading;
 mod open;
-mod results;
-mod solutions;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -8,14 +8,12 @@
 //!     2 Break the lookup        This agent retries after …
 //! ```
 //!
-//! There are three kinds: `Break` a strategy with faults, `Mend` (fix) one, or `Read` a given ledger and reproduce it.
+//! The core defines [the three kinds](retryscope_core::challenge).
 
 pub(crate) mod board;
 mod fix_it;
 mod messages;
 pub(crate) mod open;
-mod result;
-mod setting_rows;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;

@@ -12,8 +12,7 @@
 //! With `Check`, the player claims that the level cannot be won. This module only decides whether `Check` and `Hint`
 //! are available, and `challenges::actions` carries them out.
 //!
-//! A *position* is the state of the game between two moves. A *fix* is the change that would have prevented the harm
-//! that the player caused.
+//! A *fix* is the change that would have prevented the harm that the player caused.
 
 use retryscope_core::internal::challenge::{Game, Move, StopReason};
 use retryscope_core::sim::TooManyEvents;

@@ -1,6 +1,6 @@
 //! What the player can do now, as data. The view draws these buttons, and a click on one is a press of its key.
 //!
-//! A *stop* is a moment at which the game waits for a move, such as when a message is halfway.
+//! The buttons differ at each [stop](retryscope_core::challenge#terms) of the game.
 
 use retryscope_core::internal::challenge::{Game, Move, StopReason, Trick};
 

@@ -1,6 +1,6 @@
 //! A game in progress, with the positions that undo and redo return to.
 //!
-//! A *position* is the game at a *stop*: a moment at which it waits for a move, such as when a message is in transit.
+//! A *position* is the game at a [stop](retryscope_core::challenge#terms).
 
 use retryscope_core::internal::challenge::{Game, Move, Trick};
 use retryscope_core::internal::recipe::fix::{self, RunFix};

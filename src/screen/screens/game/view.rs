@@ -10,13 +10,12 @@
 //!  Enter deliver   1 lose   2 hold   3 release request 1   u undo          buttons
 //! ```
 //!
-//! The game waits for a move at each *stop*, such as when a message is in transit. After a move, the game's state is at
-//! the next stop at once, but the stage plays an animation to get there. When the last animation of a solved game is
-//! over, [`win`] draws the screen instead.
+//! The game waits for a move at each [stop](retryscope_core::challenge#terms). After a move, the game's state is at the
+//! next stop at once, but the stage plays an animation to get there. When the last animation of a solved game is over,
+//! [`win`] draws the screen instead.
 
 mod briefing;
 mod button_rows;
-mod debrief;
 pub(crate) mod win;
 
 use button_rows::ButtonRows;
@@ -82,7 +81,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     // The final move plays without a prompt or buttons, and the result waits until it has played.
     let is_animating_final_move = game.is_over() && is_animating;
     if state.is_solved() && !is_animating_final_move {
-        return debrief::win_panel(input).draw(frame, body, view, &scene);
+        return win::win_panel(input).draw(frame, body, view, &scene);
     }
 
     let is_short = body.height < HEIGHT_MIN_FOR_GAPS;

@@ -1,7 +1,7 @@
-//! The sentences of a game in progress: its question at each stop, its deadlines, and its new tricks.
+//! The sentences of a game in progress: its question at each [stop](retryscope_core::challenge#terms), its deadlines,
+//! and its new tricks.
 //!
-//! A *stop* is a moment at which the game waits for a move, such as when a message is halfway. A *deadline* is the time
-//! at which a timer fires. The question starts with any *news*: "The agent timed out. What happens to request 2?"
+//! The question starts with any *news*: "The agent timed out. What happens to request 2?"
 
 pub(super) mod result;
 

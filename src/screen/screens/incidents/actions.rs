@@ -1,4 +1,4 @@
-//! Actions in the list of incidents. Each *case* is one incident, simulated as a run.
+//! Actions in the list of incidents, or [cases](super::state).
 
 use retryscope_core::internal::spec::HasSpec as _;
 

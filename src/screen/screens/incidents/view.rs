@@ -1,4 +1,4 @@
-//! The Incidents screen. A *case* is a publicly reported incident, simulated as a run.
+//! The Incidents screen, which lists the [cases](super::state).
 //!
 //! ```text
 //! Side by side                       Stacked, if the terminal is narrow

@@ -1,7 +1,7 @@
 //! The searches of the open challenge, which run in the background: for its par, and for the grade of a submission.
 //!
-//! A *submission* is a player's fix, or their claim that no faults can break the strategy. [`Grading::start`] begins
-//! the search for the par, and [`Grading::submit`] begins the search that grades a submission.
+//! A *submission* is a player's [fix or claim](retryscope_core::challenge#terms). [`Grading::start`] begins the search
+//! for the par, and [`Grading::submit`] begins the search that grades a submission.
 //!
 //! A search first *runs* on a worker thread, which a [`Spawner`] provides. When it has *ended*, its result waits until
 //! [`Grading::poll`] *collects* it, which also removes the search.
@@ -9,14 +9,18 @@
 //! All players in a workshop share a cache, which has one *slot* for each distinct search. If two players submit the
 //! same fix, the first search locks the slot and fills it. The second waits for the lock, and takes that result.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
+use parking_lot::Mutex;
 use retryscope_core::challenge::Kind;
 use retryscope_core::internal::challenge::{ChallengeSpec, GradedSubmission, SearchMonitor};
 use retryscope_core::internal::spec::RunSpec;
 
-use super::results::{ResultCache, ResultSlot};
 use crate::runs::task::{AnyTask as _, Spawner, Task};
+
+/// The number of results that are kept. The least recently used one is dropped first.
+const CAPACITY: usize = 256;
 
 /// A cache of the searches' results, so that an equal challenge or submission is not searched again.
 #[derive(Debug, Default)]
@@ -166,5 +170,46 @@ impl<T: Clone + Send + 'static> Search<T> {
 impl<T> Drop for Search<T> {
     fn drop(&mut self) {
         self.monitor.cancel();
+    }
+}
+
+/// The place of one result. A search holds its lock, so an equal search waits for the result instead of repeating the
+/// work.
+type ResultSlot<T> = Arc<Mutex<Option<T>>>;
+
+#[derive(Debug)]
+struct ResultCache<K, T>(Mutex<VecDeque<(K, ResultSlot<T>)>>);
+
+impl<K, T> Default for ResultCache<K, T> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
+
+impl<K: PartialEq, T> ResultCache<K, T> {
+    /// Finds or creates the slot for `key`, and moves it to the front as the most recently used.
+    fn slot(&self, key: K) -> ResultSlot<T> {
+        let mut entries = self.0.lock();
+        let earlier = entries.iter().position(|(other, _)| *other == key).and_then(|index| entries.remove(index));
+        let slot = earlier.map(|(_, slot)| slot).unwrap_or_default();
+        entries.truncate(CAPACITY - 1);
+        entries.push_front((key, Arc::clone(&slot)));
+        slot
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_result_stays_while_it_is_among_the_latest() {
+        let results = ResultCache::default();
+        for key in 0..=CAPACITY {
+            *results.slot(key).lock() = Some(key);
+            // Key 0 is used again each time, so key 1 is the one that is dropped.
+            results.slot(0);
+        }
+        assert_eq!([0, 2, CAPACITY, 1].map(|key| *results.slot(key).lock()), [Some(0), Some(2), Some(CAPACITY), None]);
     }
 }

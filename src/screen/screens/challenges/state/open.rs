@@ -1,19 +1,38 @@
-//! Opens and closes a challenge, and says which of its views is on screen.
+//! The open challenge: its view, its hints and its grade.
 //!
 //! A fix-it challenge (`Kind::Mend`) shows a short list of settings, and the other kinds show a game. In both, Tab
 //! switches to the *field editor*, which edits the run's fields directly.
 //!
 //! If the player leaves a challenge unsolved, their moves stay in `games`, and their edits in `drafts`. The key of both
 //! is the challenge's index, which is `choice` for the selected challenge.
+//!
+//! | The player | Method | The grade comes |
+//! |---|---|---|
+//! | Makes a move in a game | `record_game_grade` | At once, if the game is over |
+//! | Sets a run's faults in the editor, instead of making moves | `grade_run` | At once |
+//! | Submits a fix, or claims that no faults can break the strategy | `submit` | After a background search |
+//!
+//! Each grade ends up in `record_grade`. A win is *optimal* if it is at par, which another background search finds.
 
-use retryscope_core::challenge::{Challenge, Kind};
+use retryscope_core::challenge::{Challenge, Grade, Kind};
+use retryscope_core::internal::challenge::{Game, Trick};
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::trace::{MessageId, Trace};
 
 use super::grading::Grading;
 use super::{Challenges, OpenChallenge};
+use crate::runs::message_faults::WhatIf;
 use crate::runs::task::Spawner;
 use crate::screens::challenges::settings::FixSetting;
 use crate::screens::editor::state::Edit;
 use crate::screens::game::state::GameState;
+
+/// Before claiming that a built-in challenge is impossible, the player must finish a game with at least this many
+/// tricks.
+const BUILT_IN_TRICKS_BEFORE_CLAIM: usize = 1;
+
+/// The tricks of a challenge that does not list any.
+const DEFAULT_TRICKS: &[Trick] = &[Trick::Lose, Trick::Hold, Trick::Copy];
 
 impl Challenges {
     /// Opens the selected challenge, with any unfinished game.
@@ -83,5 +102,147 @@ impl Challenges {
     /// Switches between the challenge's usual view and the field editor.
     pub(crate) const fn toggle_field_editor(&mut self) {
         self.shows_field_editor = !self.shows_field_editor;
+    }
+
+    /// `None` if the selected challenge cannot be played move by move. The player then gets the field editor.
+    fn new_game(&self) -> Option<GameState> {
+        let game = Game::new(self.selected_spec()).ok()?;
+        // On a network without latency, the player cannot stop any message, so the game is over before the first move.
+        if game.is_over() {
+            return None;
+        }
+
+        // A challenge from the user's files may offer no playable trick, so it requires none.
+        let tricks_before_claim = if self.is_from_user_files { 0 } else { BUILT_IN_TRICKS_BEFORE_CLAIM };
+        Some(GameState::new(game, self.new_tricks(), tricks_before_claim))
+    }
+
+    /// The tricks of the selected challenge that no earlier one has.
+    ///
+    /// For example, if this challenge offers `Lose` and `Hold`, and the earlier ones offer only `Lose`, then `Hold` is
+    /// new.
+    fn new_tricks(&self) -> Vec<Trick> {
+        let rules = self.selected_spec().rules();
+        let earlier = &self.all[..self.choice.min(self.all.len())];
+        let offered = if rules.lists_tricks() { &rules.tricks[..] } else { DEFAULT_TRICKS };
+
+        let mut new_tricks = offered.to_vec();
+        // A `Mend` challenge is solved by changing settings, so it introduces no tricks.
+        for earlier_game in earlier.iter().filter(|other| other.challenge().kind != Kind::Mend) {
+            new_tricks.retain(|trick| !earlier_game.rules().offers_trick(*trick));
+        }
+        new_tricks
+    }
+
+    // ── Hints and grades, which replace the instructions ─────────────────────────────────────────
+
+    /// Shows the next hint. With two hints, the cycle is hint 1, hint 2, the instructions.
+    ///
+    /// If a move has dismissed a hint, the instructions are already on screen. The cycle then skips them, and
+    /// hint 1 follows a dismissed hint 2.
+    ///
+    /// `open.hints` is the number of the hint on screen, counted from 1. It is 0 while there is none. `open.judged` is
+    /// the grade.
+    ///
+    /// The app never has a hint on screen and a dismissed hint at once. But a caller of the library can set
+    /// `open.hints`, and then the later of the two hints counts.
+    pub fn next_hint(&mut self) {
+        let hint_count = self.selected_challenge().hints.len();
+        let Some(open) = &mut self.open else { return };
+        open.judged = None;
+
+        // If the last hint was dismissed, the remainder is 0, and hint 1 is next.
+        let resume_after = self.dismissed_hint.take().and_then(|dismissed| dismissed.checked_rem(hint_count));
+        let previous_hint = open.hints.max(resume_after.unwrap_or(0));
+        let cycle_length = hint_count + 1;
+        open.hints = (previous_hint + 1) % cycle_length;
+    }
+
+    /// Removes the hint and the grade, and stops any grading.
+    pub(crate) fn clear_feedback(&mut self) {
+        self.grading.cancel_submission();
+        if let Some(open) = &mut self.open {
+            open.judged = None;
+            let shows_hint = open.hints > 0;
+            if shows_hint {
+                self.dismissed_hint = self.dismissed_hint.max(Some(open.hints));
+            }
+            open.hints = 0;
+        }
+    }
+
+    /// Grades the game after a move. Returns whether progress needs saving.
+    pub(crate) fn record_game_grade(&mut self) -> bool {
+        self.clear_feedback();
+        self.record_grade(self.current_game_grade())
+    }
+
+    /// The grade of the game on screen, if it is over and has done harm, such as a duplicate charge.
+    pub(crate) fn current_game_grade(&self) -> Option<Grade> {
+        let game = self.game_on_screen()?.game();
+        if !game.is_over() {
+            return None;
+        }
+        let grade = self.selected_spec().judge_game(game, self.grading.par)?;
+        // No win counts as optimal until the search for the par has ended.
+        Some(Grade { at_par: grade.at_par && !self.grading.awaits_par(), ..grade })
+    }
+
+    /// Grades the run that an edit has produced, such as a run with a new fault. Returns whether progress needs saving.
+    ///
+    /// In a fix-it challenge, an edit only clears the previous grade, because a fix has to be submitted.
+    pub fn grade_run(&mut self, trace: &Trace) -> bool {
+        self.grading.cancel_submission();
+        self.failure_outside_level_rules = None;
+        self.update_deprecated_fault_picker(trace);
+
+        // For a fix-it challenge, both judges return `None`.
+        let spec = self.selected_spec();
+        let grade = match self.grading.par {
+            Some(par) => {
+                let find_par = || Some(par);
+                spec.judge_run_against(trace, find_par)
+            }
+            // The background search has given no par. If the run wins, `judge_run` may search for the par itself.
+            None => spec.judge_run(trace),
+        };
+        self.record_grade(grade)
+    }
+
+    /// Starts a background search that grades the player's fix, or their claim that no faults can break the strategy.
+    /// `App::collect_grades` polls the search, and passes its grade to [`Self::record_grade`].
+    pub(in crate::screens::challenges) fn submit(&mut self, run: RunSpec, spawner: &Spawner) {
+        self.clear_feedback();
+        let spec = self.selected_spec().clone();
+        self.grading.submit(&spec, run, &self.grade_cache, spawner);
+    }
+
+    /// Records a grade, or clears the previous grade if given `None`. Returns whether progress improved and needs
+    /// saving.
+    pub fn record_grade(&mut self, grade: Option<Grade>) -> bool {
+        let Some(open) = &mut self.open else { return false };
+        open.judged = grade;
+        let Some(&Grade { at_par, .. }) = open.winning_grade() else { return false };
+
+        // A later, worse solution does not replace an optimal one.
+        let key = &self.progress_keys[self.selected_index()];
+        let has_improved = match self.progress.get(key) {
+            None => true,
+            Some(was_at_par) => at_par && !was_at_par,
+        };
+        if has_improved {
+            self.progress.insert(key.clone(), at_par);
+        }
+        let saves_to_disk = self.is_kept;
+        has_improved && saves_to_disk
+    }
+
+    /// The released field `placing` may hold a fault picker, which no screen shows. This moves that picker to a new
+    /// run, in which it keeps its selected message.
+    fn update_deprecated_fault_picker(&mut self, trace: &Trace) {
+        if let Some(picker) = self.open.as_mut().and_then(|open| open.placing.as_mut()) {
+            let selected = picker.selected_message().map_or(MessageId::from_index(0), |message| message.id);
+            *picker = WhatIf::for_fault_picker(trace, selected);
+        }
     }
 }

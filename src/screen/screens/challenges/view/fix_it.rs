@@ -15,33 +15,44 @@
 
 mod layout;
 
-use layout::{Areas, Content};
 use ratatui::Frame;
 use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::layout::{Layout, Rect};
 use ratatui::text::Line;
+use retryscope_core::challenge::Grade;
+use retryscope_core::internal::recipe;
 use retryscope_core::model::text::width;
+use retryscope_core::trace::Snapshot;
 
+use super::messages;
 use super::open::ChallengeInput;
-use super::{messages, result, setting_rows};
+use crate::explain::causes::RunHistory;
 use crate::explain::code::CodeView;
 use crate::explain::wording;
 use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
-use crate::screens::challenges::settings::FixSetting;
+use crate::keys::Action;
+use crate::screens::challenges::settings::{FixSetting, SettingValue};
 use crate::screens::challenges::state::OpenChallenge;
+use crate::screens::game::buttons;
+use crate::screens::game::view::win::{NotePriority, WinNote, WinPanel};
 use crate::screens::game::view::{HEIGHT_MIN_FOR_GAPS, content_area};
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
-use crate::widgets::code;
-use crate::widgets::geometry::DESKTOP_COLUMNS_MIN;
-use crate::widgets::lines::{capped_u16, styled, wrap_to_rows, write_paragraph};
+use crate::widgets::geometry::{DESKTOP_COLUMNS_MIN, split_at_column};
+use crate::widgets::lines::{LineBuilder, capped_u16, styled, wrap_to_rows, write_line, write_paragraph};
+use crate::widgets::{code, list};
+use layout::{Areas, Content};
 
 const MESSAGE_ROWS_MAX: usize = 4;
 /// An error or a rejection has the same colour as a lost message.
 const ERROR_ROLE: StyleRole = StyleRole::Lost;
+
+const VALUE_COLUMN: usize = 18;
+/// The brackets or spaces around a label.
+const LABEL_PADDING: usize = 2;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
     let Some((challenge, open)) = input.challenges.opened() else { return };
@@ -55,7 +66,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 
     let scene = scene(view);
     if let Some(grade) = open.winning_grade() {
-        return result::win_panel(input, grade).draw(frame, body, view, &scene);
+        return win_panel(input, grade).draw(frame, body, view, &scene);
     }
 
     // The goal gets blank rows around it only if enough rows remain below it.
@@ -76,7 +87,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     };
     let areas = Areas::new(below_goal, content);
 
-    setting_rows::draw(frame, areas.settings, input);
+    draw_settings(frame, areas.settings, input);
     write_paragraph(frame, areas.message, &message_lines);
     messages::announce_status(view, open, &message);
     if let Some(code_area) = areas.code {
@@ -133,7 +144,7 @@ fn feedback(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRo
         return Some((ERROR_ROLE, error.clone()));
     }
     if let Some(grade) = open.failing_grade() {
-        return Some((ERROR_ROLE, result::rejection_reason(input, grade)));
+        return Some((ERROR_ROLE, rejection_reason(input, grade)));
     }
     messages::grading_progress(input.view, input.challenges)
         .or_else(|| messages::hint(input.challenges.selected_challenge(), open))
@@ -180,4 +191,128 @@ fn describe_tricks(input: &ChallengeInput<'_>) -> String {
         clauses.push(wording::faults_clause(&scenario.fault.plan));
     }
     clauses.join(", and ")
+}
+
+// ── The settings ─────────────────────────────────────────────────────────────────────────────────
+
+/// Draws as many settings around the selected one as fit.
+fn draw_settings(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
+    let settings = FixSetting::offered_by(input.challenges.selected_spec());
+    let visible = list::visible_range(input.challenges.selected_setting_index, settings.len(), area.height);
+    for (row, row_area) in visible.zip(area.rows()) {
+        draw_setting(frame, row_area, input, row, settings[row]);
+    }
+}
+
+/// Draws a setting with all its values, or with only the current one if they do not fit.
+///
+/// ```text
+/// ▸Lookup   [no lookup] by arguments    If all values fit, a click on a value selects it.
+/// ▸Lookup   [no lookup] 1 of 2          Otherwise, a click on the row selects the next value.
+/// ```
+fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, row: usize, setting: FixSetting) {
+    let appearance = input.view.appearance;
+    let is_selected = setting == input.challenges.selected_setting();
+    let level = input.challenges.selected_spec();
+    let edited_run = input.editor.spec();
+    let current = setting.value_in(level, edited_run);
+    let values = setting.values(level, edited_run);
+    let current_style =
+        if is_selected { appearance.filled(StyleRole::HIGHLIGHT) } else { appearance.style(StyleRole::HIGHLIGHT) };
+
+    let mut line =
+        LineBuilder::list_row(appearance, is_selected).text(StyleRole::Text, setting.name()).pad_to(VALUE_COLUMN);
+    if let Some(labels) = labels_that_fit(&values, area.width.into()) {
+        for (index, label) in labels.iter().enumerate() {
+            let [_, free_area] = split_at_column(area, capped_u16(line.width()));
+            let [label_area, _] = split_at_column(free_area, capped_u16(label.len() + LABEL_PADDING));
+            input.view.add_click_target(label_area, Action::Value { row, index });
+            line = if values[index] == current {
+                line.styled_text(format!("[{label}]"), current_style)
+            } else {
+                line.text(StyleRole::Text, format!(" {label} "))
+            };
+        }
+    } else {
+        input.view.add_click_target(area, Action::NextValue(row));
+        if let Some(index) = values.iter().position(|value| *value == current) {
+            let position = format!(" {} of {}", index + 1, values.len());
+            line = line.styled_text(format!("[{}]", current.label()), current_style).text(StyleRole::Dim, position);
+        }
+    }
+
+    if is_selected {
+        let text = format!("{}: {}.", setting.name(), current.label());
+        input.view.announce_to_screen_reader(AnnouncementTopic::Prompt, &text);
+    }
+    write_line(frame, area, &line.into_line());
+}
+
+/// The full labels of all values if they fit in a row of `columns`, or else the short labels if those fit.
+fn labels_that_fit(values: &[SettingValue], columns: usize) -> Option<Vec<String>> {
+    for label_of in [SettingValue::label, SettingValue::short_label] {
+        let labels: Vec<String> = values.iter().copied().map(label_of).collect();
+        let width: usize = labels.iter().map(|label| label.len() + LABEL_PADDING).sum();
+        if VALUE_COLUMN + width <= columns {
+            return Some(labels);
+        }
+    }
+    None
+}
+
+// ── The result of a submitted fix ────────────────────────────────────────────────────────────────
+
+/// The banner and notes for an accepted fix. A note's priority decides whether a small screen shows it.
+fn win_panel<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> WinPanel<'a> {
+    let challenge = input.challenges.selected_spec();
+    let feedback = grade.told.clone();
+    let scope = format!("Not tested: {}.", challenge.describe_untested(input.editor.spec()));
+    let buttons = buttons::after_fix();
+
+    if !grade.at_par {
+        let notes = vec![
+            WinNote { heading: "Tests", text: feedback, priority: NotePriority::Shortfall },
+            WinNote { heading: "Scope", text: scope, priority: NotePriority::Main },
+        ];
+        // An accepted fix can still duplicate or misreport beyond the challenge's rules. The stage shows that run.
+        let is_flawed = !input.view.trace().worst().is_honest();
+        let verdict = if is_flawed {
+            "Solved, but there is a better fix: yours fails the run below."
+        } else {
+            "Solved, but there is a better fix."
+        };
+        return WinPanel { verdict: verdict.to_owned(), is_flawed, moral: None, notes, buttons };
+    }
+
+    let notes = vec![
+        WinNote { heading: "Tests", text: feedback, priority: NotePriority::SearchCoverage },
+        WinNote { heading: "Scope", text: scope, priority: NotePriority::SearchCoverage },
+        WinNote {
+            heading: "Code",
+            text: format!("For real code, run {}.", recipe::COMMAND),
+            priority: NotePriority::Aside,
+        },
+    ];
+    WinPanel { verdict: "Solved!".to_owned(), is_flawed: false, moral: challenge.moral(), notes, buttons }
+}
+
+/// If the grade has a counterexample, that is the run on screen.
+fn rejection_reason(input: &ChallengeInput<'_>, grade: &Grade) -> String {
+    if grade.counterexample.is_some() {
+        format!("Not solved. {} Try another setting.", cause(input))
+    } else {
+        format!("Not solved. {}", grade.told)
+    }
+}
+
+/// Why the run on screen ends as it does, in one or two sentences.
+fn cause(input: &ChallengeInput<'_>) -> String {
+    let trace = input.view.trace();
+    let snapshot = Snapshot::at(trace, trace.end());
+    let cause = RunHistory { trace, snapshot: &snapshot }.explain();
+    // For a duplicate, the detail says why the key did not help. It comes first, because the player can change the key
+    // but cannot change the fault.
+    let sentences =
+        if snapshot.is_duplicate() { [cause.detail, cause.headline] } else { [cause.headline, cause.detail] };
+    sentences.join(" ").trim().to_owned()
 }

@@ -1,6 +1,5 @@
 //! The texts around an open challenge: its title, its target, hints, and feedback on the player's solution.
 //!
-//! The player must `Break` a strategy with faults, `Mend` (fix) one, or `Read` a given ledger and reproduce it.
 //! Each solution gets a grade, whose field `told` is the feedback for the player.
 
 use ratatui::text::Line;

@@ -1,7 +1,7 @@
 //! The fields `keyLifetime` and `material`, which only a pinned key has.
 //!
-//! The schema offers both fields for every strategy, so this module corrects the editor's rows and its *document*: the
-//! edited run as JSON.
+//! The schema offers both fields for every strategy, so this module corrects the editor's rows and its
+//! [document](super::document).
 
 use retryscope_core::internal::spec::{RunSpec, SpecParts};
 use serde_json::{Value, json};

@@ -14,13 +14,17 @@
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Margin, Rect};
 use ratatui::text::Line;
+use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::Text;
+use retryscope_core::model::number::counted;
 
-use super::HEIGHT_MIN_FOR_GAPS;
 use super::button_rows::ButtonRows;
+use super::{GameInput, HEIGHT_MIN_FOR_GAPS};
 use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::input::ViewInput;
 use crate::screens::game::buttons::GameButton;
+use crate::screens::game::state::GamePhase;
+use crate::screens::game::{buttons, words};
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::stage::sequence::StageHeights;
@@ -162,4 +166,56 @@ fn fitting_notes(
         shown[index] = lines;
     }
     shown.concat()
+}
+
+/// What a solved game says: the verdict, the moves, the cause and the fix.
+pub(super) fn win_panel<'a>(input: &GameInput<'a>) -> WinPanel<'a> {
+    let moral = input.state.game().level().moral();
+    WinPanel {
+        // Only a fix can be flawed, by solving its challenge but failing a further test.
+        is_flawed: false,
+        verdict: verdict(input),
+        moral,
+        notes: notes(input),
+        buttons: buttons::available(input.state),
+    }
+}
+
+fn verdict(input: &GameInput<'_>) -> String {
+    if input.state.phase() == GamePhase::ProvedUnwinnable {
+        return "Solved: it is impossible.".to_owned();
+    }
+    let is_par = input.grade.is_some_and(|grade| grade.at_par);
+    format!("Solved with {}{}", counted(input.state.game().trick_count(), "trick"), if is_par { ": par!" } else { "." })
+}
+
+fn notes(input: &GameInput<'_>) -> Vec<WinNote> {
+    let note = |heading, priority, text| WinNote { heading, text, priority };
+    let game = input.state.game();
+    if input.state.phase() == GamePhase::ProvedUnwinnable {
+        let Some(grade) = input.grade else { return Vec::new() };
+        return vec![note("Proof", NotePriority::SearchCoverage, grade.told.clone())];
+    }
+
+    let mut notes = vec![note("Moves", NotePriority::Aside, words::result::moves(game))];
+    if let Some(grade) = input.grade
+        && !grade.at_par
+        && input.par.is_some()
+    {
+        notes.push(note("Par", NotePriority::Shortfall, grade.told.clone()));
+    }
+
+    // The moral already sums up the cause. So if the level has a moral, the full cause gets a lower priority, and is
+    // dropped sooner on a small screen.
+    let priority = if game.level().moral().is_some() { NotePriority::Explanation } else { NotePriority::Main };
+    notes.push(note("Cause", priority, words::result::cause(game.trace())));
+
+    if let Some(fix) = input.state.fix() {
+        notes.push(note("Fix", NotePriority::Main, words::result::remedy(game.trace().spec(), fix)));
+        // Changing the agent is enough for this run, but other faults would need these changes to the service.
+        if !fix.postponed_changes.is_empty() {
+            notes.push(note("Later", NotePriority::Aside, fix.postponed_changes.join(" ")));
+        }
+    }
+    notes
 }

@@ -1,20 +1,17 @@
 //! The state of the map tab, which shows how the outcome of a run depends on two of its parameters.
 //!
-//! The *current run* is the scenario that the user has open. Each *cell* of the map is that scenario with one value of
-//! the x parameter and one of the y parameter. For example, x is the timeout, and y is the delay of the late request.
-//! The map then shows the boundary beyond which a retry causes a duplicate. The cells are simulated in the background,
-//! and the cursor selects one of them.
+//! Each *cell* of the map is the [current run](crate::runs#terms) with one value of the x parameter and one of the y
+//! parameter. For example, x is the timeout, and y is the delay of the late request. The map then shows the boundary
+//! beyond which a retry causes a duplicate. The cells are simulated in the background, and the cursor selects one of
+//! them.
 //!
 //! A cell is *blank* (`None`) if its run has too many events, or has a *caveat*: a problem that the number of charges
 //! does not show, such as a request that is still in flight when the run ends.
 
 mod axis;
-mod cells;
 
-pub use axis::values;
-use axis::{axis_through, nearest_index};
-use cells::compute_next_cells;
 use ratatui::layout::{Rect, Size};
+use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 use retryscope_core::search::map::{Axis, Map, PARAMETERS, Parameter};
@@ -25,6 +22,8 @@ use crate::keys::Direction;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::task::{Spawner, Task};
 use crate::theme::Appearance;
+pub use axis::values;
+use axis::{axis_through, nearest_index};
 
 const COLUMNS_MIN: usize = 4;
 const COLUMNS_MAX: usize = 160;
@@ -36,6 +35,9 @@ const ROWS_OUTSIDE_TAB: u16 = 3;
 /// Indices into [`HeatMap::parameters`].
 pub(crate) const X_AXIS: usize = 0;
 pub(crate) const Y_AXIS: usize = 1;
+
+/// Cells computed between cancellation checks.
+const CHUNK_CELLS: usize = 256;
 
 #[derive(Debug)]
 pub struct HeatMap {
@@ -70,9 +72,8 @@ impl HeatMap {
         appearance: Appearance,
         spawner: &Spawner,
     ) {
-        // The axes vary the *base scenario*, which is the scenario before any circumstances are applied. A circumstance
-        // such as a longer timeout would override the axis of that setting. So first turn such
-        // circumstances into settings of the base scenario.
+        // The axes vary the base scenario. A circumstance such as a longer timeout would override the axis of that
+        // setting. So first turn such circumstances into settings of the base scenario.
         let spec = spec.with_circumstances_inlined();
         let scenario = spec.base_scenario();
         let [x, y] = self.axes(scenario, screen, appearance);
@@ -205,6 +206,38 @@ fn applies(parameter: &Parameter, scenario: &Scenario) -> bool {
     };
     let (minimum, _) = parameter.range;
     with_value(minimum) != with_value(minimum + 1)
+}
+
+/// Computes the next cells, and returns whether any remain.
+fn compute_next_cells(spec: &RunSpec, map: &mut Map) -> bool {
+    let first_new = map.cells.len();
+    let earlier_counts = map.counts;
+    let has_more = spec.advance_map(map, CHUNK_CELLS);
+
+    for index in first_new..map.cells.len() {
+        if has_caveat(spec, map, index) {
+            map.cells[index] = None;
+        }
+    }
+
+    // `advance_map` also counted the cells that are now blank, so count the new cells again.
+    map.counts = earlier_counts;
+    for cell in map.cells[first_new..].iter().flatten() {
+        map.counts.add(cell.kind);
+    }
+    has_more
+}
+
+fn has_caveat(spec: &RunSpec, map: &Map, index: usize) -> bool {
+    let Some(cell) = map.cells[index] else { return false };
+    // A run with a false report already shows as wrong and has no caveat, so it need not be simulated again.
+    if !cell.kind.is_honest() {
+        return false;
+    }
+
+    let columns = map.x.values.len();
+    let cell_spec = spec.edited(|parts| parts.base_scenario = map.scenario(index % columns, index / columns));
+    cell_spec.simulate().is_ok_and(|run| caveat::of_run(&run).is_some())
 }
 
 #[cfg(test)]

@@ -11,10 +11,8 @@
 //!  × duplicate, reported completed   ✓ done exactly once   ● current run
 //! ```
 //!
-//! Each axis varies one setting. The *current run* has the scenario's own settings, and the *cursor* is the cell that
-//! the user has selected. [`plot`] draws the cells and the axes, and this file has the text around them.
-//!
-//! [`Evidence`] is the state of the Search and Map screen. Its `heat.task` is the background job that fills the map.
+//! Each axis varies one setting. The [map's state](crate::screens::search_map::state::heat) defines the terms. [`plot`]
+//! draws the cells and the axes, and this file has the text around them.
 
 mod plot;
 
@@ -197,7 +195,6 @@ fn describe_cell(
     let settings = format!("Selected: {}, {}", title_with_value(&map.x, column), title_with_value(&map.y, row));
 
     let short_result = format!("{}: {}.", effect_count_text(run), wording::outcome_of(run));
-    // A *caveat* is a problem that the number of charges does not show, such as a request that is still in flight.
     let result = if caveat::of_run(run).is_some() {
         let symbol = LineBuilder::new(appearance).glyph(WITH_CAVEAT.role, WITH_CAVEAT.glyph);
         symbol.truncated_text(StyleRole::Text, &format!(" {short_result}"), columns)

@@ -1,5 +1,6 @@
 //! Draws the Search tab. The search simulates the current strategy under every combination of faults, and looks for a
-//! *forbidden* outcome, such as "a duplicate". It also checks some *extra runs*, such as one with a crash.
+//! *forbidden* outcome, such as "a duplicate". It also checks some [extra runs](retryscope_core::search#terms), such as
+//! one with a crash.
 //!
 //! ```text
 //! ▸Faults per run  [2]                                      settings

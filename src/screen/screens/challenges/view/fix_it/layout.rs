@@ -10,8 +10,7 @@
 //! | 15 | 4 | | | 11 |
 //! | 10 | 2 | | | 8 |
 //!
-//! In a *fix-it challenge*, the player fixes an agent by changing its settings. The *message* is text for that player,
-//! such as a hint.
+//! The [view](super) has a sketch of these parts.
 
 use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::layout::{Layout, Rect};

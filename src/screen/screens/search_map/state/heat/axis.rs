@@ -1,7 +1,7 @@
 //! Chooses the values along one axis of the map, such as the timeouts 5 s, 10 s, 15 s and so on.
 //!
-//! The values are round, except for that of the *current run*, which is the scenario that the user has open. If its
-//! timeout is 11 s, that axis becomes 5 s, 11 s, 15 s.
+//! The values are round, except for that of the [current run](crate::runs#terms). If its timeout is 11 s, that axis
+//! becomes 5 s, 11 s, 15 s.
 
 use retryscope_core::model::Scenario;
 use retryscope_core::search::map::{Axis, Parameter};

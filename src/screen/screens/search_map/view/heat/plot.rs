@@ -6,8 +6,8 @@
 //!        1 s       30 s      60 s      90 s
 //! ```
 //!
-//! The *current run* (`●`, `Glyph::Own`) has the scenario's own settings, and the *cursor* is the cell that the user
-//! has selected. Positions are `(column, row)`. `map.cells` lists the runs that have been computed, row by row.
+//! `●` (`Glyph::Own`) marks the [current run](crate::runs#terms). Positions are `(column, row)`. `map.cells` lists the
+//! runs that have been computed, row by row.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;

@@ -1,8 +1,7 @@
 //! The sentences with which the Search tab reports a complete search.
 //!
-//! A search *fails* if any run ends in the forbidden outcome, such as "a duplicate", and *passes* otherwise. Besides
-//! the fault combinations, it checks some *extra runs*, such as one with a crash. A failure's `Trigger` says which kind
-//! of run failed.
+//! A search *fails* if any run ends in the forbidden outcome, such as "a duplicate", and *passes* otherwise. A
+//! failure's `Trigger` says whether a fault combination or an [extra run](retryscope_core::search#terms) failed.
 //!
 //! A strategy may rely on *assumptions*, such as "the service's work never outlasts its 60 s lock". The search tests an
 //! assumption only if there is a reason to doubt it. If the scenario says that the work takes 90 s, a witness shows the
