@@ -97,7 +97,9 @@ fn next_event(limit: Option<Duration>) -> io::Result<Option<InputEvent>> {
 /// A colour is light if it is more than half as bright as white. Its brightness is the sum of the first hex digits of
 /// red, green and blue, weighted 3:6:1 (Rec. 601 luma). So black scores 0, white 150, and the example 149.
 pub(crate) fn background_event(reply: &[u8]) -> Option<InputEvent> {
-    let channels = reply.strip_prefix(b"11;rgb:")?.split(|byte| *byte == b'/');
+    // With a translucent background, rxvt-unicode adds the opacity as a fourth channel, which is ignored.
+    let colour = reply.strip_prefix(b"11;rgb:").or_else(|| reply.strip_prefix(b"11;rgba:"))?;
+    let channels = colour.split(|byte| *byte == b'/');
     let weighted = channels.zip([3, 6, 1]).filter_map(|(channel, weight)| {
         let first = char::from(*channel.first()?);
         Some(first.to_digit(16)? * weight)

@@ -77,7 +77,7 @@ impl Burst {
         let text: String = printable.filter_map(character).collect();
 
         // The burst may report the background colour, as in `ESC ]11;rgb:ffff/ffff/ffff ESC \`. Read after the `]`.
-        match text.find("]11;rgb:") {
+        match text.find("]11;rgb") {
             Some(start) => background_event(&text.as_bytes()[start + 1..]).into_iter().collect(),
             None => vec![InputEvent::Pasted(text)],
         }

@@ -1,4 +1,4 @@
-//! Decodes terminal input: ECMA-48 sequences, with the keys of xterm and the Linux console.
+//! Decodes terminal input: ECMA-48 sequences, with the keys of xterm, rxvt and the Linux console.
 //!
 //! A terminal also sends mouse reports, pasted text and late replies to queries. crossterm's Unix parser can report
 //! parts of those as keys, so a stray `q` would end a talk. This decoder consumes each sequence whole, however it is
@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use crossterm::event::KeyCode;
 
-use self::keys::{control_key, csi_key, key_for_final_byte, typed, unmodified_key};
+use self::keys::{control_key, csi_key, escape_o_key, typed, unmodified_key};
 use super::replies::Replies;
 use crate::input::{InputEvent, background_event};
 
@@ -121,7 +121,7 @@ impl Decoder {
             // In the states below, a control character aborts the sequence, so that Ctrl-C still works.
             (_, control @ ..FIRST_PRINTABLE) => self.start(control),
             (State::Csi { parameters }, _) => self.continue_csi(parameters, byte),
-            (State::EscapeO, _) => key_for_final_byte(byte).map(unmodified_key),
+            (State::EscapeO, _) => escape_o_key(byte),
             (State::LinuxFunctionKey, b'A'..=b'E') => Some(unmodified_key(KeyCode::F(byte - b'A' + 1))),
             (State::LinuxFunctionKey | State::X10Mouse { bytes_left: 1 }, _) => None,
             (State::X10Mouse { bytes_left }, _) => self.wait_in(State::X10Mouse { bytes_left: bytes_left - 1 }),
@@ -187,6 +187,8 @@ impl Decoder {
 
     fn continue_csi(&mut self, mut parameters: Vec<u8>, byte: u8) -> Option<InputEvent> {
         match (parameters.as_slice(), byte) {
+            // rxvt ends a key with `$` if Shift is held. In a reply, such as `ESC [ 4 ; 2 $ y`, a final byte follows it.
+            (number @ ([b'0'..=b'9'] | [b'0'..=b'9', b'0'..=b'9']), b'$') => csi_key(number, byte),
             // A parameter byte, such as a digit or `;`.
             (_, b' '..=b'?') => {
                 // Keep at most `CSI_MAX + 1` bytes. The extra byte makes the length check below reject the sequence.
@@ -353,8 +355,32 @@ mod tests {
     }
 
     #[test]
+    fn rxvts_modified_keys_equal_xterms_and_leave_the_next_key() {
+        for (rxvt, xterm) in [
+            ("[3$", "[3;2~"),
+            ("[7$", "[1;2H"),
+            ("[23$", "[23;2~"),
+            ("[6^", "[6;5~"),
+            ("[8@", "[1;6F"),
+            ("[c", "[1;2C"),
+            ("Od", "[1;5D"),
+        ] {
+            let decoded = keys(format!("\x1b{rxvt}q").as_bytes());
+
+            assert_eq!(decoded.len(), 2, "{rxvt}");
+            assert_eq!(decoded, keys(format!("\x1b{xterm}q").as_bytes()), "{rxvt}");
+        }
+    }
+
+    #[test]
+    fn the_opacity_of_a_background_is_ignored() {
+        assert_eq!(decode_input(b"\x1b]11;rgba:ffff/ffff/ffff/1111\x07"), [InputEvent::LightBackground]);
+        assert_eq!(decode_input(b"\x1b]11;rgba:0000/0000/0000/eeee\x07"), []);
+    }
+
+    #[test]
     fn other_sequences_produce_no_keys() {
-        let sequences: [&[u8]; 27] = [
+        let sequences: [&[u8]; 30] = [
             // Mouse reports in the formats SGR (`ESC [ <`), X10 (`ESC [ M`) and urxvt (only numbers). Most name
             // column 0, which does not exist.
             b"\x1b[<0;0;0M",
@@ -379,6 +405,10 @@ mod tests {
             b"\x1b[?1u",
             b"\x1b[>41;390;0c",
             b"\x1b[8;24;80t",
+            b"\x1b[?2026;2$y",
+            b"\x1b[4;2$y",
+            // rxvt's Shift with a key that has no meaning here.
+            b"\x1b[29$",
             // Malformed.
             b"\x1b[;;;;m",
             b"\x1b[<q",

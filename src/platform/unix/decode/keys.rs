@@ -31,7 +31,7 @@ pub(super) fn control_key(byte: u8) -> Option<InputEvent> {
 }
 
 /// The key that the final byte of a CSI sequence names, or the byte after `ESC O`.
-pub(super) const fn key_for_final_byte(byte: u8) -> Option<KeyCode> {
+const fn key_for_final_byte(byte: u8) -> Option<KeyCode> {
     Some(match byte {
         b'A' => KeyCode::Up,
         b'B' => KeyCode::Down,
@@ -45,10 +45,25 @@ pub(super) const fn key_for_final_byte(byte: u8) -> Option<KeyCode> {
     })
 }
 
+/// The key that the byte after `ESC O` names. rxvt sends an arrow with Ctrl in lower case.
+pub(super) fn escape_o_key(byte: u8) -> Option<InputEvent> {
+    match byte {
+        b'a'..=b'd' => Some(key(key_for_final_byte(byte.to_ascii_uppercase())?, KeyModifiers::CONTROL)),
+        _ => key_for_final_byte(byte).map(unmodified_key),
+    }
+}
+
 /// Decodes a complete CSI sequence, if it is a key. Ctrl+Right, `ESC [ 1;5 C`, has the parameters `1;5`.
 pub(super) fn csi_key(parameters: &[u8], final_byte: u8) -> Option<InputEvent> {
     let [[key_number, _], [modifier_number, event_type], [code_point, _]] = parse_parameters(parameters)?;
-    let modifiers = modifiers(modifier_number)?;
+    // rxvt has no parameter for the modifiers, and changes the final byte instead.
+    let (final_byte, modifiers) = match final_byte {
+        b'$' => (b'~', KeyModifiers::SHIFT),
+        b'^' => (b'~', KeyModifiers::CONTROL),
+        b'@' => (b'~', KeyModifiers::CONTROL | KeyModifiers::SHIFT),
+        b'a'..=b'd' if parameters.is_empty() => (final_byte.to_ascii_uppercase(), KeyModifiers::SHIFT),
+        _ => (final_byte, modifiers(modifier_number)?),
+    };
     // kitty's keyboard protocol also reports the release of a key.
     let is_release = event_type == 3;
     if is_release {
