@@ -9,6 +9,7 @@
 //! - `json` looks for members that report a failure.
 //! - `text` decides whether a message reports an error, partly by its `opening`, and `error` decides which kind.
 //! - `explicit_failure` and `trailing_json` find a named failure or a quoted body in a message.
+//! - `status` finds a timeout or the like inside a longer status, such as `queued_timeout`.
 //! - `page` reads the title and the first heading of an HTML page.
 //! - `lines` and `arguments` remove the words that say nothing about the outcome.
 //! - `phrases` matches the phrases of `assets/phrases.txt`. No other module has a list of words.
@@ -27,6 +28,7 @@ mod opening;
 mod page;
 mod phrases;
 mod rpc;
+mod status;
 #[cfg(test)]
 mod tests;
 mod text;

@@ -6,9 +6,10 @@ use serde_json::Value;
 use crate::guard::harness::{ONCE, Setup, assert_error, failure, mail, success};
 
 /// Responses that may stand for a timeout, with the words of their warning.
-fn suspect_responses() -> [(Value, &'static str); 3] {
+fn suspect_responses() -> [(Value, &'static str); 4] {
     [
         (success("Closed issue #12: Login timed out"), "reads like a timeout"),
+        (success(r#"{"status":"queued_timeout","execution_id":"e1"}"#), "reads like a timeout"),
         (failure("Error executing tool send"), "hides its cause"),
         (failure("mcp-remote: Error POSTing to endpoint: "), "hides its cause"),
     ]

@@ -41,6 +41,7 @@ use self::ids::{has_id_as_direct_member, has_id_at_any_depth, looks_like_existin
 use self::member::{Member, StatedOutcome, classify_error_value};
 use super::context::Context;
 use super::phrases::PhraseList;
+use super::status::{self, Placement};
 use super::{Classification, Reason, content, http, page};
 
 /// How far below the top a member may report a failure. GraphQL's `data.mutation.userErrors` is at depth 2. Deeper
@@ -51,12 +52,44 @@ const OBJECT_DEPTH_MAX: usize = 3;
 pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
     // Under a flag such as `"isError": true`, even an empty value is an error.
     let classification = classify_at_depth(value, 0, context).max(context.classify_by_error_flag());
+    if !classification.reason.is_ambiguous()
+        && let Some(reason) = lost_outcome_in_status(value, 0)
+    {
+        return Classification::from(reason).into_guess_if_ambiguous();
+    }
+
     match classification.reason {
         // In `{"id": 7, "status": "pending"}`, the call has succeeded: it made an object that is pending.
         Reason::StillRunning if has_id_at_any_depth(value) => Reason::CreatedPendingObject.into(),
         // If nothing reports an error, even an id in a list confirms the call: `[{"id": 7}]`.
         Reason::NoSignOfError if has_id_at_any_depth(value) => Reason::Confirmed.into(),
         _ => classification,
+    }
+}
+
+/// The worst [lost outcome](status) that any status names, even beside an id or inside `{"ok": true, "data": …}`.
+fn lost_outcome_in_status(value: &Value, object_depth: usize) -> Option<Reason> {
+    if object_depth > OBJECT_DEPTH_MAX {
+        return None;
+    }
+
+    let placement = if object_depth == 0 { Placement::TopLevel } else { Placement::Nested };
+    match value {
+        Value::Object(object) => {
+            let has_id = has_id_as_direct_member(object);
+            let reasons = object.iter().filter_map(|(name, member)| match member {
+                Value::String(text) => status::lost_outcome(name, text, placement),
+                // A list beside an id belongs to that object, like its history.
+                Value::Array(_) if has_id => None,
+                _ => lost_outcome_in_status(member, object_depth + 1),
+            });
+            reasons.max()
+        }
+        Value::Array(items) => {
+            let results = items.iter().filter(|item| object_depth == 0 || !looks_like_existing_record(item));
+            results.filter_map(|item| lost_outcome_in_status(item, object_depth)).max()
+        }
+        _ => None,
     }
 }
 

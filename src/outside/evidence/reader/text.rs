@@ -8,6 +8,7 @@
 //! | Is flagged, as by `"isError": true` | Any text | An error |
 //! | Opens with a word such as "error", "failed" or "declined" | "Card declined" | That error |
 //! | Mentions an error status, a timeout, a failed connection or the like | "Payment API timed out" | That error |
+//! | Has a [`status`] that names a timeout | "status: `timeout_pending`" | `Timeout`, as a guess |
 //! | Says that the work goes on | "Still processing" | `StillRunning` |
 //! | Opens with a word such as "created", "sent" or "placed" | "Order placed" | `Confirmed` |
 //! | Is anything else | "3 rows" | `NoSignOfError` |
@@ -20,11 +21,12 @@ mod data;
 mod mentioned_failure;
 mod still_running;
 
-use self::data::is_data_row;
+use self::data::{is_data_row, own_outer_lines};
 use self::still_running::says_still_running;
 use super::context::Context;
-use super::lines::{BYTES_KEPT_PER_END, FirstAndLastLine};
+use super::lines::{BYTES_KEPT_PER_END, FirstAndLastLine, truncate_middle};
 use super::opening::{Opening, opening};
+use super::status::{self, Placement};
 use super::{Classification, Reason, error, page};
 
 pub(super) fn classify(text: &str, context: Context<'_>) -> Classification {
@@ -55,6 +57,10 @@ fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
         return Classification::from(reason).into_guess_if_ambiguous();
     }
 
+    if let Some(reason) = own_outer_lines(text).filter_map(timeout_in_status_field).max() {
+        return Classification::from(reason).into_guess_if_ambiguous();
+    }
+
     if says_still_running(text, &lines, context) {
         Reason::StillRunning.into()
     } else if first_words == Opening::Confirmation {
@@ -62,6 +68,19 @@ fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
     } else {
         Reason::NoSignOfError.into()
     }
+}
+
+/// Reads the fields of a line such as `id: e1, status: queued_timeout`.
+fn timeout_in_status_field(line: &str) -> Option<Reason> {
+    let line = truncate_middle(line);
+    let pieces: Vec<&str> = line.split([':', '=']).collect();
+    pieces.windows(2).find_map(|field| {
+        let name = field[0].split_whitespace().next_back()?;
+        // The first word only, since `status=ok timeout=30` names a setting next.
+        let value = field[1].trim_start().split([' ', ',', ';', '&']).next()?;
+        // Free text does not show whose status this is.
+        status::lost_outcome(name, value, Placement::Nested)
+    })
 }
 
 /// An HTML page is read by its headline: its title, or else its first heading.

@@ -141,3 +141,62 @@ fn anything_else_that_reads_like_a_timeout_is_a_guess() {
     let row = json!({ "type": "text", "text": r#"{"id":4,"error":"gateway timeout"}"# });
     assert!(classify(RawResponse::Rpc(&json!({ "result": { "content": [row, row] } })), PAY_CALL).is_guess());
 }
+
+#[test]
+fn a_status_that_names_a_timeout_is_a_guess_even_beside_an_id() {
+    let statuses = ["queued_timeout", "TIMEOUT_PENDING", "waitTimedOut", "accepted-timeout", "DEADLINE_EXCEEDED"];
+    let results = [
+        r#"{"status":"STATUS"}"#,
+        r#"{"status":"STATUS","execution_id":"e1","message":"The work is still running."}"#,
+        r#"{"id":7,"ok":true,"state":"STATUS"}"#,
+        r#"{"id":7,"status":"running","waitStatus":"STATUS"}"#,
+        r#"{"success":true,"data":{"id":7,"status":"STATUS"}}"#,
+        r#"{"id":7,"status":{"state":"STATUS"}}"#,
+        r#"[{"id":7,"status":"STATUS"}]"#,
+        "{'id': 7, 'outcome': 'STATUS'}",
+        "id: e1\nstatus: STATUS\nworker: sales",
+        "Created run e1 (status=STATUS, worker=sales)",
+    ];
+    for status in statuses {
+        for result in results {
+            let text = result.replace("STATUS", status);
+
+            let classification = read_with_arguments(&text, Unflagged, &json!({ "timeout": 5 }));
+
+            assert!(classification.is_guess(), "{text}: {classification:?}");
+        }
+    }
+}
+
+#[test]
+fn a_results_own_status_may_name_any_lost_outcome() {
+    for status in ["connection_lost", "ECONNRESET", "bad_gateway", "worker_crashed", "delivery_unknown", "no_response"]
+    {
+        let text = json!({ "id": 7, "status": status }).to_string();
+
+        assert!(read_with_arguments(&text, Unflagged, &Value::Null).is_guess(), "{text}");
+    }
+}
+
+#[test]
+fn a_plain_timeout_status_is_no_guess() {
+    assert_reports_lost_outcome(r#"{"id":7,"status":"timeout"}"#, Unflagged, &Value::Null);
+}
+
+#[test]
+fn everyday_statuses_stay_successes() {
+    for text in [
+        r#"{"id":7,"status":"completed","timeout":30,"title":"queued_timeout"}"#,
+        r#"{"id":7,"status":"queued"}"#,
+        r#"{"id":7,"state":"terminated"}"#,
+        r#"{"id":7,"status":"disconnected"}"#,
+        r#"{"id":7,"status":"Timeout set to 30"}"#,
+        r#"{"id":7,"state":"open","mergeable_state":"unknown"}"#,
+        r#"{"id":7,"health":{"status":"unknown"}}"#,
+        r#"{"id":7,"history":[{"status":"queued_timeout"}]}"#,
+        r#"{"jobs":[{"id":1,"status":"queued_timeout"}]}"#,
+        "status=ok timeout=30",
+    ] {
+        assert_eq!(read_with_arguments(text, Unflagged, &Value::Null).kind, ResponseKind::Success, "{text}");
+    }
+}

@@ -21,7 +21,18 @@ pub(super) fn ends_with_data(text: &str) -> bool {
     text.lines().next_back().is_some_and(|line| is_indented_or_timestamped(line) || only_closes_brackets(line))
 }
 
-pub(super) fn is_indented_or_timestamped(line: &str) -> bool {
+/// The lines near the start and the end, in which a tool states its status. Lines with an indent, a timestamp or markup
+/// are taken for output that the tool only quotes.
+pub(super) fn own_outer_lines(text: &str) -> impl Iterator<Item = &str> {
+    const LINES_AT_EACH_END: usize = 3;
+
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+    let start: Vec<&str> = lines.by_ref().take(LINES_AT_EACH_END).collect();
+    let outer_lines = start.into_iter().chain(lines.rev().take(LINES_AT_EACH_END));
+    outer_lines.filter(|line| !is_indented_or_timestamped(line) && !line.starts_with(MARKUP))
+}
+
+fn is_indented_or_timestamped(line: &str) -> bool {
     line.starts_with(char::is_whitespace) || starts_with_timestamp(line)
 }
 

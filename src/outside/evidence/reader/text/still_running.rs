@@ -3,7 +3,7 @@
 //! `Status: pending` does. `#1 [pending] Paint the fence` does not, because that is the state of a listed item.
 
 use super::cleaned_lines;
-use super::data::{MARKUP, is_indented_or_timestamped, is_short_enough_for_status};
+use super::data::{is_short_enough_for_status, own_outer_lines};
 use crate::evidence::reader::context::Context;
 use crate::evidence::reader::lines::{FirstAndLastLine, QuotesToRemove, mask_quotations, split_first_sentence};
 use crate::evidence::reader::opening::{Opening, before_colon, opening};
@@ -40,14 +40,7 @@ fn is_checklist(lines: &FirstAndLastLine) -> bool {
 /// Process is running
 /// ```
 fn has_running_process(text: &str, context: Context<'_>) -> bool {
-    const LINES_AT_EACH_END: usize = 3;
-
-    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-    let start: Vec<&str> = lines.by_ref().take(LINES_AT_EACH_END).collect();
-    let outer_lines = start.into_iter().chain(lines.rev().take(LINES_AT_EACH_END));
-
-    // Lines with an indent, a timestamp or markup are taken for output that the tool only quotes.
-    outer_lines.filter(|line| !is_indented_or_timestamped(line) && !line.starts_with(MARKUP)).any(|line| {
+    own_outer_lines(text).any(|line| {
         let line = cleaned_lines(line, context).first;
         // "Created ticket: Backup job still running" describes the ticket.
         let describes_object = opening(&line) == Opening::Confirmation;
