@@ -85,7 +85,7 @@ pub(super) fn revise_if_sdk_may_throw(
         Conformance::WrongShape => SendOutcome::Unknown,
         // Only a success needs revising, because no other outcome lets a duplicate through without a warning.
         Conformance::SdkMayThrow if outcome == SendOutcome::Success => SendOutcome::SuccessButSdkMayThrow,
-        Conformance::SdkMayThrow | Conformance::BothSdksAccept => outcome,
+        Conformance::SdkMayThrow | Conformance::AllSdksAccept => outcome,
     }
 }
 
@@ -99,13 +99,13 @@ fn conformance(result: &Value, schema: Option<&OutputSchema>) -> Conformance {
     let content_conformance = match (schema, result.get("structuredContent")) {
         (Some(schema), Some(content)) => schema.check(content),
         (Some(_), None) => Conformance::WrongShape,
-        (None, None | Some(Value::Object(_))) => Conformance::BothSdksAccept,
+        (None, None | Some(Value::Object(_))) => Conformance::AllSdksAccept,
         // Before revision 2026-07-28, MCP allows only an object here.
         (None, Some(_)) => Conformance::SdkMayThrow,
     };
     match content_conformance {
-        Conformance::BothSdksAccept if is_well_formed(result) => Conformance::BothSdksAccept,
-        Conformance::BothSdksAccept | Conformance::SdkMayThrow => Conformance::SdkMayThrow,
+        Conformance::AllSdksAccept if is_well_formed(result) => Conformance::AllSdksAccept,
+        Conformance::AllSdksAccept | Conformance::SdkMayThrow => Conformance::SdkMayThrow,
         Conformance::WrongShape => Conformance::WrongShape,
     }
 }

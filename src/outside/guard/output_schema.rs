@@ -1,10 +1,10 @@
 //! Predicts whether an official MCP SDK throws on the structured content of a result, given the tool's `outputSchema`.
 //! If it does, the model sees an error, and may retry a call that succeeded.
 //!
-//! The two SDKs read a schema differently, so the content is validated in the [`Dialect`] of each. For example, only
+//! The SDKs read a schema differently, so the content is validated in the [`Dialect`] of each. For example, only
 //! Python rejects a `null` under `"nullable": true`, and only TypeScript rejects the path `/orders/1` under
-//! `"format": "uri"`. Content is accepted only if both certainly accept it. `.ci/guard` compares this prediction with
-//! the real SDKs.
+//! `"format": "uri"`. Content is accepted only if Python's SDK and both major versions of TypeScript's certainly accept
+//! it. `.ci/guard` compares this prediction with the real SDKs.
 //!
 //! The server writes both the schema and the content, and the validation library has no limits of its own. So the
 //! library only gets a copy of the schema, whose size and depth [`rewrite()`] has limited. It runs on a thread with a
@@ -40,8 +40,8 @@ const CONTENT_DEPTH_MAX: usize = 24;
 /// Whether the TypeScript and Python SDKs will accept a result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Conformance {
-    /// Neither SDK throws.
-    BothSdksAccept,
+    /// No SDK throws.
+    AllSdksAccept,
     /// An SDK throws, or that cannot be ruled out.
     SdkMayThrow,
     /// The content lacks a required field or has a wrong type, on which SDKs throw.
@@ -51,7 +51,7 @@ pub(super) enum Conformance {
 /// A tool's schema. Validators are compiled when they are first needed, and are `None` if the schema cannot be used.
 pub(super) struct OutputSchema {
     source: Value,
-    /// Imitate the TypeScript and Python SDKs. Content that passes all of them is `BothSdksAccept`.
+    /// Imitate the TypeScript and Python SDKs. Content that passes all of them is `AllSdksAccept`.
     sdk_validators: OnceLock<Option<Vec<Validator>>>,
     /// Checks only required fields and types. Content that fails even this is `WrongShape`.
     shape_validator: OnceLock<Option<Validator>>,
@@ -69,7 +69,7 @@ impl OutputSchema {
     }
 
     /// A schema whose `$id` another schema may have taken. The TypeScript SDK would validate with that other one, so no
-    /// content counts as `BothSdksAccept`.
+    /// content counts as `AllSdksAccept`.
     pub(super) fn with_conflicting_id(source: Value) -> Self {
         Self { source, sdk_validators: OnceLock::from(None), shape_validator: OnceLock::new() }
     }
@@ -88,7 +88,7 @@ impl OutputSchema {
             && let Some(validators) = self.sdk_validators.get_or_init(|| compile_for_sdks(&self.source))
             && validators.iter().all(|validator| validator.validate(content) == Validity::Valid)
         {
-            return Conformance::BothSdksAccept;
+            return Conformance::AllSdksAccept;
         }
 
         let validator =
@@ -109,7 +109,11 @@ fn compile_for_sdks(source: &Value) -> Option<Vec<Validator>> {
         return None;
     }
 
-    let mut copies = vec![rewrite(source, Dialect::TypeScript)?, rewrite(source, Dialect::Python(draft))?];
+    let mut copies = vec![rewrite(source, Dialect::TypeScript(Draft::V7))?];
+    if let Some(draft) = Draft::chosen_by_typescript_2(source) {
+        copies.push(rewrite(source, Dialect::TypeScript(draft))?);
+    }
+    copies.push(rewrite(source, Dialect::Python(draft))?);
     copies.dedup();
     copies.into_iter().map(Validator::compile).collect()
 }

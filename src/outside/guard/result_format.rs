@@ -13,7 +13,14 @@ pub(super) fn is_well_formed(result: &Value) -> bool {
     is_list_of(&result["content"], is_content_block)
         && result.get("isError").is_none_or(Value::is_boolean)
         && result.get("resultType").is_none_or(Value::is_string)
-        && has_valid_metadata(result)
+        && result.get("_meta").is_none_or(is_result_metadata)
+}
+
+/// The TypeScript SDK also checks the two members that MCP reserves.
+fn is_result_metadata(metadata: &Value) -> bool {
+    metadata.is_object()
+        && metadata.get("progressToken").is_none_or(|token| token.is_string() || token.is_i64())
+        && metadata.get("io.modelcontextprotocol/related-task").is_none_or(|task| task["taskId"].is_string())
 }
 
 fn is_content_block(block: &Value) -> bool {

@@ -1,7 +1,7 @@
 //! Says which JSON Schema keywords each MCP SDK applies when it validates a tool's result.
 //!
-//! A *dialect* is one way to read a schema. For example, the TypeScript SDK applies `format` and ignores `prefixItems`,
-//! and by default the Python SDK does the opposite.
+//! A *dialect* is one way to read a schema. For example, version 1 of the TypeScript SDK applies `format` and ignores
+//! `prefixItems`. By default, the Python SDK does the opposite, and version 2 of the TypeScript SDK applies both.
 
 use serde_json::Value;
 
@@ -10,8 +10,9 @@ pub(super) enum Dialect {
     /// The guard's own test for a result that is plainly wrong. It checks only required fields and types, as leniently
     /// as any SDK does.
     ShapeOnly,
-    /// The TypeScript SDK uses Ajv. It reads every schema as draft 7, honours `nullable`, and checks formats.
-    TypeScript,
+    /// The TypeScript SDK uses Ajv, which honours `nullable` and checks formats. Version 1 reads every schema as
+    /// draft 7, and version 2 [chooses a draft](Draft::chosen_by_typescript_2).
+    TypeScript(Draft),
     /// The Python SDK uses `jsonschema`. It reads a schema in the draft that `$schema` names, and ignores formats.
     Python(Draft),
 }
@@ -22,16 +23,16 @@ impl Dialect {
     pub(super) fn applies_keyword(self, keyword: &str) -> bool {
         let draft = match self {
             Self::ShapeOnly => return SHAPE_KEYWORDS.contains(&keyword),
-            Self::TypeScript => Draft::V7,
-            Self::Python(draft) => draft,
+            Self::TypeScript(draft) | Self::Python(draft) => draft,
         };
+        let is_typescript = matches!(self, Self::TypeScript(_));
         match keyword {
             // These hold schemas, but do not themselves constrain a value.
             "$defs" | "definitions" | "contentSchema" => false,
-            "format" => self == Self::TypeScript,
+            "format" => is_typescript,
             "const" | "contains" | "propertyNames" => draft >= Draft::V6,
             "if" | "then" | "else" => draft >= Draft::V7,
-            "dependencies" => draft <= Draft::V7,
+            "dependencies" => is_typescript || draft <= Draft::V7,
             "dependentRequired"
             | "dependentSchemas"
             | "minContains"
@@ -93,6 +94,19 @@ impl Draft {
             return None;
         }
         Some(Self::ALL.into_iter().find(|draft| draft.metaschema() == address).unwrap_or(Self::V2020))
+    }
+
+    /// The draft in which `@modelcontextprotocol/client` 2.x reads a schema. `None` if it does not know the `$schema`.
+    /// It then refuses to call the tool, so nothing can be repeated.
+    pub(super) fn chosen_by_typescript_2(schema: &Value) -> Option<Self> {
+        let Some(address) = schema["$schema"].as_str() else { return Some(Self::V2020) };
+        let (_scheme, location) = address.trim_end_matches('#').split_once("://")?;
+        match location {
+            "json-schema.org/draft/2020-12/schema" => Some(Self::V2020),
+            "json-schema.org/draft/2019-09/schema" => Some(Self::V2019),
+            "json-schema.org/draft-07/schema" | "json-schema.org/draft-06/schema" => Some(Self::V7),
+            _ => None,
+        }
     }
 }
 

@@ -6,7 +6,7 @@
 //! and accepts it. For each keyword on which they can disagree, this module returns a second schema, which allows only
 //! the *decidable* values: those whose verdict the guard can predict.
 
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::dialect::{Dialect, Draft};
 use super::validator::{NO_WHOLE_FLOAT, SMALL_NUMBERS, TWO_TO_THE_53, has_large_number};
@@ -39,7 +39,10 @@ pub(super) fn decidable_values(dialect: Dialect, keyword: &str, keyword_value: &
         }
         // If the schema names `constructor`, a value is decidable only if it has its own such member.
         // Otherwise Ajv validates the inherited one.
-        (Dialect::TypeScript, "properties" | "required" | "dependencies") => {
+        (
+            Dialect::TypeScript(_),
+            "properties" | "required" | "dependencies" | "dependentRequired" | "dependentSchemas",
+        ) => {
             let inherited: Vec<&str> =
                 INHERITED_MEMBERS.split(' ').filter(|name| mentions(keyword_value, name)).collect();
             if inherited.is_empty() { None } else { Some(json!({ "required": inherited })) }
@@ -53,6 +56,34 @@ pub(super) fn decidable_values(dialect: Dialect, keyword: &str, keyword_value: &
         (Dialect::Python(Draft::V2019), "unevaluatedItems" | "unevaluatedProperties") => Some(Value::Bool(false)),
         _ => None,
     }
+}
+
+/// Whether the members or items that a keyword evaluates depend on the value, as under the branches of `anyOf`.
+pub(super) fn evaluates_conditionally(keyword: &str) -> bool {
+    matches!(keyword, "anyOf" | "oneOf" | "if" | "contains" | "dependencies" | "dependentSchemas")
+}
+
+/// Like [`decidable_values`], for `unevaluatedItems` and `unevaluatedProperties` in `schema`. `conditions` counts the
+/// keywords that [evaluate the same value conditionally](evaluates_conditionally), also through `allOf` and `$ref`.
+///
+/// Ajv loses track of the evaluated parts under such keywords. For example, it ignores an `if` without `then`, and
+/// forgets the members of a `$ref` if the first branch of an `anyOf` beside it fails.
+pub(super) fn decidable_if_unevaluated(dialect: Dialect, schema: &Map<String, Value>, conditions: usize) -> Vec<Value> {
+    if conditions == 0 || !matches!(dialect, Dialect::TypeScript(Draft::V2019 | Draft::V2020)) {
+        return Vec::new();
+    }
+
+    let mut decidable = Vec::new();
+    if schema.contains_key("unevaluatedItems") {
+        decidable.push(json!({ "maxItems": 0 }));
+    }
+    // Ajv is right about the members of a single union, which is how generators write a flattened enum.
+    let has_union = schema.contains_key("anyOf") || schema.contains_key("oneOf");
+    let is_single_union = conditions == 1 && has_union && !schema.contains_key("$ref");
+    if schema.contains_key("unevaluatedProperties") && !is_single_union {
+        decidable.push(json!({ "maxProperties": 0 }));
+    }
+    decidable
 }
 
 /// Whether a keyword's value is this name, or has it as an item or a key.

@@ -33,6 +33,7 @@ use serde_json::{Map, Value, json};
 use self::keywords::LeftToCopy;
 use self::schema_copy::SchemaCopy;
 use super::dialect::{Dialect, KeywordKind};
+use super::quirks;
 use super::validator::BoundedSchema;
 
 /// The validator's compile time grows with the square of the number of subschemas.
@@ -72,6 +73,8 @@ struct Rewriter<'a> {
     /// Whether the schema has a keyword such as `not`, which turns a failed check into a pass. The validator needs to
     /// know this if it meets a check that it cannot decide.
     has_negation: bool,
+    /// How many of the keywords copied so far [evaluate conditionally](quirks::evaluates_conditionally).
+    condition_count: usize,
 
     /// The root and the children found so far. The copy of the schema at index 1 is `#/$defs/1`.
     definition_sources: Vec<&'a Value>,
@@ -100,6 +103,7 @@ impl<'a> Rewriter<'a> {
             shared_definitions: Map::new(),
             pattern_numbers: HashMap::new(),
             has_negation: false,
+            condition_count: 0,
         }
     }
 
@@ -129,6 +133,7 @@ impl<'a> Rewriter<'a> {
         };
 
         let only_reference_counts = source.contains_key("$ref") && self.dialect.ignores_keywords_beside_ref();
+        let earlier_conditions = self.condition_count;
         let mut copy = SchemaCopy::default();
         for (keyword, value) in source {
             let is_hidden_by_reference = only_reference_counts && keyword != "$ref";
@@ -136,6 +141,12 @@ impl<'a> Rewriter<'a> {
                 continue;
             }
             self.copy_keyword(schema, keyword, value, depth, &mut copy)?;
+        }
+
+        // Children are only queued, so the new conditions all apply to this schema's own value.
+        let conditions = self.condition_count - earlier_conditions;
+        for decidable in quirks::decidable_if_unevaluated(self.dialect, source, conditions) {
+            copy.mark_undecidable_unless(decidable);
         }
 
         // `additionalProperties` applies to the members that neither `properties` nor `patternProperties` covers.
@@ -157,6 +168,7 @@ impl<'a> Rewriter<'a> {
         copy: &mut SchemaCopy,
     ) -> Result<(), UnusableSchema> {
         self.has_negation |= can_pass_because_part_fails(keyword);
+        self.condition_count += usize::from(quirks::evaluates_conditionally(keyword));
 
         // `translate_keyword` adds any special translation to `copy`, and returns the part that is left to copy.
         match self.translate_keyword(schema, keyword, value, copy)? {

@@ -2,7 +2,7 @@
 //!
 //! The guard makes two checks:
 //!
-//! 1. If MCP's TypeScript SDK and its Python SDK both certainly accept the content, it is `BothSdksAccept`.
+//! 1. If MCP's TypeScript SDK and its Python SDK both certainly accept the content, it is `AllSdksAccept`.
 //! 2. Otherwise, the *shape check* looks for a missing required field or a wrong type. If it finds one, the content is
 //!    `WrongShape`. If it finds none, or cannot run, the content is `SdkMayThrow`.
 //!
@@ -13,7 +13,7 @@ use std::net::TcpListener;
 
 use serde_json::{Map, Value, json};
 
-use super::Conformance::{self, BothSdksAccept, SdkMayThrow, WrongShape};
+use super::Conformance::{self, AllSdksAccept, SdkMayThrow, WrongShape};
 use super::OutputSchema;
 
 const DRAFT_7: &str = "http://json-schema.org/draft-07/schema#";
@@ -25,7 +25,7 @@ fn check(schema: &Value, content: &Value) -> Conformance {
 fn assert_first_is_accepted_and_second_may_throw(rows: &Value) {
     for row in rows.as_array().unwrap() {
         let [schema, valid, invalid] = [&row[0], &row[1], &row[2]];
-        assert_eq!([check(schema, valid), check(schema, invalid)], [BothSdksAccept, SdkMayThrow], "{row}");
+        assert_eq!([check(schema, valid), check(schema, invalid)], [AllSdksAccept, SdkMayThrow], "{row}");
     }
 }
 
@@ -46,9 +46,9 @@ fn a_missing_field_or_a_wrong_type_is_a_wrong_shape() {
         "$defs": { "order line": { "type": "object", "required": ["sku"] } },
     }));
     for (content, expected) in [
-        (json!({ "id": "7", "count": 2.0, "note": "a", "owner": null, "other": 1 }), BothSdksAccept),
-        (json!({ "id": "7", "lines": [{ "sku": 1 }], "owner": { "sku": 1 }, "prices": { "a": 1 } }), BothSdksAccept),
-        (json!({ "id": "7", "parent": { "id": "6", "parent": null } }), BothSdksAccept),
+        (json!({ "id": "7", "count": 2.0, "note": "a", "owner": null, "other": 1 }), AllSdksAccept),
+        (json!({ "id": "7", "lines": [{ "sku": 1 }], "owner": { "sku": 1 }, "prices": { "a": 1 } }), AllSdksAccept),
+        (json!({ "id": "7", "parent": { "id": "6", "parent": null } }), AllSdksAccept),
         // The Python SDK ignores `nullable`.
         (json!({ "id": "7", "note": null }), SdkMayThrow),
         (Value::Null, WrongShape),
@@ -121,7 +121,7 @@ fn an_sdk_may_throw_if_any_other_keyword_is_violated() {
         [{ "format": "uri" }, "https://shop.test/1", "/1"],
         [{ "format": "uuid" }, "0b986fcd-627b-439f-96f1-0638e2eb50f6", "7"],
         [{ "uniqueItems": true }, [1, 2], [1, 1]],
-        // The TypeScript SDK does not know `prefixItems`, so it applies `items` to every item.
+        // Version 1 of the TypeScript SDK does not know `prefixItems`, so it applies `items` to every item.
         [{ "prefixItems": [{}], "items": false }, [], [1]],
         [{ "$schema": DRAFT_7, "items": [{ "type": "string" }], "additionalItems": false }, [""], ["", ""]],
         // Draft 7 ignores the keywords beside a `$ref`, but the TypeScript SDK applies them.
@@ -161,7 +161,30 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
     assert_first_is_accepted_and_second_may_throw(&rows);
 }
 
-/// With a flawed schema, the verdict is never `BothSdksAccept`. The shape check still runs if the flaw is in a part
+#[test]
+fn version_2_of_the_typescript_sdk_applies_its_rules_below_newer_keywords() {
+    // Each row has a schema, a value that all SDKs accept, and a value that only this one rejects.
+    let date = json!({ "format": "date" });
+    let rows = json!([
+        [{ "prefixItems": [date] }, ["2026-03-02"], ["today"]],
+        [{ "unevaluatedItems": date }, ["2026-03-02"], ["today"]],
+        [{ "unevaluatedProperties": date }, { "a": "2026-03-02" }, { "a": "today" }],
+        [{ "dependentSchemas": { "a": { "properties": { "a": date } } } }, { "a": "2026-03-02" }, { "a": "today" }],
+        [{ "contains": date, "minContains": 2 }, ["2026-03-02", "2026-03-03"], ["2026-03-02", "today"]],
+        [{ "dependentRequired": { "constructor": ["a"] } }, { "constructor": 1, "a": 1 }, {}],
+        [{ "if": { "properties": { "a": {} } }, "unevaluatedProperties": false }, {}, { "a": 1 }],
+    ]);
+    assert_first_is_accepted_and_second_may_throw(&rows);
+}
+
+#[test]
+fn no_sdk_applies_newer_keywords_to_a_schema_of_draft_7() {
+    let schema = json!({ "$schema": DRAFT_7, "prefixItems": [{ "format": "date" }] });
+
+    assert_eq!(check(&schema, &json!(["today"])), AllSdksAccept);
+}
+
+/// With a flawed schema, the verdict is never `AllSdksAccept`. The shape check still runs if the flaw is in a part
 /// that it skips: a pattern, a description, an unused definition or a reference that it cannot resolve.
 #[test]
 fn a_flaw_that_the_shape_check_skips_still_lets_it_find_a_wrong_shape() {
