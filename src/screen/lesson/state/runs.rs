@@ -19,26 +19,34 @@ use super::{LessonState, Page, PageKind};
 impl LessonState {
     /// A page's run, and the simulated time up to which the page plays it.
     pub(crate) fn run_and_end_time_of(&self, page: Page) -> (RunSpec, Time) {
-        let beat = &self.lesson.beats[page.beat];
-        let (PageKind::Answer, Some(question)) = (page.kind, &beat.question) else {
-            // Any page but an answer shows the beat's own run.
-            return (self.run_of_beat(page.beat), beat.at);
+        (self.run_of_page(page), self.end_time_of(page))
+    }
+
+    fn run_of_page(&self, page: Page) -> RunSpec {
+        let (PageKind::Answer, Some(question)) = (page.kind, &self.lesson.beats[page.beat].question) else {
+            return self.run_of_beat(page.beat);
         };
 
         let answer_spec = self.beat_stagings.get(page.beat).and_then(lesson::answer_run);
-        let run = match (answer_spec, &question.reveal_run) {
+        match (answer_spec, &question.reveal_run) {
             (Some(spec), _) => spec.clone(),
             (None, Some(scenario)) => RunSpec::from_scenario(scenario.clone()),
             // The answer has no run of its own, so it continues the run of the question page.
             (None, None) => self.run_of_beat(page.beat),
-        };
-        (run, question.reveal_at)
+        }
+    }
+
+    fn end_time_of(&self, page: Page) -> Time {
+        let beat = &self.lesson.beats[page.beat];
+        match (page.kind, &beat.question) {
+            (PageKind::Answer, Some(question)) => question.reveal_at,
+            _ => beat.at,
+        }
     }
 
     /// The current page's end time, limited to the end of its run's `trace`.
     pub(crate) fn page_end_time(&self, trace: &Trace) -> Time {
-        let (_, time) = self.run_and_end_time_of(self.page());
-        time.min(trace.end())
+        self.end_time_of(self.page()).min(trace.end())
     }
 
     /// The run of the current beat.

@@ -1,5 +1,8 @@
 //! The state of the run screen, apart from its run and its clock.
 
+use retryscope_core::internal::lesson::versus_run;
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::lesson::Code;
 use retryscope_core::trace::{Snapshot, Trace};
 
 use super::tried_fixes::TriedFixes;
@@ -27,6 +30,19 @@ pub(crate) enum CodeSubject {
 }
 
 impl RunState {
+    /// The state in which the lesson's current page opens. `run` is that page's run.
+    pub(crate) fn of_page(lesson: &LessonState, run: &RunSpec) -> Self {
+        let staging = lesson.staging();
+        Self {
+            // A page about the recipe shows its code only on request.
+            shows_code: staging.code.is_some() && !lesson.is_on_recipe(),
+            // If the user opens this run in Explore, keep showing the service's code.
+            code_subject: if staging.code == Some(Code::Service) { CodeSubject::Service } else { CodeSubject::Harness },
+            versus_trace: staging.versus.as_ref().and_then(|versus| versus_run(versus, run).simulate().ok()),
+            earlier_fixes: TriedFixes::before_current_page(lesson),
+        }
+    }
+
     /// The code for the lesson's page, if one is open, or else for the current run. A run that was recorded from a real
     /// client (`shows_seen`) has none.
     pub(crate) fn code(&self, lesson: Option<&LessonState>, grid: &Grid, snapshot: &Snapshot<'_>) -> Option<CodeView> {

@@ -15,8 +15,10 @@ use std::mem;
 use retryscope_core::challenge::Kind;
 use retryscope_core::lesson;
 
-use super::places::{Place, PlaceOrigin, PlaceView, SavedPublicFields};
+use super::place::{Place, PlaceOrigin, PlaceView};
+use super::places::SavedPublicFields;
 use super::{App, Screen};
+use crate::runs::playback_state::StoppedBy;
 
 impl App {
     /// Opens a place over the top one.
@@ -66,7 +68,7 @@ impl App {
 
     fn clean_up_after(&mut self, closed: Place) {
         let was_challenge = matches!(closed.view(), PlaceView::Game | PlaceView::Fix);
-        match closed.origin {
+        match closed.into_origin() {
             PlaceOrigin::PreparedAnswer { return_page } => self.lesson_or_quiz.open_page(return_page),
             PlaceOrigin::Quiz { suspended_lesson } => {
                 let quiz = mem::replace(&mut self.lesson_or_quiz, *suspended_lesson);
@@ -87,6 +89,7 @@ impl App {
 
     fn on_top_place_changed(&mut self) {
         self.player.pause();
+        self.places.playhead_mut().mark_stopped_by(StoppedBy::Program);
         self.talk.skim_time_left = None;
         self.update_public_screen_field();
     }

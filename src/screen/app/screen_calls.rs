@@ -13,7 +13,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 
 use super::layer::{Layer, Modal};
-use super::places::{Place, PlaceOrigin, PlaceView};
+use super::place::{PlaceOrigin, PlaceView};
 use super::screen_state::Analysis;
 use super::{App, Overlay};
 use crate::frame::input::ViewInput;
@@ -57,7 +57,7 @@ impl App {
     pub(super) fn offer_to_layer(&mut self, layer: Layer, action: Action) -> bool {
         // This is for `ComparedRunsChanged`. If a run of 90 s replaces one of 34 s, a clock that was at the old end
         // must move to the new end. So check the clock while the old runs are still there.
-        let was_at_end = self.clock_time() >= self.end_of_visible_runs();
+        let was_at_end = self.are_visible_runs_over();
         match self.send_action_to_layer(layer, action) {
             ScreenReply::Ignored => return false,
             ScreenReply::Handled => {}
@@ -68,10 +68,9 @@ impl App {
                 return false;
             }
             ScreenReply::Go(target) => self.go_to(target),
-            ScreenReply::OpenRun(run) => self.open_run(PlaceView::Run, &run),
+            ScreenReply::OpenRun(run) => self.open_run(PlaceView::Run, PlaceOrigin::Ordinary, &run),
             ScreenReply::PlayRun(run) => {
-                self.open_run(PlaceView::Run, &run);
-                self.places.top_mut().origin = PlaceOrigin::Replay;
+                self.open_run(PlaceView::Run, PlaceOrigin::Replay, &run);
                 self.start_or_resume_playback();
             }
             ScreenReply::SelectCell(cell) => self.switch_run_and_rewind(cell),
@@ -117,9 +116,6 @@ impl App {
                 self.modal = Some(modal);
                 reply
             }
-            Layer::Screen(PlaceView::LessonPage) if self.is_on_selectable_summary() => {
-                ScreenReply::handled_if(self.act_on_summary_page(action))
-            }
             Layer::Screen(view) => self.reply_of_view(view, action).unwrap_or(ScreenReply::Ignored),
         }
     }
@@ -143,28 +139,19 @@ impl App {
         let reply = match view {
             PlaceView::LessonPage => ScreenReply::handled_if(self.act_in_lesson(action)),
             PlaceView::Run => {
-                let is_at_simulated_end = self.clock_time() >= self.end_of_run() && !self.is_observed();
-                run::actions::act(action, &self.places.top().grid, is_at_simulated_end)
+                let is_at_simulated_end = self.is_current_run_over() && !self.is_observed();
+                run::actions::act(action, self.places.top().grid(), is_at_simulated_end)
             }
             PlaceView::Summary => self.act_on_summary_table(action),
             PlaceView::Incidents => incidents::actions::act(incidents_state, action),
-            PlaceView::Why => why::actions::act(why_state.as_mut()?, action, self.places.top().grid.current_run()),
+            PlaceView::Why => why::actions::act(why_state.as_mut()?, action, self.places.top().grid().current_run()),
             // This screen normally lists questions, such as "What if the agent restarts?" While `message_faults` is
             // set, it lists the faults that one message could have instead.
-            PlaceView::WhatIf => {
-                let Place { what_if_questions, grid, .. } = self.places.top_mut();
-                what_if::actions::act(
-                    what_if_questions.as_mut(),
-                    message_faults,
-                    action,
-                    grid,
-                    clock_of_previous_screen,
-                )
-            }
-            PlaceView::Compare => compare::actions::act(compare_state.as_mut()?, action, &self.places.top().grid),
+            PlaceView::WhatIf => self.places.top_mut().act_on_what_if(message_faults, action, clock_of_previous_screen),
+            PlaceView::Compare => compare::actions::act(compare_state.as_mut()?, action, self.places.top().grid()),
             PlaceView::Search => {
                 let search_screen = &mut self.evidence;
-                search_map::actions::act(search_screen, action, self.places.top().grid.current_spec())
+                search_map::actions::act(search_screen, action, self.places.top().grid().current_spec())
             }
             PlaceView::Editor => editor::actions::act(edit.as_mut()?, action),
             // A level keeps its scenario, with the player's changes, in the editor's state.
@@ -235,13 +222,7 @@ impl App {
                 why::view::draw(frame, area, state, input);
             }
             PlaceView::WhatIf => {
-                what_if::view::draw(
-                    frame,
-                    area,
-                    self.places.top().what_if_questions.as_ref(),
-                    message_faults.as_ref(),
-                    input,
-                );
+                what_if::view::draw(frame, area, self.places.top().what_if_questions(), message_faults.as_ref(), input);
             }
             PlaceView::Compare => {
                 let Some(state) = compare_state else { return };
@@ -274,14 +255,14 @@ impl App {
         let listed = match self.context_of_listed_keys() {
             Context::Question => Some(self.lesson_or_quiz.poll().option_count()),
             // The digits pick a strategy. `FirstPage` is the lesson's title page.
-            Context::Run | Context::Summary | Context::FirstPage => Some(self.places.top().grid.strategies.len()),
+            Context::Run | Context::Summary | Context::FirstPage => Some(self.places.top().grid().strategies.len()),
             Context::PreparedAnswers => Some(self.lesson_or_quiz.advanced_chapters().len()),
             Context::Search | Context::Map => Some(Tab::SHOWN.len()),
             // The digits pick a link in the chain of causes.
             Context::Why => why_state.as_ref().map(|state| state.links.len()),
             Context::WhatIf => match self.message_faults() {
                 Some(message_faults) => Some(message_faults.alternative_count()),
-                None => self.places.top().what_if_questions.as_ref().map(|questions| questions.variations.len()),
+                None => self.places.top().what_if_questions().map(|questions| questions.variations.len()),
             },
             Context::Compare => compare_state.as_ref().map(|state| state.runs.rows.len()),
             Context::Incidents => Some(incidents_state.listed().count()),

@@ -1,0 +1,102 @@
+//! Reloads the scenario file, and hands out requests to save. The app does no I/O: its caller watches, reads and writes
+//! the files.
+
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::Scenario;
+
+use super::App;
+use super::place::{PlaceOrigin, PlaceView};
+use super::switching::run_not_shown_message;
+use crate::runs::grid::Grid;
+use crate::screens::reply::SaveRequest;
+
+impl App {
+    /// Whether to reload the scenario file when it changes. Lessons and challenges have their own runs.
+    pub fn follows_file(&self) -> bool {
+        !self.is_on_lesson_page() && self.challenges().open.is_none()
+    }
+
+    /// Replaces the scenario, keeping the clock and the open screen. An invalid scenario leaves the run unchanged. The
+    /// app's editor screen can undo the reload.
+    pub fn reload(&mut self, scenario: Result<Scenario, String>) {
+        self.reload_spec(scenario.map(RunSpec::from_scenario));
+    }
+
+    pub(crate) fn reload_spec(&mut self, spec: Result<RunSpec, String>) {
+        let spec = match spec {
+            Ok(spec) => spec,
+            Err(error) => {
+                self.file_is_wrong = true;
+                self.show_problem(format!("Not shown: {error}"));
+                return;
+            }
+        };
+
+        self.sync_stack_with_screen_field();
+
+        // The steps below rebuild the screen. Remember its clock, and whether it compares strategies or faults.
+        let clock_time = self.clock_time();
+        let comparison_axis = self.analysis.compare.as_ref().map(|compare| compare.by);
+
+        let result = self.show_reloaded_run(spec);
+        self.file_is_wrong = result.is_err();
+        match result {
+            Ok(()) => self.clear_message(),
+            Err(problem) => self.show_problem(problem),
+        }
+
+        self.pause_at(clock_time.min(self.trace().end()));
+        // Esc returns to earlier screens, which still show the old scenario. Replace those screens, unless a user of
+        // the library has forced the reload during a lesson or a challenge.
+        if self.follows_file() {
+            self.make_escape_lead_to_reloaded_run();
+        }
+
+        match (self.active_view(), comparison_axis) {
+            // Leave the error message on screen.
+            (PlaceView::Editor, _) if self.file_is_wrong => {}
+            (PlaceView::Editor, _) => self.show_in_caption("Reloaded the saved file. Press u to undo."),
+            (PlaceView::Compare, Some(axis)) => self.prepare_comparison(axis),
+            _ => self.prepare_screen_state(),
+        }
+        self.update_background_tasks();
+    }
+
+    /// Simulates the reloaded scenario, and shows its run in a new grid. Returns an error message if the run has too
+    /// many events.
+    fn show_reloaded_run(&mut self, spec: RunSpec) -> Result<(), String> {
+        // The editor keeps its undo history even after its screen has closed. If that history is about the run on
+        // screen, add the reload as one more edit, so that the user can undo the reload.
+        if let Some(editor) = &mut self.analysis.edit
+            && editor.spec() == self.places.top().grid().current_spec()
+        {
+            editor.replace_spec(spec.clone());
+            self.places.top_mut().remember_scenario_file(spec);
+            return self.try_show_run_from_editor().map_err(|error| format!("Not shown: {error}."));
+        }
+
+        // For a fair comparison, the grid's preset strategies take some settings from the file, such as its timeout.
+        let grid = Grid::with_presets_adapted_to(&spec);
+        self.try_replace_grid_and_rewind(grid).map_err(run_not_shown_message)
+    }
+
+    /// After a reload, every covered screen is about the old scenario. So the stack is rebuilt from its root.
+    fn make_escape_lead_to_reloaded_run(&mut self) {
+        let root_depth = 0;
+        self.rebuild_stack_for_changed_run(root_depth, PlaceOrigin::Ordinary);
+    }
+
+    /// Takes the pending request to write a file.
+    pub fn take_save(&mut self) -> Option<SaveRequest> {
+        self.save_request.take()
+    }
+
+    /// Shows the result of writing a file. An empty confirmation is not shown.
+    pub fn show_save_result(&mut self, result: Result<String, String>) {
+        match result {
+            Ok(message) if message.is_empty() => {}
+            Ok(message) => self.show_in_caption(message),
+            Err(problem) => self.show_problem(problem),
+        }
+    }
+}
