@@ -74,6 +74,10 @@ impl App {
                 self.start_or_resume_playback();
             }
             ScreenReply::SelectCell(cell) => self.switch_run_and_rewind(cell),
+            ScreenReply::PlayCell(cell) => {
+                self.switch_run_and_rewind(cell);
+                self.start_or_resume_playback();
+            }
             // For example, the summary asks for all built-in strategies instead of the usual four.
             ScreenReply::ShowPresetSets(sets) => self.switch_strategy_and_fault_sets(sets),
             ScreenReply::ApplyWhatIf(change) => self.open_what_if_run(&change),

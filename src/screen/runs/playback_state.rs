@@ -1,5 +1,7 @@
 //! Whether the clock moves, and if not, where and why it has stopped.
 
+use crate::keys::step::StepDirection;
+
 /// The app derives this whenever it is needed, because callers of the library can write `Player::playing`. Only the
 /// [`StoppedBy`] is stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,11 +21,24 @@ pub(crate) enum StoppedBy {
     Program,
     /// The user has paused, or has chosen a time.
     User,
+    /// The user has stepped the clock of a lesson page.
+    Step(StepDirection),
 }
 
 impl PlaybackState {
     pub(crate) const fn is_moving(self) -> bool {
         matches!(self, Self::Moving)
+    }
+
+    pub(crate) const fn stopped_by(self) -> Option<StoppedBy> {
+        match self {
+            Self::Moving => None,
+            Self::Paused(cause) | Self::AtPlannedStop(cause) | Self::AtEnd(cause) => Some(cause),
+        }
+    }
+
+    pub(crate) const fn is_paused_by_user(self) -> bool {
+        matches!(self, Self::Paused(StoppedBy::User | StoppedBy::Step(_)))
     }
 
     pub(crate) const fn is_at_planned_stop(self) -> bool {

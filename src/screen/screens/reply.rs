@@ -25,6 +25,8 @@ pub(crate) enum ScreenReply {
     PlayRun(RunSpec),
     /// Switches to another run of the grid, at its start.
     SelectCell(Cell),
+    /// Like `SelectCell`, and plays that run.
+    PlayCell(Cell),
     /// Switches to other strategies or faults.
     ShowPresetSets(Sets),
     /// Opens the current run as changed by a "What if" question, such as a restart. Esc undoes the change.

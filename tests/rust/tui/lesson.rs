@@ -16,6 +16,7 @@ mod playback;
 mod released;
 mod schedule;
 mod slides;
+mod stepping;
 mod story;
 mod stray_keys;
 

@@ -19,7 +19,7 @@ const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
 
 /// Three pages, of which the second has a setup and a stop, and has been playing for a second.
-fn playing_page() -> App {
+pub(super) fn playing_page() -> App {
     let slide = json!({ "screen": "text", "title": "A slide" });
     let beat = json!({
         "run": { "strategy": "naive-retry", "fault": "lost-ack" }, "at": "end", "headline": "The conclusion.",
@@ -32,7 +32,7 @@ fn playing_page() -> App {
 }
 
 /// The page, the one sentence that it shows, and whether it moves.
-fn state(app: &App) -> (usize, String, bool) {
+pub(super) fn state(app: &App) -> (usize, String, bool) {
     let shown = screen(app);
     let sentences = ["setup", "stop", "conclusion"].into_iter().filter(|word| shown.contains(&format!("The {word}.")));
     (page(app), sentences.collect(), app.player.playing)
@@ -45,8 +45,6 @@ fn every_kind_of_clicker_follows_the_table_of_playback() {
         ("space", 2, "setup", false),
         ("space space", 2, "setup", true),
         ("NEXT", 2, "stop", false),
-        ("space NEXT", 2, "stop", false),
-        ("> NEXT", 2, "stop", false),
         ("NEXT NEXT", 2, "stop", true),
         ("NEXT space", 2, "stop", true),
         ("NEXT NEXT NEXT", 2, "conclusion", false),

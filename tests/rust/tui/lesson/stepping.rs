@@ -1,0 +1,271 @@
+//! Pausing a page, and stepping it with the arrows.
+
+use std::time::Duration;
+
+use ratatui::layout::Size;
+use retryscope::model::{TICK, Time};
+use retryscope::tui::Program;
+use retryscope::tui::app::App;
+use retryscope::tui::runtime::Runtime;
+use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::{app_of, timed_key};
+use serde_json::json;
+
+use super::playback::{playing_page, state};
+use super::{each_page, first_question, is_question, lesson, page, play_out, present, start};
+use crate::tui::paint::{SIZE, find, key, open_at, press, press_unchecked, screen, secs};
+
+const SECOND: Duration = Duration::from_secs(1);
+/// More steps than any page of these tests has.
+const STEPS_MAX: usize = 400;
+
+fn key_bar(app: &App) -> String {
+    screen(app).lines().last().expect("a row").to_owned()
+}
+
+/// Repeats a key just too quickly for it to count as released, until it stops moving the clock.
+fn hold(app: &mut App, name: &str) {
+    for _ in 0..STEPS_MAX {
+        timed_key(app, key(name), Some(Duration::from_millis(699)));
+    }
+}
+
+/// Calls `visit` on each page of the built-in lesson that can play, paused a second after its start.
+fn each_paused_page(mut visit: impl FnMut(&mut App)) {
+    let mut count = 0;
+    each_page(lesson(), |tour| {
+        let mut app = start(tour.lesson_state().clone());
+        press_unchecked(&mut app, "r");
+        app.advance(SECOND);
+        if app.player.playing {
+            press_unchecked(&mut app, "space");
+            visit(&mut app);
+            count += 1;
+        }
+    });
+    assert!(count > 40, "only {count} pages play");
+}
+
+#[test]
+fn the_arrows_step_one_tick_after_each_key_that_pauses() {
+    for pause in ["space", ">", "<"] {
+        let mut app = playing_page();
+        app.advance(2 * SECOND);
+        press(&mut app, pause);
+        let paused_at = app.at();
+        assert!(key_bar(&app).starts_with(" PgDn skip  PgUp back  space play  ←→ tick"), "{}", key_bar(&app));
+
+        press(&mut app, "→");
+        assert_eq!(app.at(), paused_at + TICK, "{pause}");
+
+        press(&mut app, "←");
+        assert_eq!(app.at(), paused_at, "{pause}");
+    }
+}
+
+#[test]
+fn the_arrows_step_after_a_click_on_the_axis() {
+    let mut app = playing_page();
+    play_out(&mut app);
+    let label = find(&screen(&app), "00:02");
+    let mut runtime = Runtime::new(app, |_, _| Ok(String::new()));
+    runtime.resized(Size::new(SIZE.0, SIZE.1));
+
+    runtime.click(label);
+    press(app_of(&mut runtime), "→");
+
+    assert_eq!(secs(app_of(&mut runtime)), 3);
+}
+
+#[test]
+fn the_other_forward_keys_jump_to_the_stop() {
+    for pause in ["space", ">"] {
+        for forward in ["PgDn", "↓", "Enter"] {
+            let mut app = playing_page();
+
+            press(&mut app, &format!("{pause} {forward}"));
+
+            assert_eq!(state(&app), (2, "stop".to_owned(), false), "{pause} {forward}");
+        }
+    }
+}
+
+#[test]
+fn the_page_keys_turn_a_finished_page_that_was_stepped_back() {
+    for (name, expected_page) in [("PgDn", 3), ("PgUp", 1)] {
+        let mut app = playing_page();
+
+        press(&mut app, &format!("→ → → < {name}"));
+
+        assert_eq!(page(&app), expected_page, "{name}");
+    }
+}
+
+#[test]
+fn a_held_arrow_ends_at_the_stop_and_at_the_end_until_it_is_released() {
+    let mut app = playing_page();
+    press(&mut app, "space");
+
+    hold(&mut app, "→");
+    assert_eq!(state(&app), (2, "stop".to_owned(), false));
+    assert_eq!(secs(&app), 30);
+    assert!(key_bar(&app).starts_with(" → play on  PgUp back"), "{}", key_bar(&app));
+
+    timed_key(&mut app, key("→"), Some(Duration::from_millis(700)));
+    assert!(app.player.playing);
+
+    app.advance(SECOND / 10);
+    press(&mut app, "space");
+    hold(&mut app, "→");
+    assert_eq!(state(&app), (2, "conclusion".to_owned(), false));
+
+    press(&mut app, "→");
+    assert_eq!(page(&app), 3);
+}
+
+#[test]
+fn a_held_left_arrow_ends_at_the_start_until_it_is_released() {
+    let mut app = playing_page();
+    press(&mut app, "> >");
+
+    hold(&mut app, "←");
+    assert_eq!(page(&app), 2);
+    assert_eq!(app.at(), Time::ZERO);
+
+    press(&mut app, "←");
+    assert_eq!(page(&app), 1);
+}
+
+#[test]
+fn the_other_arrow_undoes_a_step_onto_the_stop() {
+    let mut app = playing_page();
+    press(&mut app, "space");
+    hold(&mut app, "→");
+
+    press(&mut app, "←");
+
+    assert_eq!(state(&app), (2, "setup".to_owned(), false));
+    assert_eq!(secs(&app), 29);
+}
+
+#[test]
+fn stepping_lands_on_an_end_between_two_ticks() {
+    let slide = json!({ "screen": "text", "title": "A slide" });
+    let run =
+        json!({ "run": { "strategy": "naive-retry", "fault": "lost-ack" }, "at": "10500ms", "say": ["It waits."] });
+    let mut app = present(&json!([slide, run, slide]), Appearance::default());
+    press(&mut app, "→ space");
+
+    hold(&mut app, "→");
+
+    assert_eq!(app.at(), Time::from_ms(10_500));
+}
+
+#[test]
+fn the_arrows_do_not_step_after_another_screen_or_under_the_lock() {
+    for keys in ["space x Esc", "space Esc Esc", "space Ctrl-L", "Ctrl-L >"] {
+        let mut app = playing_page();
+        press(&mut app, keys);
+        assert!(key_bar(&app).contains("<> step"), "{keys}: {}", key_bar(&app));
+
+        press(&mut app, "→");
+
+        assert_eq!(secs(&app), 30, "{keys}");
+    }
+}
+
+#[test]
+fn the_paused_opening_page_turns_at_the_first_press() {
+    let mut app = lesson();
+
+    press(&mut app, "r space →");
+
+    assert_eq!(page(&app), 2);
+}
+
+#[test]
+fn stepping_ends_at_every_question_before_its_answer() {
+    each_paused_page(|app| {
+        if !is_question(app.lesson_state()) {
+            return;
+        }
+        let question = app.lesson_state().page();
+
+        // `>` passes a planned stop.
+        for name in ["→", ">", "→"] {
+            hold(app, name);
+        }
+
+        assert_eq!(app.lesson_state().page(), question);
+        assert_eq!(app.at(), app.lesson_state().beat().at, "{question:?}");
+        assert!(!app.shows_future(), "{question:?}");
+    });
+}
+
+#[test]
+fn a_clicker_can_leave_every_paused_page() {
+    for name in ["→", "←", "PgDn", "PgUp"] {
+        each_paused_page(|app| {
+            let lesson = app.lesson_state();
+            let paused_page = lesson.page();
+            let is_at_edge = if matches!(name, "→" | "PgDn") { lesson.is_at_end() } else { lesson.is_title_page() };
+            if is_at_edge {
+                return;
+            }
+
+            let has_left = (0..STEPS_MAX).any(|_| {
+                timed_key(app, key(name), Some(SECOND));
+                app.lesson_state().page() != paused_page
+            });
+
+            assert!(has_left, "{name}\n{}", screen(app));
+        });
+    }
+}
+
+#[test]
+fn a_summary_that_was_stepped_to_its_end_selects_with_the_arrows() {
+    let mut app = lesson();
+    press(&mut app, "End <");
+    let cursor = app.grid().choice;
+    assert!(key_bar(&app).contains("←→ tick"), "{}", key_bar(&app));
+
+    hold(&mut app, "→");
+    assert_eq!(app.grid().choice, cursor);
+
+    press(&mut app, "↓");
+    assert_eq!(app.grid().choice.fault, cursor.fault + 1);
+}
+
+#[test]
+fn a_digit_on_an_answer_page_says_whether_the_user_can_still_vote() {
+    let mut app = first_question();
+
+    press_unchecked(&mut app, "→ 3");
+    assert!(key_bar(&app).contains("← returns to the question."), "{}", key_bar(&app));
+
+    play_out(&mut app);
+    press_unchecked(&mut app, "3");
+    assert!(key_bar(&app).contains("The vote on this question has closed."), "{}", key_bar(&app));
+}
+
+#[test]
+fn a_prepared_answer_with_a_stop_plays_up_to_it() {
+    let mut app = lesson();
+
+    press(&mut app, "A 7");
+    app.advance(60 * SECOND);
+
+    assert!(key_bar(&app).starts_with(" → play on"), "{}", screen(&app));
+}
+
+#[test]
+fn only_the_digit_of_the_offered_fix_plays_its_run() {
+    for (digit, plays) in [("4", true), ("3", false)] {
+        let mut app = open_at("naive-retry", "lost-ack", 60);
+
+        press(&mut app, digit);
+
+        assert_eq!(app.player.playing, plays, "{digit}");
+    }
+}
