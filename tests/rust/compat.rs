@@ -29,13 +29,15 @@ const NINTH: &str = "62daf67d";
 const TENTH: &str = "53cc1689";
 const ELEVENTH: &str = "2d0c0110";
 const TWELFTH: &str = "6a7b9910";
-const RELEASES: [&str; 12] =
-    [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH, TWELFTH];
+const THIRTEENTH: &str = "8bba9724";
+const RELEASES: [&str; 13] =
+    [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH, TWELFTH, THIRTEENTH];
 /// The releases that have the lab, challenges and saved progress.
-const SINCE_SECOND: [&str; 11] =
-    [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH, TWELFTH];
+const SINCE_SECOND: [&str; 12] =
+    [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH, TWELFTH, THIRTEENTH];
 /// The releases that have the probe.
-const SINCE_THIRD: [&str; 10] = [THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH, TWELFTH];
+const SINCE_THIRD: [&str; 11] =
+    [THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH, TWELFTH, THIRTEENTH];
 
 fn fixtures(release: &str) -> PathBuf {
     support::data("releases").join(release)

@@ -8,7 +8,7 @@ use retryscope_core::internal::challenge::ChallengeSpec;
 use serde_json::Value;
 
 use crate::compat::{
-    EIGHTH, ELEVENTH, NINTH, RELEASES, SINCE_SECOND, TENTH, TWELFTH, fixtures, program, read, stdout_of,
+    EIGHTH, ELEVENTH, NINTH, RELEASES, SINCE_SECOND, TENTH, THIRTEENTH, TWELFTH, fixtures, program, read, stdout_of,
 };
 
 #[test]
@@ -56,7 +56,7 @@ fn challenges_keep_their_names() {
             let stored: Value = serde_json::from_str(&text).unwrap();
             assert_eq!(ChallengeSpec::from_json(&text).unwrap().challenge().name.as_str(), stored["name"]);
             // The public type has no field for the rules, and never read the files that have them.
-            if !matches!(release, NINTH | TENTH | ELEVENTH | TWELFTH) {
+            if !matches!(release, NINTH | TENTH | ELEVENTH | TWELFTH | THIRTEENTH) {
                 assert_eq!(Challenge::from_json(&text).unwrap().name.as_str(), stored["name"]);
             }
         }

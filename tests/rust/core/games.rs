@@ -159,7 +159,7 @@ fn no_move_changes_the_past_under_any_strategy_or_contract() {
 #[test]
 fn every_earlier_file_can_be_played_to_its_best_mark() {
     let mut paths = BTreeSet::new();
-    for release in ["fc4156b8", "fcd44bd1", "62daf67d", "53cc1689", "2d0c0110", "6a7b9910"] {
+    for release in ["fc4156b8", "fcd44bd1", "62daf67d", "53cc1689", "2d0c0110", "6a7b9910", "8bba9724"] {
         let folder = std::fs::read_dir(support::data("releases").join(release).join("files/challenges")).unwrap();
         paths.extend(folder.map(|entry| entry.unwrap().path()));
     }

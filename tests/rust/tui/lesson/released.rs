@@ -13,9 +13,9 @@ use crate::support;
 use crate::tui::paint::{SIZE, find, paint, press, sampled, text, words};
 use crate::tui::sizes::APPEARANCES;
 
-const RELEASES: [&str; 12] = [
+const RELEASES: [&str; 13] = [
     "bb32724", "7bc0d075", "4187fa44", "c1799591", "6debba20", "761dcb7d", "fc4156b8", "fcd44bd1", "62daf67d",
-    "53cc1689", "2d0c0110", "6a7b9910",
+    "53cc1689", "2d0c0110", "6a7b9910", "8bba9724",
 ];
 const TITLES: [(Pane, &str); 4] =
     [(Pane::Agent, "Agent "), (Pane::Wire, "In flight"), (Pane::Ledger, "Ledger "), (Pane::Ladder, "Timeline")];
