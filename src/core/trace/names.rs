@@ -10,7 +10,9 @@
 //!
 //! Strategies and runs have a single *title* instead, such as `naive retry under lost-ack`.
 
-use crate::model::{Effect, Strategy};
+use crate::model::text::width;
+use crate::model::wording::last_word;
+use crate::model::{Effect, Strategy, Text};
 use crate::trace::{Message, MessageId, Notice, Payload, Refusal, Report, Response, Trace};
 
 /// The words for one kind of message.
@@ -215,6 +217,19 @@ pub fn client_title(trace: &Trace) -> String {
 /// A title such as `naive retry under lost-ack`.
 pub fn run_title(trace: &Trace) -> String {
     format!("{} under {}", client_title(trace), trace.scenario().fault.name)
+}
+
+/// The effect with one-word nouns, if its own are wider than `columns`. The word that changes in the plural is kept, or
+/// else the last: `courier pickup` becomes `pickup`, and `letter of credit` becomes `letter`. It may still be too wide.
+pub fn with_nouns_shortened_to(effect: &Effect, columns: usize) -> Effect {
+    if width(&effect.noun).max(width(&effect.plural)) <= columns {
+        return effect.clone();
+    }
+
+    let mut pairs = effect.noun.split_whitespace().rev().zip(effect.plural.split_whitespace().rev());
+    let last_words = (last_word(&effect.noun), last_word(&effect.plural));
+    let (noun, plural) = pairs.find(|(noun, plural)| noun != plural).unwrap_or(last_words);
+    Effect { noun: Text::new(noun), plural: Text::new(plural), ..effect.clone() }
 }
 
 /// The verb that takes an effect as its object: a retry `makes` a charge, and `sends` an e-mail.

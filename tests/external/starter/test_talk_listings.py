@@ -1,18 +1,21 @@
 """The listings of the talk are real Python, and give the outcomes that its pages show."""
 
 import functools
+import hashlib
 import json
 import subprocess
 import uuid
 from contextlib import contextmanager
 from dataclasses import dataclass
 from types import SimpleNamespace
+from urllib.parse import quote
 
 import pytest
 
 SERVICE = "How does a service keep keys?"
 INVOICE = {"customer": "acme", "amountCents": 4900, "description": "March invoice"}
 REWORDED = INVOICE | {"description": "Bill for March"}
+MATERIAL = ("customer", "amountCents")
 DEARER = INVOICE | {"amountCents": 9900}
 
 
@@ -107,7 +110,7 @@ def harness(send):
         "Pin the key in code",
         db=Operations(),
         new_key=uuid.uuid4,
-        terms=lambda args: (args["customer"], args["amountCents"]),
+        more_than_wording_changed=lambda new, saved: any(new[name] != saved[name] for name in MATERIAL),
         ask_person=lambda op: "asks a person",
         send=send,
     )
@@ -184,3 +187,23 @@ def test_the_recipe_makes_the_decisions_of_its_page(script, outcome):
     once = load("The recipe", **harness(send))["once"]
     assert [once("invoice-7", args) for args in (INVOICE, REWORDED, DEARER)] == [outcome, outcome, "asks a person"]
     assert sent == [(sent[0][0], INVOICE)] * len(script)
+
+
+@pytest.mark.parametrize("operation_id", ["shipment-4812", "pickup:shipment-4812"])
+def test_the_listing_of_the_intent_key_computes_the_key_that_is_shown_and_sent(operation_id, simulate, tmp_path):
+    task = {"id": operation_id, "tool": "book_pickup", "args": {"parcels": 3, "address": "12 Dock Road"}}
+    file = tmp_path / "task.json"
+    file.write_text(json.dumps({"task": task}))
+    chapters = retryscope("lesson", "new", "--full", "--scenario", file)["chapters"]
+    (lines,) = (each["beats"][0]["code"]["lines"] for each in chapters if each["title"] == "What is an intent key?")
+    names = {
+        "canonical_json": lambda args: json.dumps(args, sort_keys=True, separators=(",", ":")),
+        "sha256": lambda text: hashlib.sha256(text.encode()).hexdigest(),
+        "escape": quote,
+    }
+
+    exec("\n".join(lines), names)
+    key = names["intent_key"](task["id"], task["tool"], task["args"])
+
+    assert lines[-1] == f"# {key}"
+    assert simulate({"task": task, "strategy": "pinned-key", "fault": "none"})["attempts"][0]["key"] == key

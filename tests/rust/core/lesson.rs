@@ -429,8 +429,7 @@ fn every_answer_has_its_own_note_and_every_advanced_chapter_is_a_question() {
         assert!(answer_note(staging).is_some_and(|note| Some(note) != beat.note.as_ref()), "{}", beat.title);
     }
     let questions = &talk.lesson.chapters[talk.main_chapters..];
-    assert!(questions.len() <= 15, "the list fits 60x18");
-    assert!(questions[..9].iter().any(|chapter| chapter.title.contains("tell the model not to retry")));
+    assert_eq!(&*questions[8].title, "What is an intent key?", "the key 9 opens it");
     assert!(questions.iter().all(|chapter| chapter.title.ends_with('?')));
 }
 

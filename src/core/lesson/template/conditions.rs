@@ -18,16 +18,19 @@ enum Condition {
     OperationsLookAlike,
     HasMaterialArgument,
     CanRollBack,
+    IsDefaultTask,
 }
 
 impl Condition {
-    const ALL: [Self; 3] = [Self::OperationsLookAlike, Self::HasMaterialArgument, Self::CanRollBack];
+    const ALL: [Self; 4] =
+        [Self::OperationsLookAlike, Self::HasMaterialArgument, Self::CanRollBack, Self::IsDefaultTask];
 
     const fn field(self) -> &'static str {
         match self {
             Self::OperationsLookAlike => r#""onlyIf": "operations can look alike","#,
             Self::HasMaterialArgument => r#""onlyIf": "an argument is material","#,
             Self::CanRollBack => r#""onlyIf": "the effect can be rolled back","#,
+            Self::IsDefaultTask => r#""onlyIf": "the task is the default payment","#,
         }
     }
 
@@ -36,6 +39,7 @@ impl Condition {
             Self::OperationsLookAlike => subject.operations_have_same_arguments(),
             Self::HasMaterialArgument => !subject.material_argument_names().is_empty(),
             Self::CanRollBack => subject.can_roll_back(),
+            Self::IsDefaultTask => subject.is_default_task(),
         }
     }
 }

@@ -12,14 +12,15 @@ mod story;
 
 use serde_json::{Map, json};
 
-use super::subject::{TalkSubject, operation_id, payer};
+use super::subject::{TalkSubject, operation_id};
 use super::value::{PlaceholderValue, Placeholders, words};
-use crate::model::Task;
 use crate::model::effect::argument::DisplayedArgument;
 use crate::model::task::{Args, Name};
-use crate::model::text::{capital, fit, width};
-use crate::model::wording::{excerpt, last_word};
+use crate::model::text::{capital, fit};
+use crate::model::wording::{Wordings, excerpt};
+use crate::model::{Effect, Task};
 use crate::recipe;
+use crate::trace::names::with_nouns_shortened_to;
 
 /// The width of the model's words in the widest Agent column.
 const WORDING_COLUMNS: usize = 44;
@@ -29,8 +30,8 @@ const ID_COLUMNS: usize = 24;
 const NAME_COLUMNS: usize = 16;
 /// The width of a noun or a verb in a sentence.
 const WORD_COLUMNS: usize = 14;
-/// The width of an argument's name in the title of a chapter.
-const TITLE_NAME_COLUMNS: usize = 11;
+/// The width of the free text in the model's first call, which can take several rows.
+const CALL_TEXT_COLUMNS: usize = 88;
 
 pub(super) fn placeholders(subject: &TalkSubject<'_>) -> Placeholders {
     let groups = [
@@ -48,6 +49,7 @@ pub(super) fn placeholders(subject: &TalkSubject<'_>) -> Placeholders {
 
 fn vocabulary(task: &Task) -> Placeholders {
     let effect = task.effect();
+    let [noun, nouns] = short_nouns(effect);
     // Most effects use their own verb, as in "sends an e-mail". But "charges a charge" reads badly, so a charge gets
     // whichever verb suits the sentence.
     let create = if effect.is_charge() { "create".to_owned() } else { effect.infinitive() };
@@ -58,8 +60,8 @@ fn vocabulary(task: &Task) -> Placeholders {
         ("task", PlaceholderValue::Task(Task { id: operation_id(task), ..task.clone() })),
         // An effect with the same arguments, which one page puts in the ledger before its run.
         ("earlier entry", PlaceholderValue::Args(task.args.clone())),
-        ("noun", words(&short_word(&effect.noun))),
-        ("nouns", words(&short_word(&effect.plural))),
+        ("noun", words(&noun)),
+        ("nouns", words(&nouns)),
         ("a noun", words(&effect.noun_with_article())),
         // As in: The service creates a second charge.
         ("creates", words(&fit(creates, WORD_COLUMNS, "…"))),
@@ -68,7 +70,7 @@ fn vocabulary(task: &Task) -> Placeholders {
         // As in: Create a second charge
         ("Create", words(&capital(&fit(&create, WORD_COLUMNS, "…")))),
         // As in: No e-mail was sent.
-        ("made", words(&short_word(effect.made()))),
+        ("made", words(&fit(effect.made(), WORD_COLUMNS, "…"))),
         // As in the title: Charged twice
         ("Done", words(&capital(&effect.done))),
         // The ID of the first effect in the ledger.
@@ -126,8 +128,7 @@ fn rewording(subject: &TalkSubject<'_>) -> Placeholders {
     // If the task has no text to reword, the talk adds an argument. It mentions that only for a speaker's own task,
     // because the default payment is not "your tool".
     let is_argument_added = !task.args.map().contains_key(&rewording.name);
-    let is_speakers_task = **task != Task::default();
-    let what_it_rewords = if is_argument_added && is_speakers_task {
+    let what_it_rewords = if is_argument_added && !subject.is_default_task() {
         format!("The talk adds a \"{name}\" to your tool to show this.")
     } else {
         format!("It may reword any free text, such as the \"{name}\".")
@@ -135,7 +136,7 @@ fn rewording(subject: &TalkSubject<'_>) -> Placeholders {
     vec![
         // `{{task}}` with the first wording in its arguments, such as `"description": "March invoice"`.
         ("task with free text", PlaceholderValue::Task(task_with_free_text.clone())),
-        ("call", words(&tool_call(task, &rewording.name, format!("{name}: {first}")))),
+        ("call", words(&tool_call(task, rewording))),
         ("reworded args", PlaceholderValue::Args(reworded_args)),
         ("what it rewords", words(&what_it_rewords)),
         ("first argument", words(&format!("{name}: {first}"))),
@@ -145,12 +146,20 @@ fn rewording(subject: &TalkSubject<'_>) -> Placeholders {
 }
 
 /// The model's first call: `create_charge(acme, $49.00, description: "March invoice")`. The argument that the retry
-/// rewords comes last, and is written as `last_argument`.
-fn tool_call(task: &Task, reworded_name: &str, last_argument: String) -> String {
-    let effect = task.effect();
-    let shown = DisplayedArgument::names_and_texts(effect, &task.args);
-    let others = shown.filter(|(name, _)| *name != reworded_name).map(|(_, text)| text);
-    format!("{}({})", task.tool, others.chain([last_argument]).collect::<Vec<_>>().join(", "))
+/// rewords comes last. An ellipsis stands for the arguments that the stage does not show.
+fn tool_call(task: &Task, rewording: &Wordings) -> String {
+    let displayed = DisplayedArgument::names_and_texts(task.effect(), &task.args);
+    let (names, mut texts): (Vec<_>, Vec<_>) = displayed.filter(|(name, _)| *name != rewording.name).unzip();
+
+    // An amount is written with its currency.
+    let is_in_amount = |name: &str| name == "currency" && names.contains(&"amountCents");
+    if !task.args.names().all(|name| names.contains(&name) || name == rewording.name || is_in_amount(name)) {
+        texts.push("…".to_owned());
+    }
+
+    let name = fit(&rewording.name, NAME_COLUMNS, "…");
+    texts.push(format!("{name}: \"{}\"", fit(rewording.first.trim(), CALL_TEXT_COLUMNS, "…")));
+    format!("{}({})", task.tool, texts.join(", "))
 }
 
 /// The recipe's policy, and the names in its code.
@@ -160,9 +169,8 @@ fn pinned_key(subject: &TalkSubject<'_>) -> Placeholders {
         ("pinned key", PlaceholderValue::Json(subject.pinned_key_strategy())),
         ("material", PlaceholderValue::Json(json!(material))),
         ("function", words(&python::function_name(subject.task))),
-        // Completes this line of the talk's Python code, which compares a call's material arguments with the record:
-        // `if terms(args) != terms(op.args):  # {{terms}}`
-        ("terms", words(&python::material_comment(&material))),
+        ("joined key", words(python::joined_key(subject.task))),
+        ("intent key", words(&python::example_key(subject.task))),
     ]
 }
 
@@ -170,7 +178,7 @@ fn pinned_key(subject: &TalkSubject<'_>) -> Placeholders {
 fn operations(subject: &TalkSubject<'_>) -> Placeholders {
     let TalkSubject { task_with_free_text: first_task, second_task, .. } = subject;
     // The talk's word for one operation.
-    let job = if *subject.task == Task::default() { "invoice" } else { "operation" };
+    let job = if subject.is_default_task() { "invoice" } else { "operation" };
 
     // An earlier page has introduced the two operations, but only if they have the same arguments.
     let two_operations = if subject.operations_have_same_arguments() {
@@ -203,49 +211,45 @@ fn why_not_hash_less(subject: &TalkSubject<'_>) -> &'static str {
 
 /// The words and arguments for a retry that changes a material argument, such as the amount.
 ///
-/// | Placeholder | Its sentence for the default payment |
-/// |---|---|
-/// | `material field` | The model changes the *amount*. |
-/// | `material fields` | If the *amount or customer* changes, the harness asks a person instead. |
-/// | `a material change` | It would refuse *a changed amount* in the same way. |
+/// Only the amount and the customer serve as nouns. Any other name could be a plural or no noun at all, as `parcels`
+/// and `to` are.
+///
+/// | Placeholder | Its sentence for the default payment | For a task without an amount |
+/// |---|---|---|
+/// | `anything material` | If *the customer or the amount* changes, ask a person. | more than the wording |
+/// | `what changes` | The model changes *the amount*. | more than the wording |
+/// | `material field` | A different *amount* is not a retry. | value |
+/// | `changed argument` | The *amount* is material. | argument "parcels" |
+/// | `a material change` | It would refuse *a changed amount* in the same way. | a changed value |
 fn material_change(subject: &TalkSubject<'_>) -> Placeholders {
+    const UNNAMED: &str = "more than the wording";
+    let anything_material = match subject.material_argument_names()[..] {
+        ["amountCents", "customer"] | ["customer", "amountCents"] => "the customer or the amount",
+        _ => UNNAMED,
+    };
     let Some((name, value)) = subject.material_change() else {
         // The task has no argument besides its free text, so a retry can differ further only by adding one. The lesson
-        // then leaves out the page that needs "changed args".
+        // then leaves out the page that needs the other placeholders.
         return vec![
-            ("material field", words("rest of the call")),
-            ("material fields", words("rest of the call")),
+            ("anything material", words(anything_material)),
             ("a material change", words("an added argument")),
         ];
     };
 
-    let field = if name == "amountCents" { "amount".to_owned() } else { field_in_words(name) };
-    // The customer who pays a charge is material too, and serves as a second example.
-    let also_names_customer = payer(subject.task).is_some() && name != "customer";
-    let fields = if also_names_customer { format!("{field} or customer") } else { field.clone() };
+    let quoted_argument = format!("argument \"{}\"", fit(name, NAME_COLUMNS, "…"));
+    let [what_changes, field, argument] =
+        if name == "amountCents" { ["the amount", "amount", "amount"] } else { [UNNAMED, "value", &quoted_argument] };
 
     let change = Map::from_iter([(name.to_owned(), value)]);
     let change = Args::new(change).expect("a customer stays a string, and an amount in range");
     vec![
-        ("material field", words(&field)),
-        ("material fields", words(&fields)),
+        ("anything material", words(anything_material)),
+        ("what changes", words(what_changes)),
+        ("material field", words(field)),
+        ("changed argument", words(argument)),
         ("a material change", words(&format!("a changed {field}"))),
         ("changed args", PlaceholderValue::Args(change)),
     ]
-}
-
-/// An argument's name as a noun for a sentence. For example, `unitPrice` becomes `"unit price"`, with the quotes.
-/// Without them, an argument called `service` would give the misleading "If the service changes".
-fn field_in_words(name: &str) -> String {
-    let spaced = |c: char| if c.is_uppercase() { format!(" {}", c.to_lowercase()) } else { c.to_string() };
-    let phrase: String = name.replace(['_', '-'], " ").chars().map(spaced).collect();
-    match phrase.trim() {
-        "to" | "cc" => "recipient".to_owned(),
-        noun @ ("amount" | "customer") => noun.to_owned(),
-        noun if (3..=TITLE_NAME_COLUMNS).contains(&width(noun)) && !noun.contains("  ") => format!("\"{noun}\""),
-        // The name would read badly: `id` is too short, `a__b` leaves a double space, and others are too long.
-        _ => "content".to_owned(),
-    }
 }
 
 /// The placeholders in a lesson file that a user copied from an earlier release. Such a copy is always about the
@@ -257,6 +261,8 @@ pub(super) fn of_earlier_releases() -> Placeholders {
         ("step 2", words(recipe::STEPS[1])),
         ("step 3", words(recipe::STEPS[2])),
         ("step 4", words(recipe::STEPS[3])),
+        ("material fields", words("amount or customer")),
+        ("terms", words("customer and amount")),
         ("reworded field", words("\"description\"")),
         // The moment of the second call, which is for invoice-8. Its event is `call-skipped`, because the harness has
         // already sent the same arguments for invoice-7.
@@ -266,9 +272,10 @@ pub(super) fn of_earlier_releases() -> Placeholders {
     ]
 }
 
-/// A word of the task's vocabulary, short enough for every sentence: `shipping label request` becomes `request`.
-fn short_word(words: &str) -> String {
-    fit(if width(words) <= WORD_COLUMNS { words } else { last_word(words) }, WORD_COLUMNS, "…")
+/// The effect's noun and its plural, short enough for every sentence: `shipping label request` becomes `request`.
+fn short_nouns(effect: &Effect) -> [String; 2] {
+    let Effect { noun, plural, .. } = with_nouns_shortened_to(effect, WORD_COLUMNS);
+    [noun, plural].map(|word| fit(&word, WORD_COLUMNS, "…"))
 }
 
 fn short_id(id: &Name) -> String {

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::model::Task;
 use crate::model::spec::Policy;
 use crate::model::task::{Args, Name, next_numbered_name};
-use crate::model::wording::Wordings;
+use crate::model::wording::{Wordings, is_free_text};
 
 /// The amount by which a material change differs from the first call.
 const AMOUNT_CHANGE_CENTS: u64 = 5_000;
@@ -41,6 +41,11 @@ impl<'a> TalkSubject<'a> {
         let task_with_free_text = Task { id: operation_id(task), args, ..task.clone() };
         let second_task = task_with_free_text.next_operation_updating_id_mentions();
         Self { task, rewording, task_with_free_text, second_task }
+    }
+
+    /// Whether the talk is about the default payment. No other task is known to involve invoices, orders or refunds.
+    pub(super) fn is_default_task(&self) -> bool {
+        *self.task == Task::default()
     }
 
     /// Whether two operations can have the same arguments. They cannot if an argument contains the ID.
@@ -75,7 +80,8 @@ impl<'a> TalkSubject<'a> {
     }
 
     /// A material argument with a plausible new value: the amount, or else a number, or else the first argument.
-    /// An argument that contains the ID comes last, because a change to it would look like another operation.
+    /// Free text and an argument that contains the ID come last, because a change to them would look like a rewording
+    /// or like another operation.
     pub(super) fn material_change(&self) -> Option<(&str, Value)> {
         if let Some(cents) = self.task.args.amount_cents() {
             let raised = cents + AMOUNT_CHANGE_CENTS;
@@ -87,8 +93,9 @@ impl<'a> TalkSubject<'a> {
         let name = self.material_argument_names().into_iter().min_by_key(|name| {
             // An argument differs in the second operation only if it contains the ID.
             let contains_id = self.second_task.args.map().get(*name) != args.get(*name);
+            let is_prose = args[*name].as_str().is_some_and(|text| is_free_text(name, text));
             // `false` sorts first.
-            (contains_id, !args[*name].is_number())
+            (contains_id, is_prose, !args[*name].is_number())
         })?;
         Some((name, other_value(&args[name])))
     }

@@ -43,7 +43,7 @@ fn two_operations_are_confused_only_if_no_argument_contains_the_id() {
 fn a_talk_that_lacks_every_optional_page_is_valid() {
     let text = full_text(&sms(&json!({ "text": "See you at visit-311 tomorrow" })));
     let talk = Talk::from_json(&text).unwrap();
-    assert_eq!(talk.lesson.beats.len() + 4, Talk::built_in().lesson.beats.len());
+    assert_eq!(talk.lesson.beats.len() + 5, Talk::built_in().lesson.beats.len());
     assert_eq!(warnings(&text), []);
 }
 
@@ -51,7 +51,8 @@ fn a_talk_that_lacks_every_optional_page_is_valid() {
 fn only_a_charge_has_a_card_or_shares_a_transaction_with_its_key() {
     let payment = full_text(&Task::default()).to_lowercase();
     let message = full_text(&sms(&json!({ "to": "+15550100" }))).to_lowercase();
-    for phrase in ["card", "bill", "invoice", "one transaction", "atomic step", "together", "leaves neither"] {
+    for phrase in ["card", "bill", "invoice", "one transaction", "atomic step", "together", "leaves neither", "refund"]
+    {
         assert!(payment.contains(phrase) && !message.contains(phrase), "{phrase}");
     }
 }
@@ -73,7 +74,7 @@ fn a_changed_recipient_keeps_its_form() {
         (json!(["+15550100"]), json!(["+15550101"])),
     ] {
         let text = full_text(&sms(&json!({ "about": 311, "to": first })));
-        let run = &last_beat(&text, "What if the recipient changes?")["run"];
+        let run = &last_beat(&text, "What if more than the wording changes?")["run"];
         assert_eq!(run["strategy"]["drift"]["args"], json!({ "to": changed }));
     }
 }
@@ -97,4 +98,24 @@ fn a_copy_of_an_earlier_template_still_opens() {
     let file = json!({ "title": "Mine", "about": "A talk.", "task": "{{task}}", "chapters": chapters });
     let talk = Talk::from_json(&file.to_string()).unwrap();
     assert!(talk.lesson.beats[0].say[0].starts_with("Because a second invoice"));
+}
+
+#[test]
+fn the_name_of_an_argument_is_never_the_subject_of_a_sentence() {
+    for name in ["parcels", "to", "isUrgent"] {
+        let text = full_text(&sms(&json!({ name: 3 })));
+
+        let step = &last_beat(&text, "Pin the key in code")["code"]["steps"][1]["text"];
+        let answer = last_beat(&text, "What if more than the wording changes?");
+        assert_eq!(step, "If more than the wording changes, ask a person.");
+        assert_eq!(answer["say"][1], format!("The argument \"{name}\" is `material`, so the harness sends nothing."));
+    }
+}
+
+#[test]
+fn the_first_call_marks_the_arguments_that_it_leaves_out() {
+    let text = full_text(&sms(&json!({ "a": "one", "b": "two", "c": "three", "d": "four", "text": "Come in" })));
+
+    let call = &last_beat(&text, "Model, harness and ledger")["model"][0];
+    assert_eq!(call, r#"send_sms(one, two, three, …, text: "Come in")"#);
 }

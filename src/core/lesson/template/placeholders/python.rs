@@ -1,9 +1,12 @@
-//! The parts of the talk's Python listings that depend on the task: the name of a function, and a comment.
+//! The parts of the talk's Python listings that depend on the task: the name of a function, and the intent key.
 
+use crate::lesson::limits::CODE_PAGE;
+use crate::lesson::template::subject::operation_id;
 use crate::model::Task;
-use crate::model::text::width;
+use crate::model::key::intent_key;
+use crate::model::text::{fit, width};
 
-/// The widest name or comment that fits in a listing.
+/// The widest name that fits in a listing.
 const CODE_COLUMNS: usize = 28;
 
 /// A Python name for the function that calls the tool: `send_email_once` for the tool `send-email`.
@@ -18,14 +21,19 @@ pub(super) fn function_name(task: &Task) -> String {
     if is_usable { name } else { "call_once".to_owned() }
 }
 
-/// The material arguments as a comment, such as `customer and amount`. A list that is too wide is not cut,
-/// but replaced by a general phrase.
-pub(super) fn material_comment(material: &[&str]) -> String {
-    const UNNAMED: &str = "all but the wording";
-    let list = match material {
-        [] => UNNAMED.to_owned(),
-        ["amountCents", "customer"] | ["customer", "amountCents"] => "customer and amount".to_owned(),
-        names => format!("compares \"{}\"", names.join("\", \"")),
-    };
-    if width(&list) <= CODE_COLUMNS { list } else { UNNAMED.to_owned() }
+/// The expression that joins the parts of an [`intent_key`]. It escapes the names only if that changes this task's key.
+pub(super) fn joined_key(task: &Task) -> &'static str {
+    if task.id.contains([':', '%']) || task.tool.contains([':', '%']) {
+        r#"f"{escape(operation_id)}:{escape(tool)}:{digest}""#
+    } else {
+        r#"f"{operation_id}:{tool}:{digest}""#
+    }
+}
+
+/// The task's [`intent_key`], for a comment on a line of its own. If the key is too wide, its names are cut.
+pub(super) fn example_key(task: &Task) -> String {
+    let key = intent_key(&operation_id(task), &task.tool, &task.args.to_value());
+    let (names, digest) = key.rsplit_once(':').expect("an intent key ends with its digest");
+    let name_columns = CODE_PAGE.columns - width("# :") - width(digest);
+    format!("{}:{digest}", fit(names, name_columns, "…"))
 }

@@ -3,7 +3,7 @@
 //! A payment has its own words. For example, its `{{harm}}` is "acme pays twice", whereas a task that opens a ticket
 //! gets "there are two tickets".
 
-use super::{NAME_COLUMNS, short_id, short_word};
+use super::{NAME_COLUMNS, WORD_COLUMNS, short_id, short_nouns};
 use crate::lesson::template::subject::{operation_id, payer};
 use crate::lesson::template::value::{Placeholders, words};
 use crate::model::Task;
@@ -41,7 +41,8 @@ fn payment_story(task: &Task, customer: &str) -> Placeholders {
 
 fn general_story(task: &Task) -> Placeholders {
     let effect = task.effect();
-    let [noun, plural, made] = [&*effect.noun, &*effect.plural, effect.made()].map(short_word);
+    let [noun, plural] = short_nouns(effect);
+    let made = fit(effect.made(), WORD_COLUMNS, "…");
     let id = short_id(&operation_id(task));
     let arguments = DisplayedArgument::texts(effect, &task.args);
 
