@@ -36,14 +36,15 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, oth
     // If the height is odd, the extra row goes between the halves.
     let lower_offset = area.height - half_height;
     let lower = Rect { height, ..skip_rows(area, usize::from(lower_offset)) };
-    draw_run(frame, upper, input, input.view.trace(), upper_title);
-    draw_run(frame, lower, input, other, lower_title);
+    draw_run(frame, upper, input, input.view.trace(), other, upper_title);
+    draw_run(frame, lower, input, other, input.view.trace(), lower_title);
 }
 
-fn draw_run(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, trace: &Trace, title: &str) {
+fn draw_run(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, trace: &Trace, other: &Trace, title: &str) {
     // Show events up to the time at which the page stops playing, or later if the user has stepped the clock further.
     let picture_end = input.page_end_time().max(input.view.clock.at);
-    let scene = Scene { picture_end, shows_future: false, ..Scene::at_clock_time(input.view, trace) };
+    let scene =
+        Scene { picture_end, shows_future: false, versus_run: Some(other), ..Scene::at_clock_time(input.view, trace) };
 
     // If the title gets no row of its own, it is written over the bottom border.
     let bottom_row = skip_rows(area, usize::from(area.height.saturating_sub(1)));

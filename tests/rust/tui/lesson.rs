@@ -2,6 +2,7 @@
 //!
 //! Tests find a page by its kind, its run or its staging, so that pages can be added and reworded.
 
+mod adapted_pictures;
 mod banners;
 mod drawn_point;
 mod final_pane;

@@ -10,6 +10,7 @@ use super::{Effect, SHOWN_COLUMNS};
 use crate::model::Text;
 use crate::model::task::Args;
 use crate::model::text::{fit, width};
+use crate::model::wording::is_free_text;
 
 /// A text of at most this width, such as `XL`, means nothing without the name of its argument.
 const SHORT_CODE_COLUMNS: usize = 2;
@@ -21,6 +22,8 @@ pub struct DisplayedArgument {
     pub name: Option<String>,
     /// Shortened, and safe to print.
     pub value: String,
+    /// Whether the value is prose, such as a message, and not a name or an address.
+    pub is_free_text: bool,
 }
 
 impl DisplayedArgument {
@@ -38,9 +41,10 @@ impl DisplayedArgument {
         let mut arguments = Vec::with_capacity(names.len());
         for name in names {
             let value = Effect::truncated_value(name, args, columns);
+            let is_free_text = is_free_text(name, &value);
             let value = if has_several_phrases && is_phrase(name, args) { format!("\"{value}\"") } else { value };
             let name = if needs_name(name, args) { Some(fit(&Text::new(name), SHOWN_COLUMNS, "...")) } else { None };
-            arguments.push(Self { name, value });
+            arguments.push(Self { name, value, is_free_text });
         }
         arguments
     }

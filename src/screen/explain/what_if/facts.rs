@@ -211,6 +211,23 @@ impl<'a> RunFacts<'a> {
         })
     }
 
+    /// Whether the agent's last allowed attempt was answered with a 409, because the service was still working.
+    pub(super) fn runs_out_of_attempts_during_work(self) -> bool {
+        let last_attempt = self.trace.scenario().strategy.max_attempts.get();
+        self.has_event(|event| {
+            let EventKind::Refused { request, refusal: Refusal::InProgress, .. } = event else { return false };
+            let request = self.trace.message(request);
+            request.agent == AgentId::default()
+                && matches!(request.payload, Payload::Request { attempt, copy_of: None, .. } if attempt == last_attempt)
+        })
+    }
+
+    /// Whether this agent's harness waited for an attempt in flight before it first sent a request.
+    pub(super) fn waits_before_sending(self, agent: AgentId) -> bool {
+        let kinds = steps::all(self.trace).iter().filter(|step| step.agent == agent).map(|step| step.kind);
+        kinds.take_while(|kind| !matches!(kind, StepKind::Sends(..))).any(|kind| matches!(kind, StepKind::Waits(_)))
+    }
+
     /// Who caused the agent's second request, such as the agent itself, its SDK or a person.
     pub(super) fn initiator_of_second_request(self) -> Option<RetryInitiator> {
         let snapshot = Snapshot::at(self.trace, self.trace.end());

@@ -1,4 +1,4 @@
-//! The fixes that the lesson has tried so far, for the title row: `× naive retry  × hashed key  ✓ pinned key`.
+//! The fixes that the lesson has tried so far, for the title row: `earlier: × naive retry  now: ✓ pinned key`.
 //!
 //! A lesson page can name the fix that it tries. The fix's mark depends on how the page's run ends:
 //!
@@ -53,7 +53,9 @@ impl TriedFixes {
         let mut all = self.clone();
         all.add(current_fix, revealed_agreement(page));
 
-        let Self(fixes) = all;
+        // The current fix comes last, even if the lesson has returned to it.
+        let Self(mut fixes) = all;
+        fixes.sort_by_key(|fix| fix.name == *current_fix);
         (0..fixes.len())
             .map(|dropped| marked_names(page.view.appearance, &fixes[dropped..], current_fix))
             .find(|line| line.width() <= columns)
@@ -75,16 +77,24 @@ fn revealed_agreement(page: &PageInput<'_>) -> Agreement {
     }
 }
 
-/// Each fix's mark and name. Only the current fix has a colour.
+/// Each fix's mark and name. Only the current fix has a colour. The others are labelled, because their marks would
+/// otherwise read as results of this page's fault.
 fn marked_names(appearance: Appearance, fixes: &[TriedFix], current_fix: &Text) -> LineBuilder {
     let mut line = LineBuilder::new(appearance);
-    for TriedFix { name, agreement } in fixes {
+    for (index, TriedFix { name, agreement }) in fixes.iter().enumerate() {
+        let is_current = name == current_fix;
+        if index == 0 && !is_current {
+            line = line.text(StyleRole::Dim, " earlier:");
+        } else if index > 0 && is_current {
+            line = line.text(StyleRole::Dim, " now:");
+        }
+
         let (role, glyph) = match agreement {
             Agreement::Disagree => (StyleRole::Bad, Glyph::Failed),
             Agreement::Agree => (StyleRole::Good, Glyph::Done),
             Agreement::ReportedUnknown | Agreement::Undecided => (StyleRole::Title, Glyph::Chosen),
         };
-        let role = if name == current_fix { role } else { StyleRole::Dim };
+        let role = if is_current { role } else { StyleRole::Dim };
         line = line.text(StyleRole::Text, " ").glyph(role, glyph).text(role, format!(" {name} "));
     }
     line

@@ -40,11 +40,16 @@ pub(crate) fn draw(
     }
 }
 
-/// Draws the original run and the changed run (the `scenes`), and returns the area that is left for the list.
+struct DrawnRuns {
+    count: usize,
+    area_left_for_list: Rect,
+}
+
+/// Draws the original run and the changed run (the `scenes`).
 ///
 /// Both submodules use this layout. The runs are to the right of the list, or below it on a phone. If only one run
 /// fits, it is the changed run.
-fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<Scene<'_>>) -> Rect {
+fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<Scene<'_>>) -> DrawnRuns {
     let [list_and_divider, beside_list] = geometry::split_at_column(area, list_columns + 1);
     let fits_beside = narrow::runs_that_fit(beside_list.width) > 0;
     let fits_below = area.height >= LIST_ROWS_MIN + PICTURE_ROWS;
@@ -52,8 +57,9 @@ fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<S
         // On a phone, draw the runs even if they must scroll. Hiding them for some questions would resize the list
         // under the user's finger.
         let [list, below_list] = Layout::vertical([Constraint::Fill(1), Constraint::Length(PICTURE_ROWS)]).areas(area);
-        narrow::draw(frame, below_list, &runs_within(below_list.width, scenes));
-        return list;
+        let runs = runs_within(below_list.width, scenes);
+        narrow::draw(frame, below_list, &runs);
+        return DrawnRuns { count: runs.len(), area_left_for_list: list };
     }
 
     // Beside the list, every ledger entry must be visible. Otherwise drop the original run, and then the changed run.
@@ -61,14 +67,14 @@ fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<S
     while !runs.is_empty() && !narrow::shows_every_effect(beside_list.height, &runs) {
         runs.remove(0);
     }
-    let Some(first_run) = runs.first() else { return area };
+    let Some(first_run) = runs.first() else { return DrawnRuns { count: 0, area_left_for_list: area } };
     narrow::draw(frame, beside_list, &runs);
 
     // Without a divider, the labels of the runs' time axis would seem to belong to the list.
     let [list, divider] = geometry::split_at_column(list_and_divider, list_columns);
     let appearance = first_run.scene.appearance;
     fill(frame, divider, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
-    list
+    DrawnRuns { count: runs.len(), area_left_for_list: list }
 }
 
 /// Gives the runs their titles, and drops runs from the front until the others fit side by side.

@@ -107,8 +107,8 @@ impl Stage<'_> {
             AgentEntry::CallHeading { call, .. } => self.call_heading_label(prefix, agent, call),
             // `description: "Invoice for March"`
             AgentEntry::CallWording(call) | AgentEntry::SentArguments(call) => self.wording_label(agent, call),
-            // The second row of a long call
-            AgentEntry::RestOfCall => self.rest_of_call_label(agent)?,
+            // A later row of a long call
+            AgentEntry::RestOfCall(index) => self.rest_of_call_label(agent, index)?,
             // `model asks again`
             AgentEntry::UnquotedCall { is_repeat } => self.asking_label(prefix, agent, is_repeat),
 

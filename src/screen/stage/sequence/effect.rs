@@ -14,13 +14,16 @@ mod duplicate;
 mod key;
 mod values;
 
+use retryscope_core::internal::DisplayedArgument;
+use retryscope_core::model::AgentId;
+use retryscope_core::model::task::Args;
 use retryscope_core::model::text::width;
 use retryscope_core::trace::world::Charge;
 use values::EffectValues;
 
-use super::Stage;
-use super::label::{FieldRank, Label};
-use super::ledger::LedgerEntryText;
+use super::label::{FieldRank, Label, argument_forms};
+use super::ledger::{LedgerEntryText, TimePosition};
+use super::{Stage, row_options};
 use crate::theme::StyleRole;
 use crate::widgets::lines::capped_u16;
 
@@ -65,7 +68,7 @@ impl Stage<'_> {
         LedgerEntryText {
             first: self.empty_label().with_required(StyleRole::Good, [self.effect_summary(charge, text_columns)]),
             second: self.key_line(row_index, charge),
-            is_time_below: false,
+            time_position: TimePosition::FirstLine,
         }
     }
 
@@ -101,16 +104,30 @@ impl Stage<'_> {
 
     /// The arguments with which this effect was made. After a rewording, they differ from `first_call_values`.
     fn committed_values(&self, charge: &Charge) -> EffectValues {
-        let trace = self.scene.trace;
-        EffectValues::new(self.scene.appearance, trace.task_of(charge.agent).effect(), trace.args_of(charge))
+        self.effect_values(charge.agent, self.scene.trace.args_of(charge))
     }
 
     /// The arguments of the operation's first call. They decide what fits, so that an effect and its duplicate list the
     /// same arguments.
     fn first_call_values(&self, charge: &Charge) -> EffectValues {
-        let trace = self.scene.trace;
-        let (_tool, args) = trace.tool_call_of(charge.agent);
-        EffectValues::new(self.scene.appearance, trace.task_of(charge.agent).effect(), args)
+        let (_tool, args) = self.scene.trace.tool_call_of(charge.agent);
+        self.effect_values(charge.agent, args)
+    }
+
+    /// Beside the box of a [record](super::record), an entry starts with its main value, as the record does. The two
+    /// would otherwise look like different calls.
+    fn effect_values(&self, agent: AgentId, args: &Args) -> EffectValues {
+        let values = EffectValues::new(self.scene.appearance, self.scene.trace.task_of(agent).effect(), args);
+        if row_options(self.scene).draws_record_box { values.with_main_value_first() } else { values }
+    }
+
+    /// The arguments of a call, starting with the main value of its effect.
+    pub(super) fn arguments_from_main_value(&self, agent: AgentId, args: &Args) -> Vec<DisplayedArgument> {
+        let mut arguments = DisplayedArgument::all_for(self.scene.trace.task_of(agent).effect(), args);
+        if let Some(main_value) = self.effect_values(agent, args).main_value() {
+            arguments.sort_by_key(|argument| argument_forms(self.scene.appearance, argument) != main_value.forms);
+        }
+        arguments
     }
 }
 

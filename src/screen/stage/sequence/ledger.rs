@@ -36,13 +36,22 @@ const SEEN_BEFORE_COLUMNS: u16 = 18;
 pub(super) struct LedgerEntryText {
     pub(super) first: Label,
     pub(super) second: Option<Label>,
-    /// Whether the entry's time goes into the second line, for lack of room in the first.
-    pub(super) is_time_below: bool,
+    pub(super) time_position: TimePosition,
+}
+
+/// Where an entry's time goes. It leaves the first line only for lack of room.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum TimePosition {
+    FirstLine,
+    /// It continues the words if it can: `no new charge at 00:33`.
+    SecondLine,
+    /// It stays apart from a value of the task, because `2027-01-08 at 00:33` would read as one value.
+    EdgeOfSecondLine,
 }
 
 impl LedgerEntryText {
     pub(super) const fn one_line(first: Label) -> Self {
-        Self { first, second: None, is_time_below: false }
+        Self { first, second: None, time_position: TimePosition::FirstLine }
     }
 }
 
@@ -50,9 +59,10 @@ impl Stage<'_> {
     pub(super) fn draw_ledger(&self, frame: &mut Frame<'_>) {
         // Start one row above the view, because the second line of that row's entry may be in view.
         for row_index in self.first_row_in_view.saturating_sub(1)..self.row_indices_in_view().end {
-            let Some(LedgerEntryText { first, second, is_time_below }) = self.ledger_entry(row_index) else { continue };
+            let Some(LedgerEntryText { first, second, time_position }) = self.ledger_entry(row_index) else { continue };
             let time = self.entry_time(row_index);
-            let (time_in_first_line, time_in_second_line) = if is_time_below { (None, time) } else { (time, None) };
+            let (time_in_first_line, time_in_second_line) =
+                if time_position == TimePosition::FirstLine { (time, None) } else { (None, time) };
             self.draw_first_line(frame, row_index, first, time_in_first_line);
 
             let below = self.row_area(self.ledger_text_area(row_index), row_index + 1);
@@ -63,6 +73,7 @@ impl Stage<'_> {
                 below,
                 self.grey_unless_in_focus(second, row_index),
                 time_in_second_line,
+                time_position,
             );
         }
     }
@@ -91,11 +102,11 @@ impl Stage<'_> {
             }
             // `key 25D8 seen before`, and below it `no new charge`
             LedgerEntry::Event(event @ EventKind::Replayed { charge: Some(charge), request }) => {
-                let has_time = time_columns > 0;
+                let is_time_below = time_columns > 0 && columns < SEEN_BEFORE_COLUMNS + time_columns;
                 Some(LedgerEntryText {
                     first: self.service_decision_label(event),
                     second: Some(self.no_new_effect_label(cell.agent, request, charge)),
-                    is_time_below: has_time && columns < SEEN_BEFORE_COLUMNS + time_columns,
+                    time_position: if is_time_below { TimePosition::SecondLine } else { TimePosition::FirstLine },
                 })
             }
             _ => self.non_effect_label(row).map(LedgerEntryText::one_line),
@@ -138,7 +149,9 @@ impl Stage<'_> {
     pub(super) fn has_second_line(&self, row_index: usize) -> bool {
         let is_line_reserved = self.diagram.rows.get(row_index).is_some_and(|row| row.has_second_ledger_line);
         is_line_reserved
-            && self.ledger_entry(row_index).is_some_and(|entry| entry.second.is_some() || entry.is_time_below)
+            && self
+                .ledger_entry(row_index)
+                .is_some_and(|entry| entry.second.is_some() || entry.time_position != TimePosition::FirstLine)
     }
 
     pub(super) fn continues_entry_above(&self, row_index: usize) -> bool {

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::{each_page, forward, is_question, lesson, page_where, present};
 use crate::tui::paint::{SIZE, open_file, paint, press, screen, text};
+use crate::tui::stage::Stage;
 
 const SIZES: [(u16, u16); 4] = [(60, 18), SIZE, (120, 40), (200, 55)];
 
@@ -71,7 +72,7 @@ fn the_trail_shows_only_what_the_room_has_seen() {
         trails.extend(row.find("× naive").map(|start| row[start..].trim_end_matches([' ', '─']).to_owned()));
     });
     trails.dedup();
-    let latest: Vec<&str> = trails.iter().filter_map(|trail| trail.rsplit("  ").next()).collect();
+    let latest: Vec<&str> = trails.iter().filter_map(|trail| trail.rsplit("  now: ").next()).collect();
     let expected = [
         "× naive retry",
         "✓ verify then retry",
@@ -84,8 +85,33 @@ fn the_trail_shows_only_what_the_room_has_seen() {
         "✓ pinned key",
     ];
     assert_eq!(latest, expected);
-    let whole = "× naive retry  × verify then retry  × new key per attempt  × hashed key  ✓ pinned key";
+    let whole = "× naive retry  × verify then retry  × new key per attempt  × hashed key  now: ✓ pinned key";
     assert_eq!(trails[trails.len() - 1], whole);
+}
+
+#[test]
+fn the_title_row_sets_earlier_fixes_apart_from_the_pages_own() {
+    let app = page_where(|lesson| lesson.title().contains("A late request again"));
+
+    let row = title_row(&app, SIZE);
+
+    assert!(row.contains("earlier: × hashed key  now: ✓ pinned key"), "{row}");
+}
+
+#[test]
+fn a_lost_request_and_a_lost_response_have_identical_agent_columns() {
+    let app = page_where(|lesson| lesson.staging().versus.is_some());
+
+    for size in SIZES.into_iter().chain((25..40).map(|rows| (100, rows))) {
+        let buffer = paint(&app, size);
+        let upper = Stage::on(&buffer);
+        let lower = Stage::below(&buffer, upper.bottom).expect("a second stage");
+        let [upper_cells, lower_cells] = [&upper, &lower].map(|stage| {
+            let positions = (stage.top..stage.bottom).flat_map(|y| (0..stage.borders[1]).map(move |x| (x, y)));
+            positions.map(|position| &buffer[position]).collect::<Vec<_>>()
+        });
+        assert!(upper_cells.iter().eq(&lower_cells), "{}", upper.screen);
+    }
 }
 
 #[test]

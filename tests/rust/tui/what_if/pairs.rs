@@ -52,7 +52,9 @@ const CLAIMS: [(&str, Fact); 14] = [
 fn sentences(app: &App, end: &str) -> String {
     let shown = text(&paint(app, (100, 30)));
     let lines = shown.lines().skip(1).take_while(|line| !line.contains(end));
-    let is_label = |line: &&str| ["In both runs", "In this run", "What if  "].iter().any(|label| line.contains(label));
+    let is_label = |line: &&str| {
+        ["In both runs", "In this run", "In each case", "What if  "].iter().any(|label| line.contains(label))
+    };
     words(&lines.filter(|line| !is_label(line)).collect::<Vec<_>>().join("\n"))
 }
 

@@ -78,7 +78,7 @@ const CLAIMS: [(&str, Claim); 20] = [
     ("The key prevents", key_helps),
     ("The hash survives", key_helps),
     ("The two hashes are equal", key_helps),
-    ("409 instead of a second", key_helps),
+    ("the same key, which is safe", key_helps),
     ("stores the 500 under the key", key_helps),
     ("a new hash", honours_keys),
     ("makes its own keys", honours_keys),
@@ -119,7 +119,8 @@ fn a_key_or_a_timeout_gets_the_credit_that_it_has_earned() {
     let pinned = r#"{"key": "pinned"}"#;
     let sends_once = r#"{"key": "pinned", "keyLifetime": "0s", "material": ["amountCents"]}"#;
     for (strategy, fault, circumstances, number, said, unsaid) in [
-        (pinned, "lost-ack", "", 7, "the same key under the operation ID", "ignores"),
+        (pinned, "lost-ack", "", 7, "waits, because the record shows a request in flight", "ignores"),
+        (r#""pinned-key""#, "late-commit", "", 3, "the attempts run out first", "instead of"),
         (pinned, "lost-request", r#""keys-ignored""#, 7, "1 charge", "same key"),
         (sends_once, "lost-ack", r#""keys-ignored", "second-operation""#, 4, "sends nothing more", "resends"),
         (pinned, "lost-ack", r#""key-expires", "agent-restarts""#, 9, "now waits longer", "not matter"),

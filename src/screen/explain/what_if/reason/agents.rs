@@ -91,7 +91,12 @@ pub(super) fn second_worker_reason(changed: RunFacts<'_>) -> Option<String> {
     } else if has_waited && changed.would_send_more_without_record() {
         "The second worker finds the first one's request in the record, so it waits and sends nothing."
     } else if has_sent_without_duplicate && changed.has_pinned_key() && changed.key_prevents_duplicate() {
-        "Both workers find the same key under the operation ID, so the service acts only once."
+        if changed.waits_before_sending(second_worker) {
+            "The second worker waits, because the record shows a request in flight. \
+             No result comes in time, so it sends the same key, which is safe."
+        } else {
+            "Both workers find the same key under the operation ID, so the service acts only once."
+        }
     } else {
         return None;
     };

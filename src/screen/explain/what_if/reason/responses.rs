@@ -9,7 +9,7 @@
 use retryscope_core::internal::names;
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::model::AgentId;
-use retryscope_core::trace::{EventKind, OutcomeKind, Refusal, Report, Response};
+use retryscope_core::trace::{EventKind, OutcomeKind, Report, Response};
 
 use crate::explain::causes::initiator::RetryInitiator;
 use crate::explain::what_if::facts::RunFacts;
@@ -19,7 +19,6 @@ pub(super) fn slow_service(after: RunFacts<'_>) -> Option<String> {
     let scenario = after.trace.scenario();
     let processing = scenario.contract.processing.human();
     let timeout = scenario.strategy.timeout.human();
-    let noun = after.effect_noun();
 
     let is_too_slow = scenario.contract.processing > scenario.strategy.timeout;
     if after.is_duplicated_by_retry() && is_too_slow && after.retries_during_work() && after.retry_adds_effect() {
@@ -30,11 +29,10 @@ pub(super) fn slow_service(after: RunFacts<'_>) -> Option<String> {
         ));
     }
 
-    let has_conflict = after.has_received(|response| response == Response::Refused(Refusal::InProgress));
-    if has_conflict && after.outcome() == OutcomeKind::HonestUnknown && after.key_prevents_duplicate() {
+    if after.outcome() == OutcomeKind::HonestUnknown && after.runs_out_of_attempts_during_work() {
         return Some(format!(
-            "The service needs {processing}, and answers a retry in that time with 409 instead of a second {noun}, \
-             so a person decides."
+            "The service needs {processing}, and the attempts run out first, so a person decides. \
+             A 409 only says that it is still working."
         ));
     }
     None

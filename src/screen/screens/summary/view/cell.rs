@@ -16,12 +16,14 @@ mod outcome;
 use outcome::Outcome;
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use retryscope_core::internal::caveat;
-use retryscope_core::trace::OutcomeKind;
+use retryscope_core::internal::{caveat, names};
+use retryscope_core::model::Effect;
+use retryscope_core::trace::{OutcomeKind, Trace};
 
 use crate::lesson::input::PageInput;
 use crate::runs::grid::Cell;
 use crate::theme::{Appearance, StyleRole};
+use crate::widgets::letters::QUARTER_LETTER_SIZE;
 use crate::widgets::lines::write_centered;
 use crate::widgets::outcome::outcome_style;
 
@@ -49,6 +51,16 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, cel
     } else {
         outcome::draw(frame, area, input, run, &tally, outcome);
     }
+}
+
+/// The run's effect, with nouns that fit beside a count if possible: `2 PICKUPS` says more than `2`.
+fn effect_for_cell(area: Rect, input: &PageInput<'_>, run: &Trace) -> Effect {
+    /// A check mark, and a space on each side of the digit.
+    const MARK_AND_SPACES: u16 = 3;
+
+    let digit_columns = if super::is_large_type(input) { QUARTER_LETTER_SIZE.width } else { 1 };
+    let noun_columns = area.width.saturating_sub(digit_columns + MARK_AND_SPACES);
+    names::with_nouns_shortened_to(run.scenario().task.effect(), noun_columns.into())
 }
 
 /// `✓ 1 charge`, or `2 CHARGES`. A duplicate has capitals instead of its glyph, `×`, which would read as "times".

@@ -71,48 +71,66 @@ impl Columns {
 }
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, questions: &QuestionList) {
-    let body = draw_answer(frame, area, input, questions);
-    let columns = Columns::within(body);
-
-    let scenes: Vec<Scene<'_>> = questions.runs.traces().map(|trace| comparison::scene(input, trace)).collect();
-    let area_left_for_list = draw_runs(frame, body, capped_u16(columns.total()), scenes);
-    draw_list(frame, area_left_for_list, input, questions, columns);
-}
-
-/// Draws the answer as a headline, and its reason below. Returns the rest of the area.
-///
-/// Both texts are padded to a fixed height, so that the list stays in place when the selection moves.
-fn draw_answer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, questions: &QuestionList) -> Rect {
-    let columns = width_inside_margins(area);
-    let is_phone = area.width < DESKTOP_COLUMNS_MIN;
-
-    // The headline repeats the question, for which a phone needs a second row.
-    let headline_rows = if is_phone { 2 } else { 1 };
-    let headline = fitting_headline(input, questions, columns, headline_rows);
-    let mut headline_lines = headline::lines(input.appearance, &headline, columns);
-    headline_lines.resize(headline_rows, Line::default());
+    let headline = fitting_headline(input, questions, area);
     input.announce_to_screen_reader(AnnouncementTopic::Goal, &headline);
     input.announce_to_screen_reader(AnnouncementTopic::Result, &questions.reason);
 
+    // The text's height decides how many runs fit. Their number then changes only its words.
+    let text_above = |run_count| answer_lines(area, input, &headline, &questions.reason, run_count);
+    let body = skip_rows(area, text_above(0).len());
+    let columns = Columns::within(body);
+
+    let scenes: Vec<Scene<'_>> = questions.runs.traces().map(|trace| comparison::scene(input, trace)).collect();
+    let runs = draw_runs(frame, body, capped_u16(columns.total()), scenes);
+    write_paragraph(frame, area, &text_above(runs.count));
+    draw_list(frame, runs.area_left_for_list, input, questions, columns);
+}
+
+/// The answer as a headline, with any circumstances above and its reason below.
+///
+/// Both texts are padded to a fixed height, so that the list stays in place when the selection moves.
+fn answer_lines(
+    area: Rect,
+    input: &ViewInput<'_>,
+    headline: &str,
+    reason: &str,
+    run_count: usize,
+) -> Vec<Line<'static>> {
+    let columns = width_inside_margins(area);
+    let is_phone = area.width < DESKTOP_COLUMNS_MIN;
+
+    let mut headline_lines = headline::lines(input.appearance, headline, columns);
+    headline_lines.resize(headline_rows(area), Line::default());
+    let scope = match run_count {
+        0 => "In each case,",
+        1 => "In this run,",
+        _ => "In both runs,",
+    };
+
     let mut text = TextBlock::default();
     text.add_optional_space();
-    text.add(SectionPriority::Required, circumstances::line(input, "In both runs,", columns));
+    text.add(SectionPriority::Required, circumstances::line(input, scope, columns));
     text.add(SectionPriority::Required, headline_lines);
-    text.add(SectionPriority::Required, reason_lines(input.appearance, &questions.reason, area));
+    text.add(SectionPriority::Required, reason_lines(input.appearance, reason, area));
     text.add_optional_space();
 
     // `fit_to_height` always keeps the required lines, so a budget of 0 drops only the blank rows.
     let row_budget = if is_phone { 0 } else { area.height.saturating_sub(PICTURE_ROWS) };
     text.fit_to_height(row_budget);
-    write_paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
+    text.lines().cloned().collect()
 }
 
-/// The longest form of the selected question's answer that fits in `rows`. If none does, the answer is cut to one row.
-fn fitting_headline(input: &ViewInput<'_>, questions: &QuestionList, columns: usize, rows: usize) -> String {
+/// The headline repeats the question, for which a phone needs a second row.
+const fn headline_rows(area: Rect) -> usize {
+    if area.width < DESKTOP_COLUMNS_MIN { 2 } else { 1 }
+}
+
+/// The longest form of the selected question's answer that fits. If none does, the answer is cut to one row.
+fn fitting_headline(input: &ViewInput<'_>, questions: &QuestionList, area: Rect) -> String {
     let forms = answer::headlines(questions.question(), input.trace(), questions.ending(questions.selected));
     // A headline has a space on each side.
-    let text_columns = columns.saturating_sub(2);
-    match forms.iter().find(|form| wrap(form, text_columns).len() <= rows) {
+    let text_columns = width_inside_margins(area).saturating_sub(2);
+    match forms.iter().find(|form| wrap(form, text_columns).len() <= headline_rows(area)) {
         Some(form) => form.clone(),
         None => best_fit(input.appearance, &forms, text_columns),
     }

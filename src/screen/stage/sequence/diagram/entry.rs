@@ -30,13 +30,13 @@ pub(in crate::stage::sequence) enum AgentEntry {
     CallWording(ModelCall),
     /// In runs that are drawn side by side, the arguments that a retry sends: `sends new words` or `resends old words`.
     SentArguments(ModelCall),
-    /// A lesson page can supply the text of a call. If that text takes two rows, this is the second row:
+    /// A lesson page can supply the text of a call. If that text takes several rows, this is a later one, by index:
     ///
     /// ```text
     /// pay(acme,        CallWording
-    ///   memo: "May")   RestOfCall
+    ///   memo: "May")   RestOfCall(1)
     /// ```
-    RestOfCall,
+    RestOfCall(usize),
     /// The model's call, without its words: `model wants a charge`, or `model asks again`.
     UnquotedCall {
         is_repeat: bool,

@@ -106,7 +106,14 @@ impl Diagram {
         if event_count > 2 * events_per_stage {
             return None;
         }
-        Some(DiagramBuilder::build(input, 0..event_count))
+
+        let mut diagram = DiagramBuilder::build(input, 0..event_count);
+        if let Some(trace) = input.versus_run
+            && let Some(other) = Self::with_event_rows_only(LayoutInput { trace, versus_run: None, ..input }, height)
+        {
+            diagram.match_rows_of(&other);
+        }
+        Some(diagram)
     }
 
     /// The longest of the waits that begin before `end`.

@@ -71,7 +71,14 @@ prop_compose! {
 }
 
 fn input(trace: &Trace) -> LayoutInput<'_> {
-    LayoutInput { trace, until: trace.end(), options: RowOptions::default(), hidden_panes: &[], is_side_by_side: false }
+    LayoutInput {
+        trace,
+        until: trace.end(),
+        options: RowOptions::default(),
+        hidden_panes: &[],
+        is_side_by_side: false,
+        versus_run: None,
+    }
 }
 
 /// The diagrams of the whole run, from the most compact to a very spacious one. `fitted` would not do here, because

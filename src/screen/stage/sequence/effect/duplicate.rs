@@ -15,7 +15,7 @@ use super::columns_beside;
 use super::values::EffectValue;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::label::Label;
-use crate::stage::sequence::ledger::LedgerEntryText;
+use crate::stage::sequence::ledger::{LedgerEntryText, TimePosition};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::first_fitting;
 
@@ -39,7 +39,7 @@ impl Stage<'_> {
             return LedgerEntryText {
                 first: in_red(summary),
                 second: self.key_line(row_index, charge),
-                is_time_below: false,
+                time_position: TimePosition::FirstLine,
             };
         }
 
@@ -48,7 +48,7 @@ impl Stage<'_> {
             return LedgerEntryText {
                 first: in_red(summary),
                 second: self.key_line(row_index, charge),
-                is_time_below: true,
+                time_position: TimePosition::SecondLine,
             };
         }
 
@@ -56,12 +56,19 @@ impl Stage<'_> {
         let id_and_flag = format!("{} {FLAG}", self.scene.trace.effect_id(charge.id));
         if width(&id_and_flag) <= line_columns.into() {
             let second = Some(self.line_below_flag(row_index, charge));
-            return LedgerEntryText { first: in_red(id_and_flag), second, is_time_below: true };
+            let has_main_value_below = charge.key.is_none() && self.committed_values(charge).amount().is_none();
+            let time_position =
+                if has_main_value_below { TimePosition::EdgeOfSecondLine } else { TimePosition::SecondLine };
+            return LedgerEntryText { first: in_red(id_and_flag), second, time_position };
         }
 
         // As a last resort, shorten the flag: `ch_2 $49 DUP`.
         let summary = self.summary_with_short_flag(charge, line_columns);
-        LedgerEntryText { first: in_red(summary), second: self.key_line(row_index, charge), is_time_below: true }
+        LedgerEntryText {
+            first: in_red(summary),
+            second: self.key_line(row_index, charge),
+            time_position: TimePosition::SecondLine,
+        }
     }
 
     /// The summary, followed by `flag`. `None` if the two do not fit in `columns`.

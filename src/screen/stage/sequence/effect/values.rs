@@ -59,6 +59,14 @@ impl EffectValues {
         Self { appearance, list }
     }
 
+    /// Moves the main value to the front, where it is at every width.
+    pub(super) fn with_main_value_first(mut self) -> Self {
+        if let Some(index) = self.main_value_index() {
+            self.list[..=index].rotate_right(1);
+        }
+        self
+    }
+
     /// The values that fit in `columns`, with spaces between them.
     ///
     /// `self` is the entry being drawn, which may come from a retry. `first_call` has the values of the operation's
@@ -177,9 +185,8 @@ impl EffectValue {
     }
 
     fn of_argument(appearance: Appearance, argument: &DisplayedArgument) -> Self {
-        // A single word such as `acme` identifies an effect better than a sentence, or than `1` without `quantity`.
-        let is_single_word = !argument.value.contains(' ');
-        let identifies_effect = is_single_word && argument.is_useful_without_name();
+        // `acme` or `12 Dock Road` identifies an effect better than a sentence, or than `1` without `quantity`.
+        let identifies_effect = !argument.is_free_text && argument.is_useful_without_name();
         Self {
             rank: if identifies_effect { FieldRank::Medium } else { FieldRank::Low },
             forms: argument_forms(appearance, argument),

@@ -14,6 +14,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::model::text::width;
 
+use super::TimePosition;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::label::Label;
 use crate::theme::{Glyph, StyleRole};
@@ -77,8 +78,11 @@ impl Stage<'_> {
         line: Rect,
         label: Label,
         time: Option<String>,
+        position: TimePosition,
     ) {
-        if let Some(time) = &time {
+        if let Some(time) = &time
+            && position == TimePosition::SecondLine
+        {
             // Fit the words beside `00:33`. Add `at` only if it fits without shortening the words further.
             let words = label.clone().fit_to_width(line.width.saturating_sub(capped_u16(time.len()) + 1));
             let gap = if words.width() > 0 { " " } else { "" };

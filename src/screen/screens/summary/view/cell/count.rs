@@ -14,12 +14,12 @@ use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
 use retryscope_core::internal::names;
-use retryscope_core::model::Time;
 use retryscope_core::model::text::width;
+use retryscope_core::model::{Effect, Time};
 use retryscope_core::trace::world::Activity;
 use retryscope_core::trace::{OutcomeKind, Report, Snapshot, Trace};
 
-use super::{TEXT_COLUMNS_MIN, count_label, joined_counts};
+use super::{TEXT_COLUMNS_MIN, count_label, effect_for_cell, joined_counts};
 use crate::lesson::input::PageInput;
 use crate::screens::summary::view::is_large_type;
 use crate::stage::pending::Pending;
@@ -40,9 +40,9 @@ const PHONE_CELL_COLUMNS_MAX: u16 = 9;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run: &Trace, now: Time) {
     let appearance = input.view.appearance;
-    let effect = run.scenario().task.effect();
+    let effect = effect_for_cell(area, input, run);
     let snapshot = Snapshot::at(run, now);
-    let count = Count::of(appearance, run, &snapshot);
+    let count = Count::of(appearance, run, &snapshot, &effect);
     let role = count.role;
     let status_labels = agent_status_labels(run, &snapshot);
 
@@ -129,8 +129,7 @@ struct Count {
 }
 
 impl Count {
-    fn of(appearance: Appearance, run: &Trace, snapshot: &Snapshot<'_>) -> Self {
-        let effect = run.scenario().task.effect();
+    fn of(appearance: Appearance, run: &Trace, snapshot: &Snapshot<'_>, effect: &Effect) -> Self {
         let counts_per_task = snapshot.charged_each();
         let number = joined_counts(&counts_per_task);
         let noun = if counts_per_task == [1] { &effect.noun } else { &effect.plural };

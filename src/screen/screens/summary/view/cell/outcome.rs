@@ -17,7 +17,7 @@ use retryscope_core::internal::names;
 use retryscope_core::internal::outcome::outcome_words;
 use retryscope_core::trace::{OutcomeKind, Tally, Trace};
 
-use super::{TEXT_COLUMNS_MIN, count_label, joined_counts};
+use super::{TEXT_COLUMNS_MIN, count_label, effect_for_cell, joined_counts};
 use crate::lesson::input::PageInput;
 use crate::screens::summary::view::is_large_type;
 use crate::theme::{Appearance, StyleRole, Theme};
@@ -45,7 +45,7 @@ pub(super) fn draw(
     let appearance = input.view.appearance;
     let counts_per_task = tally.charged_each(run.scenario());
     let number = joined_counts(&counts_per_task);
-    let number_with_noun = run.scenario().task.effect().counted_each(&counts_per_task);
+    let number_with_noun = effect_for_cell(area, input, run).counted_each(&counts_per_task);
 
     let is_alarm = outcome.is_alarm(appearance.theme);
     let roles = if is_alarm { [StyleRole::Alarm; 3] } else { [StyleRole::Dim, outcome.style().role, StyleRole::Text] };

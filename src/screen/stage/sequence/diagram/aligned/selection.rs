@@ -47,7 +47,14 @@ impl Detail {
 
 impl<'a> UnalignedRun<'a> {
     pub(super) fn new(trace: &'a Trace, options: RowOptions, height: usize, now: Time) -> Self {
-        let input = LayoutInput { trace, until: trace.end(), options, hidden_panes: &[], is_side_by_side: true };
+        let input = LayoutInput {
+            trace,
+            until: trace.end(),
+            options,
+            hidden_panes: &[],
+            is_side_by_side: true,
+            versus_run: None,
+        };
         let diagram = DiagramBuilder::build(input, events_to_lay_out(trace, height, now));
         Self { trace, diagram, selected_rows: Vec::new() }
     }

@@ -212,10 +212,12 @@ impl DiagramBuilder<'_> {
             }
         } else {
             self.rows.continue_exchange(request.cell(AgentEntry::CallWording(call)));
-            // A lesson page can supply its own text for the call that opens the run, and that may take two rows.
+            // A lesson page can supply its own text for the call that opens the run, and that may take more rows.
             let opens_run = call.attempt == 1 && request.agent.index() == 0;
-            if opens_run && self.input.options.has_two_row_call {
-                self.rows.continue_exchange(request.cell(AgentEntry::RestOfCall));
+            if opens_run {
+                for index in 1..=self.input.options.extra_call_rows {
+                    self.rows.continue_exchange(request.cell(AgentEntry::RestOfCall(index)));
+                }
             }
         }
     }
