@@ -22,7 +22,6 @@ pub(crate) mod outline;
 pub(crate) mod presentation;
 pub(crate) mod retelling;
 pub(crate) mod staging;
-mod style;
 mod talk;
 pub(crate) mod template;
 

@@ -5,13 +5,11 @@
 //! Policy blocks the network and all other scripts, as a second defence after escaping.
 
 mod clips;
-mod code;
 mod figure;
 mod lesson;
 mod link;
 mod outcomes;
 mod progress;
-mod question;
 mod runs;
 mod speech;
 mod stills;

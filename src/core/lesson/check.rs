@@ -10,24 +10,29 @@
 //! | [`warnings`] | A long text | Yes |
 //! | [`ineffective_marks`] | A highlight that matches no cell of the summary | Yes |
 
-mod beat;
 mod code;
-mod marks;
 mod question;
 mod runs;
 mod staging;
 mod stop;
 
-use runs::{InheritedRun, RunIndex, SimulatedRun};
-
-use super::form::{ChapterOutline, Outline};
+use super::form::{Beat, ChapterOutline, Future, Outline, ScreenName};
 use super::limits::{self, Limit};
-use super::{BeatStaging, Chapter, Finding, Lesson, ResolvedBeat, Talk, earlier, style, template};
-use crate::model::{Task, json};
+use super::presentation::hides_picture;
+use super::{
+    BeatStaging, Chapter, Finding, Lesson, MarkedRun, ResolvedBeat, Staging, Talk, earlier, paragraph, template,
+};
+use crate::model::by_name::Preset as _;
+use crate::model::spec::Policy;
+use crate::model::{Fault, Strategy, Task, Text, json};
+use runs::{InheritedRun, RunIndex, SimulatedRun};
+use stop::PlayingPage;
 
 const CHAPTERS_MAX: usize = 100;
 /// The maximum number of beats across all chapters.
 const BEATS_MAX: usize = 500;
+
+const SENTENCES_MAX: usize = 2;
 
 /// Parses and validates a lesson. Use [`Talk::from_json`] to get the staging of its beats too.
 ///
@@ -66,7 +71,7 @@ pub(super) fn parse_talk(text: &str) -> Result<Talk, json::Errors> {
 /// Style advice for a lesson file, in file order. Empty if the file cannot be parsed; [`from_str`] reports that.
 pub fn warnings(text: &str) -> Vec<Finding> {
     findings(text, |Resolver { beats, mut warnings, .. }| {
-        let guessable = style::guessable_answers(&beats);
+        let guessable = question::guessable_answers(&beats);
         warnings.extend(guessable.into_iter().map(|message| Finding::at_path("chapters", message)));
         warnings
     })
@@ -163,4 +168,162 @@ impl Resolver {
             self.warnings.push(Finding::at_path(path, message));
         }
     }
+
+    /// Checks a beat, and adds it if it can be resolved. After an error, the checks continue as far as they can, so
+    /// that one error does not hide another.
+    fn add_beat(&mut self, path: &str, chapter_index: usize, chapter: &ChapterOutline, beat: Beat) {
+        let mut staging = self.resolve_staging(path, chapter, &beat);
+        self.check_beat_narration(path, &beat, &staging.page);
+        self.check_note_and_question(path, &beat);
+
+        // The remaining checks need the run.
+        let Some(run) = self.stated_or_inherited_run(path, &beat) else { return };
+        staging.run = Some(self.runs[run].spec.clone());
+        self.check_marks(path, &beat.mark, beat.screen, run);
+        // `versus` compares the run with the same run under another fault.
+        self.check_versus_run(path, beat.versus.as_ref(), run);
+        let time_if_valid = self.resolve_time(format!("{path}.at"), beat.at, run);
+
+        // Resolving a question also writes the run and the `stop` of its answer page into `staging`.
+        let question_result = match beat.question {
+            Some(question) => self.resolve_question(path, question, run, time_if_valid, &mut staging).map(Some),
+            None => Ok(None),
+        };
+
+        // A page that plays its run can pause on the way, at its `stop`.
+        if let Some(stop) = &beat.stop
+            && let Some(end) = time_if_valid
+        {
+            let playing = PlayingPage { screen: beat.screen, staging: &staging.page, run, end };
+            staging.page.stop = self.resolve_stop(path, stop, playing);
+        }
+
+        // All errors have been reported by now.
+        let (Some(at), Ok(question)) = (time_if_valid, question_result) else { return };
+        self.stagings.push(staging);
+        self.beats.push(ResolvedBeat {
+            chapter: chapter_index,
+            title: chapter.title.clone(),
+            scenario: self.runs[run].spec.to_scenario(),
+            screen: beat.screen.view(),
+            at,
+            hidden: beat.future == Future::Hidden,
+            say: beat.say.unwrap_or_default(),
+            note: beat.note,
+            question,
+            mark: beat.mark,
+        });
+    }
+
+    fn check_beat_narration(&mut self, path: &str, beat: &Beat, page_staging: &Staging) {
+        // On a text slide, `say` holds whole paragraphs, which `check_text_page` checks.
+        if beat.screen == ScreenName::Text {
+            return;
+        }
+
+        let is_optional = beat.screen.is_slide() || beat.headline.is_some() || beat.question.is_some();
+        if let Some(say) = &beat.say {
+            let is_question_without_picture = beat.question.is_some() && hides_picture(page_staging);
+            let limit = if is_question_without_picture { limits::SAY_WITHOUT_PICTURE } else { limits::SAY };
+            self.check_sentences(path, say, limit);
+        } else if !is_optional {
+            self.error(format!("{path}.say"), "missing field; a page needs a headline or a sentence");
+        }
+    }
+
+    fn check_note_and_question(&mut self, path: &str, beat: &Beat) {
+        if let Some(note) = &beat.note {
+            self.check_text(format!("{path}.note"), note, limits::NOTE);
+        }
+        if let Some(question) = &beat.question {
+            self.check_question(&format!("{path}.question"), question);
+            // `future` says whether the stage shows the events after the beat's time.
+            if beat.future == Future::Shown {
+                let message = "found \"shown\" on a question, allowed: hidden, so that the answer is not given away";
+                self.error(format!("{path}.future"), message);
+            }
+        }
+    }
+
+    fn check_sentences(&mut self, path: &str, sentences: &[Text], limit: Limit) {
+        let path = format!("{path}.say");
+        match sentences.len() {
+            0 => return self.error(path, "found no sentences, allowed: one or two"),
+            1..=SENTENCES_MAX => {}
+            n => self.warnings.push(Finding::at_path(&path, format!("{n} sentences; one or two are easier to read"))),
+        }
+        for (n, sentence) in sentences.iter().enumerate() {
+            if sentence.trim().is_empty() {
+                return self.error(format!("{path}[{n}]"), "found no words, allowed: text");
+            }
+        }
+        self.check_text(path, &paragraph(sentences), limit);
+    }
+
+    /// Validates *marks*: the cells that a beat highlights in the summary.
+    ///
+    /// The summary shows the four standard strategies and faults, and those of the beat's run. A mark that names another
+    /// preset, such as the fault `outage`, highlights nothing. It is *ineffective*, but the lesson still opens. An
+    /// unknown name, such as `lost-akc`, is an error.
+    fn check_marks(&mut self, path: &str, marks: &[MarkedRun], screen: ScreenName, run: RunIndex) {
+        if marks.is_empty() {
+            return;
+        }
+        if screen != ScreenName::Summary {
+            let message = format!("found mark on the screen {screen}, allowed: if screen is summary");
+            self.ineffective_marks.push(Finding::at_path(format!("{path}.mark"), message));
+        }
+
+        for (index, mark) in marks.iter().enumerate() {
+            self.check_marked_strategy(format!("{path}.mark[{index}].strategy"), &mark.strategy, run);
+            self.check_marked_fault(format!("{path}.mark[{index}].fault"), &mark.fault, run);
+        }
+    }
+
+    fn check_marked_strategy(&mut self, path: String, name: &str, run: RunIndex) {
+        let [naive, verifying, per_attempt, _older_pinned_key] = Strategy::presets();
+        let pinned_key = &Policy::pinned_key_preset().strategy;
+        let beat_strategy = &self.runs[run].spec.base_scenario().strategy;
+        let shown = [&naive, &verifying, &per_attempt, pinned_key, beat_strategy];
+        if shown.iter().any(|strategy| Policy::name_selects_column(name, strategy)) {
+            return;
+        }
+
+        let finding = not_shown(path, name, &shown.map(Strategy::name));
+        let is_preset = Policy::named(name).is_some();
+        if is_preset {
+            self.ineffective_marks.push(finding);
+        } else {
+            self.errors.push(finding);
+        }
+    }
+
+    fn check_marked_fault(&mut self, path: String, name: &str, run: RunIndex) {
+        let standard_faults = Fault::presets();
+        let beat_fault = &self.runs[run].spec.base_scenario().fault;
+        let shown: Vec<&str> = standard_faults.iter().chain([beat_fault]).map(Fault::name).collect();
+        if shown.contains(&name) {
+            return;
+        }
+
+        let finding = not_shown(path, name, &shown);
+        // More faults have a preset name than the four standard ones.
+        let is_preset = Fault::preset(name).is_some();
+        if is_preset {
+            self.ineffective_marks.push(finding);
+        } else {
+            self.errors.push(finding);
+        }
+    }
+}
+
+fn not_shown(path: String, name: &str, shown_names: &[&str]) -> Finding {
+    let mut distinct = Vec::new();
+    for shown_name in shown_names {
+        if !distinct.contains(shown_name) {
+            distinct.push(*shown_name);
+        }
+    }
+    let message = format!("found \"{name}\", which the summary does not show, allowed: {}", json::one_of(&distinct));
+    Finding::at_path(path, message)
 }

@@ -1,7 +1,6 @@
-//! The file format of a lesson, before validation. `docs/reference/lessons.md` has examples.
+//! The file format of a [lesson](super), before validation. `docs/reference/lessons.md` has examples.
 //!
-//! A lesson has chapters, and a chapter has *beats*. A beat is one page, or two if it asks a question. A field that is
-//! read with `present` may be omitted, but must not be `null`.
+//! A field that is read with `present` may be omitted, but must not be `null`.
 
 use serde::Deserialize;
 use strum::Display;

@@ -13,20 +13,21 @@
 mod conditions;
 mod placeholders;
 mod subject;
-mod value;
 
 use std::borrow::Cow;
 
-use placeholders::placeholders;
+use serde::ser::SerializeMap as _;
+use serde::{Serialize, Serializer};
 use serde_json::{Map, Value};
-use subject::TalkSubject;
-use value::{PlaceholderValue, Placeholders};
 
 use super::Finding;
-use crate::model::Task;
 use crate::model::json::{Document, Errors};
+use crate::model::task::Args;
 use crate::model::text::is_hidden;
 use crate::model::wording::Wordings;
+use crate::model::{Task, Text};
+use placeholders::placeholders;
+use subject::TalkSubject;
 
 const TEMPLATE: &str = include_str!("../assets/lesson.json");
 
@@ -136,4 +137,41 @@ fn escape_if_hidden(c: char) -> String {
         return c.to_string();
     }
     c.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}")).collect::<Vec<_>>().concat()
+}
+
+/// What a placeholder stands for.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum PlaceholderValue {
+    /// A part of a string.
+    Words(String),
+    Task(#[serde(serialize_with = "task_as_written")] Task),
+    Args(Args),
+    Json(Value),
+}
+
+type Placeholders = Vec<(&'static str, PlaceholderValue)>;
+
+/// A text as part of a sentence. Backticks are replaced, because a lesson uses them for highlighting.
+fn words(text: &str) -> PlaceholderValue {
+    PlaceholderValue::Words(Text::new(text).replace('`', "'"))
+}
+
+/// Writes a task with its arguments in the order of its file. Its own serialisation sorts them.
+fn task_as_written<S: Serializer>(task: &Task, serializer: S) -> Result<S::Ok, S::Error> {
+    struct AsWritten<'a>(&'a Args);
+    impl Serialize for AsWritten<'_> {
+        fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+            serializer.collect_map(self.0.names().map(|name| (name, &self.0.map()[name])))
+        }
+    }
+    let Task { id, tool, args, effect } = task;
+    let mut fields = serializer.serialize_map(None)?;
+    fields.serialize_entry("id", id)?;
+    fields.serialize_entry("tool", tool)?;
+    fields.serialize_entry("args", &AsWritten(args))?;
+    if let Some(effect) = effect {
+        fields.serialize_entry("effect", effect)?;
+    }
+    fields.end()
 }

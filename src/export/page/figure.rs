@@ -2,15 +2,18 @@
 //!
 //! A *slide* is a page without a stage, and its figure is a large text, a bar chart, a checklist or code. Any other
 //! page may have code or a QR code.
+//!
+//! Code can have *steps*, which each explain one line, and *decisions*, which each say what follows a kind of response.
 
-use retryscope_core::internal::lesson::{Bar, bars, code_steps, recipe_decisions};
+use retryscope_core::internal::lesson::{Bar, NextStep, RecipeDecision, Step, bars, code_steps, recipe_decisions};
 use retryscope_core::lesson::{Roles, Slide};
 use retryscope_core::model::Text;
 
 use super::clips::discussed_code;
-use super::{code, link};
+use super::link;
 use crate::export::markup::{Element, element};
 use crate::tui::app::App;
+use crate::tui::code::{Change, CodeLine, CodeView};
 use crate::tui::lesson::PageKind;
 
 /// The figure of the open page, which must not be a summary.
@@ -32,10 +35,10 @@ pub(super) fn of_page(app: &App) -> Option<Element> {
 fn code_figure(app: &App) -> Option<Element> {
     let staging = app.lesson_state().staging();
     let code_steps = staging.code.as_ref().map(code_steps).unwrap_or_default();
-    let listing = discussed_code(app).map(|code| code::listing(&code, code_steps));
+    let listing = discussed_code(app).map(|code| listing(&code, code_steps));
     match recipe_decisions(staging) {
         [] => listing,
-        listed => Some(code::recipe(code_steps, listed, listing)),
+        listed => Some(recipe(code_steps, listed, listing)),
     }
 }
 
@@ -83,4 +86,69 @@ fn checklist(roles: &Roles) -> Element {
         .each()
         .map(|(name, provides)| element("div").child(element("dt").text(name)).child(element("dd").prose(provides)));
     element("dl").class("checklist").children(entries)
+}
+
+/// The code, followed by the list of its steps.
+fn listing(code: &CodeView, steps: &[Step]) -> Element {
+    let is_diff = code.lines.iter().any(|line| line.change != Change::Same);
+    let caption =
+        if code.subtitle.is_empty() { code.title.clone() } else { format!("{}: {}", code.title, code.subtitle) };
+    let lines = code.lines.iter().zip(1..).map(|(code_line, number)| {
+        let step = steps.iter().position(|step| step.line == number);
+        line(code_line, is_diff).optional_attribute("data-step", step.map(|index| index + 1))
+    });
+    let figure = element("figure")
+        .class(if steps.is_empty() { "code" } else { "code steps" })
+        .child(element("figcaption").text(caption))
+        .child(element("pre").children(lines));
+    if steps.is_empty() {
+        return figure;
+    }
+
+    let explanations = steps.iter().map(|step| element("li").prose(&step.sentence()));
+    figure.child(element("ol").children(explanations))
+}
+
+/// The steps and the decisions of a recipe. Its code is folded away below them.
+pub(super) fn recipe(steps: &[Step], decisions: &[RecipeDecision], listing: Option<Element>) -> Element {
+    element("div")
+        .class("steps decisions")
+        .child(element("ol").children(steps.iter().map(step_item)))
+        .child(element("h3").text("After each attempt"))
+        .child(element("dl").children(decisions.iter().map(decision_row)))
+        .children(listing.map(|listing| element("details").child(element("summary").text("Code")).child(listing)))
+}
+
+fn step_item(step: &Step) -> Element {
+    match &step.verb {
+        Some(verb) => element("li").child(element("b").class("verb").text(verb)).text(" ").prose(&step.text),
+        None => element("li").prose(&step.text),
+    }
+}
+
+fn decision_row(RecipeDecision { after: response, detail, then: next_step }: &RecipeDecision) -> Element {
+    let (class, mark) = match next_step {
+        NextStep::Completed => ("good", "✓"),
+        NextStep::Failed => ("", "-"),
+        NextStep::Resend => ("", "▷"),
+        NextStep::Unknown => ("other", "?"),
+    };
+    let [long_label, _] = next_step.long_and_short_label();
+    element("div")
+        .child(element("dt").child(element("b").text(response)).text(detail))
+        .child(element("dd").class(class).text(format!("{mark} {long_label}")))
+}
+
+fn line(line: &CodeLine, is_diff: bool) -> Element {
+    let (tag, marker) = match line.change {
+        Change::Added => ("ins", "+ "),
+        Change::Removed => ("del", "- "),
+        _ => ("span", if is_diff { "  " } else { "" }),
+    };
+    let flaw = line.flaw.map(|flaw| element("em").text(format!("× {flaw}")));
+    element(tag)
+        .optional_attribute("class", line.is_marked.then_some("marked"))
+        .text(marker)
+        .text(&line.text)
+        .children(flaw)
 }

@@ -16,13 +16,13 @@
 
 use retryscope_core::internal::lesson::{bars, headline_while_playing, stop_of};
 use retryscope_core::internal::recipe;
-use retryscope_core::lesson::{Lesson, Slide};
+use retryscope_core::lesson::{Choice, Lesson, ResolvedQuestion, Slide};
 use retryscope_core::model::Text;
 use retryscope_screen::internal::{advanced_heading, offers_next_steps, summary_sentences, tried_fixes, turn_page};
 
 use super::clips::Clips;
 use super::summary::Summaries;
-use super::{HtmlDocument, KeyboardHelp, figure, link, progress, question, speech};
+use super::{HtmlDocument, KeyboardHelp, figure, link, progress, speech};
 use crate::export::film::{Film, PictureHeight};
 use crate::export::markup::{Element, element};
 use crate::tui::app::{App, Medium, Screen};
@@ -151,10 +151,10 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
 fn question_options(state: &LessonState) -> Option<Element> {
     let question = state.beat().question.as_ref()?;
     if state.page().kind == PageKind::Question {
-        return Some(question::options(question));
+        return Some(options(question));
     }
     let has_headline = state.staging().headline.is_some();
-    Some(question::answers(question, has_headline))
+    Some(answers(question, has_headline))
 }
 
 /// The sentences that a summary derives from its runs, such as `All 16 runs report "completed"`.
@@ -266,4 +266,30 @@ fn advanced_link(state: &LessonState) -> Option<Element> {
         return None;
     }
     Some(element("a").attribute("href", "#advanced-1").text(advanced_heading(state)))
+}
+
+/// The options as buttons. Nothing in their markup reveals the right one.
+pub(super) fn options(question: &ResolvedQuestion) -> Element {
+    let option = |(option, number): (&Choice, usize)| {
+        let button = element("button").attribute("type", "button");
+        element("li").child(button.child(element("b").text(number)).child(element("span").prose(&option.text)))
+    };
+    element("ol").class("options").children(question.options.iter().zip(1..).map(option))
+}
+
+/// The options marked right or wrong, each with its feedback.
+///
+/// Normally the reader sees only the feedback of the option that they chose, and the page's headline explains the right
+/// answer. Without a headline, the class `explained` makes the feedback of the right option visible too.
+fn answers(question: &ResolvedQuestion, has_headline: bool) -> Element {
+    let option = |option: &Choice| {
+        let (class, mark, meaning) = if option.right { ("right", "✓", "Right:") } else { ("wrong", "×", "Wrong:") };
+        let explained = if option.right && !has_headline { " explained" } else { "" };
+        element("li")
+            .class(format!("{class}{explained}"))
+            .child(element("b").attribute("role", "img").attribute("aria-label", meaning).text(mark))
+            .child(element("span").prose(&option.text))
+            .child(element("p").class("feedback").prose(&option.why))
+    };
+    element("ol").class("options").children(question.options.iter().map(option))
 }

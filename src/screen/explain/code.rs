@@ -9,17 +9,19 @@
 //! + send(key, args)  # waits 30 s
 //! ```
 
-mod challenge;
 mod flaw;
 mod harness;
 mod service;
 
-use flaw::Flaw;
+use retryscope_core::internal::challenge::{Game, Trick};
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::lesson::Listing;
-use retryscope_core::model::Contract;
+use retryscope_core::model::{Contract, Time};
 use retryscope_core::trace::{Snapshot, Trace};
+
+use flaw::Flaw;
+use harness::HarnessLineId;
 
 /// A listing at one instant of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -123,6 +125,25 @@ impl CodeView {
             _ => String::new(),
         };
         Self { title: title.to_owned(), subtitle, lines }
+    }
+
+    /// The harness's code, covering every circumstance that a trick can add. The line executing at `at` is marked.
+    pub(crate) fn of_game(game: &Game, at: Time) -> Self {
+        let trace = game.trace();
+        let mut listing = harness::listing(&game.run_for_code_listing(), &trace.scenario().task);
+
+        // The usual line, `if attempt >= 2: args = new_args()`, says that every retry is reworded. In a game, the
+        // player decides that.
+        if game.level().rules().offers_trick(Trick::Reword)
+            && let Some(statement) = listing.iter_mut().find(|statement| statement.id == HarnessLineId::NewArgs)
+        {
+            "  args = model.write_call()".clone_into(&mut statement.text);
+        }
+
+        let current = harness::current_line(trace, &Snapshot::at(trace, at));
+        // No line is shown as changed.
+        let previous_listing = None;
+        Self::generated("Harness code", diff(listing, previous_listing, current), None)
     }
 }
 

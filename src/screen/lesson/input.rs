@@ -1,7 +1,6 @@
 //! The data for drawing a screen that can be a lesson page.
 //!
-//! A page plays its run up to a simulated time, the page's *end*. It may have a *stop* on the way, at which it waits
-//! for the speaker.
+//! A page's *end* and its *stop* are [terms of the lesson](super#terms).
 
 use retryscope_core::model::{Text, Time};
 

@@ -4,7 +4,6 @@
 //! says whether it may be dropped. An *expandable* section has a short form, and a longer one that is used if it fits.
 
 mod comparison;
-mod instructions;
 mod question;
 mod score;
 pub(crate) mod text_only;
@@ -65,7 +64,7 @@ pub(crate) fn voting_line(input: &PageInput<'_>, columns: usize) -> Option<Line<
     if input.lesson.page().kind != PageKind::Question {
         return None;
     }
-    let line = instructions::instructions_line(input, input.lesson.beat().question.as_ref()?, columns);
+    let line = question::instructions_line(input, input.lesson.beat().question.as_ref()?, columns);
     if line.width() == 0 { None } else { Some(line) }
 }
 

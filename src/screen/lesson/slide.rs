@@ -11,7 +11,6 @@
 //! A *recipe* shows numbered steps, and a table of *decisions* that says what to do after each kind of response.
 
 mod chart;
-mod checklist;
 mod recipe;
 mod text;
 
@@ -19,17 +18,21 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::internal::lesson::{Bar, bars, code_steps, recipe_decisions};
-use retryscope_core::lesson::Slide;
+use retryscope_core::lesson::{Roles, Slide};
 use retryscope_core::trace::Snapshot;
-pub(crate) use text::link_lines;
 
+use super::input::PageInput;
 use super::page::{self, LinkStyle};
 use crate::frame::{chrome, titles};
-use crate::lesson::input::PageInput;
+use crate::theme::{Appearance, StyleRole};
 use crate::widgets::geometry;
-use crate::widgets::lines::{capped_u16, skip_rows, truncate, width_inside_margins, write_paragraph};
+use crate::widgets::geometry::split_at_column;
+use crate::widgets::lines::{
+    LineBuilder, capped_u16, skip_rows, truncate, width_inside_margins, write_all, write_line, write_paragraph,
+};
 use crate::widgets::listing::Listing;
-use crate::widgets::text_block::{SectionPriority, TextBlock};
+use crate::widgets::text_block::{SectionPriority, TextBlock, wrap_prose};
+pub(crate) use text::link_lines;
 
 /// The width of a slide in a wide terminal.
 const COLUMNS_MAX: u16 = 140;
@@ -38,6 +41,10 @@ const STATUS_MESSAGE_ROWS_MAX: usize = 3;
 const ENDING_ROWS: u16 = 3;
 /// The link is dropped if it would leave the slide fewer rows than this.
 const SLIDE_ROWS_MIN: u16 = 12;
+
+/// The columns of a name, with its checkbox.
+const NAME_COLUMNS: u16 = 14;
+const GAP_ROWS_MAX: usize = 2;
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, slide: &Slide) {
     let status = title_bar_status(input, slide, area.width);
@@ -67,7 +74,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, sli
         Slide::Diagram(parties) => {
             let checklist_rows = body.height * 3 / 4;
             let area = draw_narration(frame, body, input, checklist_rows);
-            checklist::draw(frame, area, input.view.appearance, parties);
+            draw_checklist(frame, area, input.view.appearance, parties);
         }
         // `Slide::Code`. The enum is non-exhaustive.
         _ => draw_code(frame, body, input),
@@ -149,4 +156,30 @@ fn draw_narration(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, figu
     }
     text.fit_to_height(area.height.saturating_sub(figure_rows));
     draw_at_top(frame, area, &text)
+}
+
+/// The five parties to an operation, and what each must provide. The first two look like this:
+///
+/// ```text
+///  □  Model     proposes the call
+///  □  Harness   pins the key, and resends the same call
+/// ```
+fn draw_checklist(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, roles: &Roles) {
+    let columns = area.width.saturating_sub(NAME_COLUMNS + 1);
+    let entries =
+        roles.each().map(|(name, text)| (name, wrap_prose(appearance, StyleRole::Title, text, columns.into())));
+
+    // The spare rows are shared evenly among the entries. The top margin is at most one row.
+    let text_rows: usize = entries.iter().map(|(_, lines)| lines.len()).sum();
+    let gap = (usize::from(area.height).saturating_sub(text_rows) / entries.len()).min(GAP_ROWS_MAX);
+    let mut rest = skip_rows(area, gap.min(1));
+
+    for (name, lines) in entries {
+        let [name_area, text_area] = split_at_column(rest, NAME_COLUMNS);
+        let checkbox = LineBuilder::new(appearance).text(StyleRole::Title, format!(" {} ", appearance.checkbox()));
+        let label = checkbox.styled_text(format!(" {name:<7} "), appearance.filled(StyleRole::HIGHLIGHT));
+        write_line(frame, name_area, &label.into_line());
+        write_all(frame, text_area, &lines);
+        rest = skip_rows(rest, lines.len() + gap);
+    }
 }

@@ -3,17 +3,24 @@
 //! For example, a question is asked at the first timeout of a run, and its answer page plays that run on to the end.
 //! An answer page can also have a separate `run`, a second run to compare with (`versus`), and a `stop` at which its
 //! playback waits for the speaker.
+//!
+//! [`guessable_answers`] then looks at all questions together, for right answers that their length or position betrays.
+
+use std::collections::BTreeMap;
 
 use super::stop::PlayingPage;
 use super::{Resolver, RunIndex};
-use crate::lesson::BeatStaging;
 use crate::lesson::form::{Question, ScreenName};
-use crate::lesson::{Choice, ResolvedQuestion, limits};
+use crate::lesson::{BeatStaging, Choice, ResolvedBeat, ResolvedQuestion, limits};
 use crate::model::Time;
 use crate::model::number::counted;
 use crate::model::spec::RunSpec;
+use crate::model::text::width;
 
 const OPTION_COUNT_RANGE: std::ops::RangeInclusive<usize> = 2..=4;
+
+/// With fewer questions than this, a pattern may be a coincidence.
+const QUESTIONS_MIN: usize = 4;
 
 /// The question is invalid, and its error is in [`Resolver::errors`].
 pub(super) struct ErrorReported;
@@ -101,4 +108,40 @@ impl Resolver {
 /// The text in lower case, with single spaces.
 fn normalised(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase()
+}
+
+/// One warning for each pattern that more than half of the right answers follow.
+pub(in crate::lesson) fn guessable_answers(beats: &[ResolvedBeat]) -> Vec<String> {
+    let questions: Vec<&ResolvedQuestion> = beats.iter().filter_map(|beat| beat.question.as_ref()).collect();
+    let total = questions.len();
+    if total < QUESTIONS_MIN {
+        return Vec::new();
+    }
+
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for pattern in questions.into_iter().flat_map(patterns_of_right_answer) {
+        *counts.entry(pattern).or_default() += 1;
+    }
+    counts
+        .into_iter()
+        .filter(|(_, count)| count * 2 > total)
+        .map(|(pattern, count)| {
+            format!("the right answer is {pattern} in {count} of {total} questions, so it is easy to guess")
+        })
+        .collect()
+}
+
+/// What sets the right answer apart, such as "option 2" and "the longest".
+fn patterns_of_right_answer(question: &ResolvedQuestion) -> Vec<String> {
+    let right_width = width(&question.options[question.right].text);
+    let wrong_options: Vec<_> = question.options.iter().filter(|option| !option.right).collect();
+
+    let mut patterns = vec![format!("option {}", question.right + 1)];
+    if wrong_options.iter().all(|wrong| right_width > width(&wrong.text)) {
+        patterns.push("the longest".to_owned());
+    }
+    if wrong_options.iter().all(|wrong| right_width < width(&wrong.text)) {
+        patterns.push("the shortest".to_owned());
+    }
+    patterns
 }

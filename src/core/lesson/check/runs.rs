@@ -4,7 +4,7 @@
 //! that one, and it is simulated only once.
 //!
 //! The [`Resolver`] visits the beats in order. It keeps each distinct run, and collects errors instead of stopping at
-//! the first. Every `path` is the place in the file that an error names, such as `chapters[0].beats[2]`.
+//! the first.
 
 use super::Resolver;
 use crate::lesson::Versus;

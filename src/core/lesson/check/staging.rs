@@ -1,7 +1,7 @@
-//! Validates the fields of a beat that say how it is presented.
+//! Validates the fields of a [beat](crate::lesson) that say how it is presented.
 //!
-//! A beat has one page, or two if it asks a question. Lesson files call the answer page
-//! the question's `reveal`. A page that shows text, code or a diagram instead of a run is a *slide*.
+//! Lesson files call the answer page the question's `reveal`. A page that shows text, code or a diagram instead of a
+//! run is a *slide*.
 //!
 //! A page's *staging* comes from fields such as these:
 //!
@@ -18,8 +18,6 @@
 //!
 //! `Beat` has longer names for some fields of the file: `model` is `attempt_captions`, `fix` is `fix_name`, `setup` is
 //! `headline_while_playing`, and `lanes` is `has_progress_bar`.
-//!
-//! Every `path` here is the position in the file that an error names, such as `chapters[0].beats[2]`.
 
 use super::Resolver;
 use crate::lesson::form::{Beat, ChapterOutline, ScreenName};

@@ -7,16 +7,15 @@
 //! The values come from the lesson's [`TalkSubject`]: the speaker's task or the default payment, and variations on it.
 //! Most values are words. Others are a whole task or its arguments, for the runs that the lesson simulates.
 
-mod python;
-mod story;
-
 use serde_json::{Map, json};
 
-use super::subject::{TalkSubject, operation_id};
-use super::value::{PlaceholderValue, Placeholders, words};
+use super::subject::{TalkSubject, operation_id, payer};
+use super::{PlaceholderValue, Placeholders, words};
+use crate::lesson::limits::CODE_PAGE;
 use crate::model::effect::argument::DisplayedArgument;
+use crate::model::key::intent_key;
 use crate::model::task::{Args, Name};
-use crate::model::text::{capital, fit};
+use crate::model::text::{capital, fit, width};
 use crate::model::wording::{Wordings, excerpt};
 use crate::model::{Effect, Task};
 use crate::recipe;
@@ -33,10 +32,20 @@ const WORD_COLUMNS: usize = 14;
 /// The width of the free text in the model's first call, which can take several rows.
 const CALL_TEXT_COLUMNS: usize = 88;
 
+/// The width of the arguments in a sentence.
+const SENTENCE_COLUMNS: usize = 56;
+/// The width of the request in the opening chat, which fits on two lines.
+const REQUEST_COLUMNS: usize = 88;
+/// The width that the arguments in the opening request get, however long its other words are.
+const REQUEST_VALUES_COLUMNS_MIN: usize = 16;
+
+/// The widest name that fits in a listing.
+const CODE_COLUMNS: usize = 28;
+
 pub(super) fn placeholders(subject: &TalkSubject<'_>) -> Placeholders {
     let groups = [
         vocabulary(subject.task),
-        story::placeholders(subject.task),
+        story(subject.task),
         examples(subject.task),
         service(subject),
         rewording(subject),
@@ -168,9 +177,9 @@ fn pinned_key(subject: &TalkSubject<'_>) -> Placeholders {
     vec![
         ("pinned key", PlaceholderValue::Json(subject.pinned_key_strategy())),
         ("material", PlaceholderValue::Json(json!(material))),
-        ("function", words(&python::function_name(subject.task))),
-        ("joined key", words(python::joined_key(subject.task))),
-        ("intent key", words(&python::example_key(subject.task))),
+        ("function", words(&function_name(subject.task))),
+        ("joined key", words(joined_key(subject.task))),
+        ("intent key", words(&example_key(subject.task))),
     ]
 }
 
@@ -280,4 +289,87 @@ fn short_nouns(effect: &Effect) -> [String; 2] {
 
 fn short_id(id: &Name) -> String {
     fit(id, ID_COLUMNS, "…")
+}
+
+/// The user's request in a chat, the agent's reply, and the harm of a duplicate. A payment has its own words: its
+/// `{{harm}}` is "acme pays twice", whereas a task that opens a ticket gets "there are two tickets".
+fn story(task: &Task) -> Placeholders {
+    match payer(task) {
+        Some(customer) => payment_story(task, &customer),
+        None => general_story(task),
+    }
+}
+
+fn payment_story(task: &Task, customer: &str) -> Placeholders {
+    let id = short_id(&operation_id(task));
+    let customer = fit(customer, NAME_COLUMNS, "…");
+    let arguments = fit(&DisplayedArgument::texts(task.effect(), &task.args).join(" "), SENTENCE_COLUMNS, "…");
+    vec![
+        ("request", words(&format!("Please charge {arguments} for {id}."))),
+        ("reply", words(&format!("Done! I've charged {arguments}."))),
+        ("records", words(&format!("Card statement of {customer}"))),
+        ("harm", words(&format!("{customer} pays twice"))),
+        ("no harm", words(&format!("{customer} pays once"))),
+        // As in: The agent reports "completed", but invoice-8 is never charged.
+        ("is left out", words("is never charged")),
+    ]
+}
+
+fn general_story(task: &Task) -> Placeholders {
+    let effect = task.effect();
+    let [noun, plural] = short_nouns(effect);
+    let made = fit(effect.made(), WORD_COLUMNS, "…");
+    let id = short_id(&operation_id(task));
+    let arguments = DisplayedArgument::texts(effect, &task.args);
+
+    let opening = format!("Please {} {} for {id}", effect.infinitive(), effect.noun_with_article());
+    let request = if arguments.is_empty() {
+        format!("{opening}.")
+    } else {
+        let columns = REQUEST_COLUMNS.saturating_sub(width(&opening) + ": ".len()).max(REQUEST_VALUES_COLUMNS_MIN);
+        format!("{opening}: {}", list_within(&arguments, columns))
+    };
+    vec![
+        ("request", words(&request)),
+        ("reply", words(&format!("Done! The {noun} was {made}."))),
+        ("records", words(&format!("{} {made}", capital(&plural)))),
+        ("harm", words(&format!("there are two {plural}"))),
+        ("no harm", words(&format!("there is only one {noun}"))),
+        ("is left out", words(&format!("never gets its {noun}"))),
+    ]
+}
+
+/// As many whole values as fit in `columns`. Only the first is ever cut.
+fn list_within(values: &[String], columns: usize) -> String {
+    let mut lists = (1..=values.len()).rev().map(|count| values[..count].join(", "));
+    lists.find(|list| width(list) <= columns).unwrap_or_else(|| fit(&values[0], columns, "…"))
+}
+
+/// A Python name for the function that calls the tool: `send_email_once` for the tool `send-email`.
+fn function_name(task: &Task) -> String {
+    if task.effect().is_charge() {
+        return "charge".to_owned();
+    }
+
+    // The suffix keeps a tool such as `send` or `import` apart from the listing's other names and from keywords.
+    let name = task.tool.replace(|c: char| !c.is_ascii_alphanumeric(), "_") + "_once";
+    let is_usable = name.starts_with(char::is_alphabetic) && name.len() <= CODE_COLUMNS;
+    if is_usable { name } else { "call_once".to_owned() }
+}
+
+/// The expression that joins the parts of an [`intent_key`]. It escapes the names only if that changes this task's key.
+fn joined_key(task: &Task) -> &'static str {
+    if task.id.contains([':', '%']) || task.tool.contains([':', '%']) {
+        r#"f"{escape(operation_id)}:{escape(tool)}:{digest}""#
+    } else {
+        r#"f"{operation_id}:{tool}:{digest}""#
+    }
+}
+
+/// The task's [`intent_key`], for a comment on a line of its own. If the key is too wide, its names are cut.
+fn example_key(task: &Task) -> String {
+    let key = intent_key(&operation_id(task), &task.tool, &task.args.to_value());
+    let (names, digest) = key.rsplit_once(':').expect("an intent key ends with its digest");
+    let name_columns = CODE_PAGE.columns - width("# :") - width(digest);
+    format!("{}:{digest}", fit(names, name_columns, "…"))
 }

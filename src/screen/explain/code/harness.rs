@@ -15,7 +15,6 @@
 mod exits;
 mod position;
 mod record;
-mod return_line;
 
 pub(super) use position::{current_line, has_skipped_an_operation};
 use retryscope_core::internal::names::{

@@ -4,6 +4,9 @@
 //! sentence is true of the changed run. For example, it says "The key prevents a second charge" only if the run has one
 //! charge, and would have more without keys. If no sentence fits, the reason is the general explanation that the Why
 //! screen gives.
+//!
+//! In those functions, `before` or `original` is the run as it was, and `after` or `changed` has the question's change.
+//! A check that [simulates the run again](super::facts) comes last in its condition.
 
 mod agents;
 mod keys;

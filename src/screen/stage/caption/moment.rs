@@ -4,8 +4,6 @@
 //! 2. The run is at a turning point: `The agent tries again, with the same key.`
 //! 3. The clock is between events: `The agent waits for a response to request 1.`
 //! 4. Any other events get their usual description, from `headline_in`.
-//!
-//! `snapshot` is the state of the run at the clock's time.
 
 use retryscope_core::internal::names::{Vocabulary, headline_in};
 use retryscope_core::internal::steps;

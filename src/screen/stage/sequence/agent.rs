@@ -6,23 +6,25 @@
 //! ◷ timed out            another entry
 //! ```
 //!
-//! This file chooses what each row shows. Other modules word it as a [`Label`], a text that shortens itself to fit.
+//! Each text is a [`Label`], which defines *forms* and *ranks*. A method that takes a `label` appends to it.
 //!
 //! The Why screen numbers the causes of the outcome. An entry that shows a cause gets that *cause number*.
 
-mod events;
-mod sending;
 mod waits;
 
-pub(super) use events::repeated_turn_words;
 use ratatui::Frame;
+use retryscope_core::internal::{names, steps};
 use retryscope_core::lesson::Pane;
-use retryscope_core::trace::Payload;
+use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::event::any_event;
+use retryscope_core::trace::{EventKind, Key, MessageId, Payload, Report, Response};
 
 use super::Stage;
-use super::diagram::{AgentEntry, Cell, Row};
-use super::label::Label;
+use super::diagram::{AgentEntry, AttemptText, Cell, Row};
+use super::label::{FieldRank, Label};
+use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::write_line;
+use crate::widgets::outcome::{OutcomeStyle, report_style};
 
 impl Stage<'_> {
     pub(super) fn draw_agent(&self, frame: &mut Frame<'_>) {
@@ -132,5 +134,217 @@ impl Stage<'_> {
             // `person finds ch_1`
             AgentEntry::PersonLooks(_) | AgentEntry::PersonDecides { .. } => self.person_in_agent_column(entry)?,
         })
+    }
+
+    /// The row of an attempt: some words, then the key, and then the operation's ID if the run has several operations.
+    ///
+    /// The row of an attempt continues the rows above it, so it has several variants:
+    ///
+    /// | [`AttemptText`] | The rows above show | The attempt's row |
+    /// |---|---|---|
+    /// | `NumberOnly` | No words of the model | `attempt 2  key 25D8` |
+    /// | `SendsCall` | The model's call | `harness sends it  key 25D8` |
+    /// | `ResendsCall` | The model's call, but the earlier words are sent | `harness resends  key 25D8` |
+    /// | `SendsBoxedRecord` | A pinned key's record, in a box | `harness then sends it` |
+    /// | `MentionsRecord` | No box, although there is a record | `harness saves and sends  key 25D8` |
+    ///
+    /// A record `is_new` if the harness has saved it for this attempt. A retry finds an old record.
+    fn attempt_label(
+        &self,
+        label: Label,
+        row: &Row,
+        agent: AgentId,
+        number: u32,
+        key: Option<Key>,
+        text: AttemptText,
+    ) -> Label {
+        let label = self.with_attempt_words(label, number, key, text);
+        match text {
+            // The box is directly above, and already shows the key and the ID.
+            AttemptText::SendsBoxedRecord { is_new: true, .. } => label,
+            // A retry repeats the key, to show that it matches the box further up. The ID stays in that box.
+            AttemptText::SendsBoxedRecord { is_new: false, .. } => self.with_key_if_any(label, key, row),
+            AttemptText::MentionsRecord { .. } => self.with_operation_id(self.with_key_if_any(label, key, row), agent),
+            AttemptText::NumberOnly | AttemptText::SendsCall | AttemptText::ResendsCall => {
+                self.with_operation_id(self.with_key_or_no_key(label, key, row), agent)
+            }
+        }
+    }
+
+    fn with_attempt_words(&self, label: Label, number: u32, key: Option<Key>, text: AttemptText) -> Label {
+        match text {
+            // `attempt 2`
+            AttemptText::NumberOnly => self.with_attempt_number(label, number, key),
+            // A real client may have no harness, so its row says `attempt 2` in place of `harness sends it`.
+            AttemptText::SendsCall | AttemptText::ResendsCall if self.scene.is_real_client() => {
+                self.with_attempt_number(label, number, key)
+            }
+            AttemptText::SendsCall => {
+                let harness = label.with_required(StyleRole::Title, ["harness"]);
+                match self.key_source_forms(number, key) {
+                    // `harness makes a new key`, on a lesson page that compares keys
+                    Some(forms) => harness.with_optional(FieldRank::High, StyleRole::Text, forms.iter().copied()),
+                    // `harness sends it`, below a call such as `description: "March invoice"`
+                    None => harness.with_optional(FieldRank::Medium, StyleRole::Text, ["sends it"]),
+                }
+            }
+            // `harness resends`. The next row completes the sentence with the call.
+            AttemptText::ResendsCall => {
+                let harness = label.with_required(StyleRole::Title, ["harness"]);
+                harness.with_optional(FieldRank::Medium, StyleRole::Text, ["resends"])
+            }
+            // `harness then sends it`, or on a retry `harness resends the saved call`
+            AttemptText::SendsBoxedRecord { is_new, .. } => self.sends_boxed_record_label(label, is_new),
+            // `harness saves and sends`, or on a retry `harness finds it, resends`
+            AttemptText::MentionsRecord { is_new } => self.with_record_text(label, key, is_new),
+        }
+    }
+
+    /// Appends `attempt 2`, or `attempt 2 makes a new key` on a lesson page that compares keys.
+    fn with_attempt_number(&self, label: Label, number: u32, key: Option<Key>) -> Label {
+        let short = if number == 1 { "sends".to_owned() } else { format!("try {number}") };
+        let attempt = label.with_required(StyleRole::Title, [format!("attempt {number}"), short]);
+        match self.key_source_forms(number, key) {
+            Some(forms) => attempt.with_optional(FieldRank::High, StyleRole::Text, forms.iter().copied()),
+            None => attempt,
+        }
+    }
+
+    /// Appends the request's key as a [chip](super::keys), unless it has no key or its arrow shows the key.
+    fn with_key_if_any(&self, label: Label, key: Option<Key>, row: &Row) -> Label {
+        match key {
+            Some(key) if !self.arrow_shows_key(row) => self.with_key_chip(label, FieldRank::High, key),
+            _ => label,
+        }
+    }
+
+    /// Like [`Self::with_key_if_any`], but a request without a key gets the words `no key`.
+    fn with_key_or_no_key(&self, label: Label, key: Option<Key>, row: &Row) -> Label {
+        if self.arrow_shows_key(row) {
+            return label;
+        }
+        match key {
+            Some(key) => self.with_key_chip(label, FieldRank::High, key),
+            // A lesson points out a missing key only after it has introduced keys.
+            None if self.scene.mentions_keys => label.with_optional(FieldRank::High, StyleRole::Text, ["no key"]),
+            None => label,
+        }
+    }
+
+    /// The row of a message that starts no attempt.
+    fn sent_label(&self, label: Label, id: MessageId, row: &Row) -> Label {
+        let trace = self.scene.trace;
+        let message = trace.message(id);
+        match message.payload {
+            // A request that starts no attempt is a retry by the SDK.
+            Payload::Request { key, .. } => {
+                let retry = self.forms_with_glyph(Glyph::More, ["the SDK retries", "SDK retry", "SDK"]);
+                self.with_key_or_no_key(label.with_required(StyleRole::Title, retry), key, row)
+            }
+            Payload::Lookup { .. } => {
+                let noun = &trace.task_of(message.agent).effect().noun;
+                let longest = format!("looks for the {noun}");
+                let message_names = names::of_message_content(message.payload);
+                let forms = [&*longest, "looks it up"].into_iter().chain(message_names.forms());
+                label.with_required(StyleRole::Title, forms)
+            }
+            // The only other message that an agent sends is the notice that cancels a request.
+            _ => label.with_required(StyleRole::Title, ["cancels"]),
+        }
+    }
+
+    fn received_label(&self, label: Label, id: MessageId) -> Label {
+        let trace = self.scene.trace;
+        let payload = trace.message(id).payload;
+        let message_names = names::of_message_content(payload);
+        match payload {
+            Payload::Response { answer: Response::Success { .. }, .. } => {
+                label.with_required(StyleRole::Good, self.forms_with_glyph(Glyph::Done, message_names.forms()))
+            }
+            Payload::Response { .. } | Payload::LookupFailed { .. } => {
+                label.with_required(StyleRole::Lost, self.forms_with_glyph(Glyph::Trouble, message_names.forms()))
+            }
+            Payload::Finding { found: Some(charge), more, .. } => {
+                let found = format!("{} {}", message_names.long, trace.effect_id(charge));
+                let label = label.with_required(StyleRole::Good, [found]);
+                label.with_optional(FieldRank::High, StyleRole::Good, more.then_some("and more"))
+            }
+            Payload::Finding { found: None, .. } => label.with_required(StyleRole::Text, [message_names.long]),
+            Payload::Notice { .. } => label.with_required(StyleRole::Text, message_names.forms()),
+            Payload::Request { .. } | Payload::Lookup { .. } => label,
+        }
+    }
+
+    fn event_label(&self, label: Label, agent: AgentId, at: Time, event: EventKind) -> Label {
+        // If the model writes the retry, show what it sees: `model reads "Error: timed out"`. A lesson page about the
+        // saved record leaves this out, so that it does not compete with the record.
+        if let EventKind::TimedOut { attempt, .. } = event
+            && self.shows_model_reading_timeout(agent, attempt)
+            && !self.is_about_record()
+            && let Some(error) = self.timeout_error_label(&label)
+        {
+            return error;
+        }
+
+        // If a later step fails, the agent may repeat its whole turn. The trace records that as a crash and a restart,
+        // but `crashes` would mislead.
+        if matches!(event, any_event!(HarnessCrashed | HarnessResumed))
+            && steps::repeats_turn(self.scene.trace, agent, at)
+        {
+            let (glyph, role, forms) = repeated_turn_words(event);
+            return label.with_required(role, self.forms_with_glyph(glyph, forms.iter().copied()));
+        }
+
+        let (glyph, role, forms): (_, _, &[&str]) = match event {
+            EventKind::Reported(report) => return self.with_report(label, report),
+            // The word "unknown" could give away the answer to a question for the audience.
+            EventKind::TimedOut { .. } if self.scene.is_question => {
+                (Glyph::TimedOut, StyleRole::Unknown, &["timed out"])
+            }
+            EventKind::TimedOut { .. } => (Glyph::TimedOut, StyleRole::Unknown, &["timed out: unknown", "timed out"]),
+            EventKind::LookupTimedOut { .. } => {
+                (Glyph::TimedOut, StyleRole::Unknown, &["lookup timed out", "timed out"])
+            }
+            // A resend after an error, such as a 500, gets no row, so the cause here is a timeout.
+            EventKind::Resending { .. } => (Glyph::TimedOut, StyleRole::Unknown, &["the SDK times out", "SDK timeout"]),
+            EventKind::NothingToRead { .. } => (Glyph::Trouble, StyleRole::Lost, &["cannot look it up", "no lookup"]),
+            EventKind::Remembered => (Glyph::More, StyleRole::Title, &["skips it as a repeat", "skips it", "skip"]),
+            EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["crashes"]),
+            EventKind::HarnessResumed { key_kept: false, .. } if self.scene.mentions_keys => {
+                (Glyph::Resumed, StyleRole::Title, &["restarts, key lost", "restarts"])
+            }
+            // Of the events in this column, only `HarnessResumed` remains.
+            _ => (Glyph::Resumed, StyleRole::Title, &["restarts"]),
+        };
+        label.with_required(role, self.forms_with_glyph(glyph, forms.iter().copied()))
+    }
+
+    fn with_report(&self, label: Label, report: Report) -> Label {
+        let OutcomeStyle { role, glyph } = report_style(report);
+        let forms = match report {
+            Report::UnknownEscalate => {
+                ["unknown: asks a person", "reports: unknown", "unknown"].map(str::to_owned).into()
+            }
+            Report::FailedBecause(_) => vec![report.to_string(), "failed".to_owned()],
+            Report::Completed => {
+                // An operation ID can take most of a narrow column, so the report then needs a shorter form too.
+                let rows_start_with_operation_id = self.operation_id_as_agent_name(AgentId::default()).is_some();
+                if rows_start_with_operation_id {
+                    vec![report.to_string(), "done".to_owned()]
+                } else {
+                    vec![report.to_string()]
+                }
+            }
+            Report::Failed => vec![report.to_string()],
+        };
+        label.with_required(role, self.forms_with_glyph(glyph, forms.iter().map(String::as_str)))
+    }
+}
+
+/// The words that replace `crashes` and `restarts` if the agent repeats its turn.
+pub(super) const fn repeated_turn_words(event: EventKind) -> (Glyph, StyleRole, &'static [&'static str]) {
+    match event {
+        EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["a later step fails", "step fails"]),
+        _ => (Glyph::Resumed, StyleRole::Title, &["the turn repeats", "repeats"]),
     }
 }

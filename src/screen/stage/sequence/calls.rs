@@ -7,20 +7,17 @@
 //! | [`Stage::client_call_label`] | `create_charge` | `≠ changes description` |
 //! | [`Stage::client_arguments_label`] | `acme $49.00` | `"Invoice for March"` |
 //!
-//! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn.
-//! A label's optional parts are dropped from a narrow column, lowest [`FieldRank`] first.
+//! Each text is a [`Label`], which defines *forms* and *ranks*.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use retryscope_core::internal::Currency;
-use retryscope_core::internal::DisplayedArgument;
+use retryscope_core::internal::{Currency, DisplayedArgument};
 use retryscope_core::model::task::Args;
 use retryscope_core::model::{AgentId, ArgsId, Effect, Text};
 use serde_json::Value;
 
 use super::Stage;
-use super::difference::forms_showing_difference;
-use super::label::{FieldRank, Label, abbreviations, argument_forms};
+use super::label::{FieldRank, Label, abbreviations, argument_forms, forms_showing_difference};
 use crate::theme::{Glyph, StyleRole};
 
 /// The most arguments that a row lists.

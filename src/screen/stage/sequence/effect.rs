@@ -7,25 +7,33 @@
 //! │▌▌ch_2 acme $49.00 DUPLICATE 00:33 │      │▌▌ch_2 $49 DUPLICATE 00:33│
 //! ```
 //!
-//! Each entry starts with a *summary*: the effect's ID, and the [`values`] of as many arguments as fit. The two that
-//! matter most are the *main value*, here `acme`, and the *amount*, here `$49.00`.
+//! Each entry starts with a *summary*: the effect's ID, and the [`values`] of as many arguments as fit. That module
+//! defines the *main value* and the *amount*.
 
-mod duplicate;
-mod key;
 mod values;
 
+use ratatui::style::Modifier;
 use retryscope_core::internal::DisplayedArgument;
 use retryscope_core::model::AgentId;
 use retryscope_core::model::task::Args;
 use retryscope_core::model::text::width;
 use retryscope_core::trace::world::Charge;
-use values::EffectValues;
+use retryscope_core::trace::{EventKind, Key};
 
+use super::diagram::LedgerEntry;
 use super::label::{FieldRank, Label, argument_forms};
 use super::ledger::{LedgerEntryText, TimePosition};
 use super::{Stage, row_options};
-use crate::theme::StyleRole;
-use crate::widgets::lines::capped_u16;
+use crate::theme::{Glyph, StyleRole};
+use crate::widgets::lines::{capped_u16, first_fitting};
+use values::{EffectValue, EffectValues};
+
+/// The word that marks a duplicate.
+const FLAG: &str = "DUPLICATE";
+const SHORT_FLAG: &str = "DUP";
+
+/// How many earlier effects are searched for one with the same key. This bounds the cost of a frame.
+const SEARCHED_EFFECTS_MAX: usize = 16;
 
 impl Stage<'_> {
     /// The entry of the effect in a row. These are the widths in this file:
@@ -80,7 +88,7 @@ impl Stage<'_> {
             return None;
         }
 
-        // A key's *chip* is the coloured text `key 25D8`. This one is built only to measure its width.
+        // This chip is built only to measure its width.
         let chip = self.with_key_chip(self.empty_label(), FieldRank::Required, key).longest_line();
         let summary_columns = text_columns.checked_sub(capped_u16(", ".len() + chip.width()))?;
         let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), summary_columns)?;
@@ -128,6 +136,168 @@ impl Stage<'_> {
             arguments.sort_by_key(|argument| argument_forms(self.scene.appearance, argument) != main_value.forms);
         }
         arguments
+    }
+
+    /// `line_columns` is the width of a whole line, and `text_columns` is the part that remains beside the time.
+    ///
+    /// The flag `DUPLICATE` follows the effect's summary. As the column narrows, the other parts make way for the flag:
+    ///
+    /// ```text
+    /// ch_2 acme $49.00 DUPLICATE 00:33     ch_2 $49 DUPLICATE     ch_2 DUPLICATE     ch_2 $49 DUP
+    ///                                      at 00:33               $49.00   00:33     at 00:33
+    /// ```
+    fn duplicate_entry(
+        &self,
+        row_index: usize,
+        charge: &Charge,
+        line_columns: u16,
+        text_columns: u16,
+    ) -> LedgerEntryText {
+        let in_red = |text: String| self.empty_label().with_required(StyleRole::Alarm, [text]);
+
+        // Everything fits in the first line: `ch_2 $49 DUPLICATE 00:33`.
+        if let Some(summary) = self.flagged_summary(charge, text_columns, FLAG) {
+            return LedgerEntryText {
+                first: in_red(summary),
+                second: self.key_line(row_index, charge),
+                time_position: TimePosition::FirstLine,
+            };
+        }
+
+        // Move the time to the second line, which leaves `ch_2 $49 DUPLICATE`.
+        if let Some(summary) = self.flagged_summary(charge, line_columns, FLAG) {
+            return LedgerEntryText {
+                first: in_red(summary),
+                second: self.key_line(row_index, charge),
+                time_position: TimePosition::SecondLine,
+            };
+        }
+
+        // Move the amount to the second line too, which leaves `ch_2 DUPLICATE`.
+        let id_and_flag = format!("{} {FLAG}", self.scene.trace.effect_id(charge.id));
+        if width(&id_and_flag) <= line_columns.into() {
+            let second = Some(self.line_below_flag(row_index, charge));
+            let has_main_value_below = charge.key.is_none() && self.committed_values(charge).amount().is_none();
+            let time_position =
+                if has_main_value_below { TimePosition::EdgeOfSecondLine } else { TimePosition::SecondLine };
+            return LedgerEntryText { first: in_red(id_and_flag), second, time_position };
+        }
+
+        // As a last resort, shorten the flag: `ch_2 $49 DUP`.
+        let summary = self.summary_with_short_flag(charge, line_columns);
+        LedgerEntryText {
+            first: in_red(summary),
+            second: self.key_line(row_index, charge),
+            time_position: TimePosition::SecondLine,
+        }
+    }
+
+    /// The summary, followed by `flag`. `None` if the two do not fit in `columns`.
+    fn flagged_summary(&self, charge: &Charge, columns: u16, flag: &str) -> Option<String> {
+        let summary_columns = columns_beside(flag, columns)?;
+        let summary = match self.committed_values(charge).amount() {
+            Some(amount) => self.summary_keeping_amount(charge, amount, summary_columns)?,
+            // An effect such as an e-mail has no amount.
+            None => self.summary_keeping_main_value(charge, summary_columns)?,
+        };
+        Some(format!("{summary} {flag}"))
+    }
+
+    /// The first that fits of `ch_2 acme $49.00`, `ch_2 $49.00` and `ch_2 $49`.
+    fn summary_keeping_amount(&self, charge: &Charge, amount: &EffectValue, columns: u16) -> Option<String> {
+        let usual = self.effect_summary(charge, columns);
+        let has_whole_amount = usual.ends_with(amount.longest_form());
+        // The usual summary never cuts the ID, so it can be too wide.
+        if has_whole_amount && width(&usual) <= columns.into() {
+            return Some(usual);
+        }
+
+        let id = self.scene.trace.effect_id(charge.id);
+        first_fitting(amount.forms.iter().map(|amount| format!("{id} {amount}")), columns.into())
+    }
+
+    /// `sm_2 Your parcel…`, if that fits. As for every summary, the operation's first call decides what fits.
+    fn summary_keeping_main_value(&self, charge: &Charge, columns: u16) -> Option<String> {
+        let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), columns)?;
+        let fits = self.first_call_values(charge).shows_amount_and_main_value(value_columns);
+        if fits { Some(self.effect_summary(charge, columns)) } else { None }
+    }
+
+    /// `ch_2 $49 DUP`, or else `× ch_2 $49`.
+    fn summary_with_short_flag(&self, charge: &Charge, line_columns: u16) -> String {
+        if let Some(summary) = self.flagged_summary(charge, line_columns, SHORT_FLAG) {
+            return summary;
+        }
+        // The cross and its space take two columns. The cross precedes the ID, because `$49 ×` would read as a
+        // multiplication.
+        let summary = self.effect_summary(charge, line_columns.saturating_sub(2));
+        format!("{} {summary}", self.scene.appearance.glyph(Glyph::Failed))
+    }
+
+    /// The line below a bare `ch_2 DUPLICATE`. It has the amount and the key, or the main value if there is neither.
+    fn line_below_flag(&self, row_index: usize, charge: &Charge) -> Label {
+        let values = self.committed_values(charge);
+        if let Some(amount) = values.amount() {
+            let label = amount.add_to(self.empty_label());
+            if let Some(key) = charge.key { self.with_stored_key_chip(label, row_index, key) } else { label }
+        } else if let Some(key_line) = self.key_line(row_index, charge) {
+            key_line
+        } else if let Some(main_value) = values.main_value() {
+            main_value.add_to(self.empty_label())
+        } else {
+            self.empty_label()
+        }
+    }
+
+    /// The second line of an effect, which explains why its key did not prevent a duplicate. `None` if it has no key.
+    ///
+    /// | First case that applies | Line |
+    /// |---|---|
+    /// | The service is known to ignore keys. | `with key 25D8 ignored` |
+    /// | An earlier effect has the same key. | `with key 25D8 again` |
+    /// | The effect is a duplicate, and the service is known to honour keys. | `with new key 5180` |
+    /// | Otherwise | `with key 25D8` |
+    fn key_line(&self, row_index: usize, charge: &Charge) -> Option<Label> {
+        let key = charge.key?;
+        let trace = self.scene.trace;
+        let mut earlier_effects = trace.ledger()[..charge.id.index()].iter().rev().take(SEARCHED_EFFECTS_MAX);
+        let is_key_reused = earlier_effects.any(|earlier| earlier.key == Some(key));
+        let is_duplicate = charge.nth > 1;
+        let is_known_to_honour_keys = trace.knows_contract() && trace.scenario().contract.stores_keys();
+        let is_caused_by_new_key = is_duplicate && !is_key_reused && is_known_to_honour_keys;
+
+        // The prefixes are alternatives, longest first. If room is short, the lowest `FieldRank` is dropped first.
+        let prefix: &[&str] = if is_caused_by_new_key { &["with new", "with"] } else { &["with"] };
+        let label = self.empty_label().with_optional(FieldRank::Medium, StyleRole::Text, prefix.iter().copied());
+        let label = self.with_stored_key_chip(label, row_index, key);
+        Some(if self.is_known_to_ignore_keys() {
+            label.with_optional(FieldRank::Low, StyleRole::Text, ["ignored"])
+        } else if is_key_reused {
+            label.with_optional(FieldRank::Low, StyleRole::Text, ["again"])
+        } else {
+            label
+        })
+    }
+
+    /// A simulation always knows the service's contract, but a recording of a real client may not.
+    fn is_known_to_ignore_keys(&self) -> bool {
+        self.scene.trace.knows_contract() && !self.scene.trace.scenario().contract.stores_keys()
+    }
+
+    /// Adds the chip of an entry's key. The chip has a solid background in two cases: while its row is the latest
+    /// event, and once the service has recognised the key in a later request. Otherwise it is only coloured text.
+    fn with_stored_key_chip(&self, label: Label, row_index: usize, key: Key) -> Label {
+        let is_latest_event = self.is_row_in_focus(row_index) && !self.scene.is_finished();
+        let is_recognised = self.rows_in_view().filter_map(|(_, row)| row.ledger).any(|cell| match cell.entry {
+            LedgerEntry::Event(EventKind::Replayed { request, .. } | EventKind::Refused { request, .. }) => {
+                cell.at <= self.scene.revealed_until() && self.key_of(request) == Some(key)
+            }
+            _ => false,
+        });
+
+        let solid = self.key_style(key);
+        let style = if is_latest_event || is_recognised { solid } else { solid.remove_modifier(Modifier::REVERSED) };
+        label.with_styled(FieldRank::High, style, self.chip_forms(key))
     }
 }
 

@@ -10,8 +10,7 @@
 //! The column has room for only a few bars of effects. Any further effects share the last bar, which turns red if one
 //! of them is a duplicate.
 //!
-//! The *diagram* is the list of the stage's rows, and the *view* is the part that is on screen. For a long run, the
-//! diagram holds only the rows near the current playback time. Playback *reveals* the rows from the top down.
+//! The [terms of the stage](super#terms) include *diagram* and *view*.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;

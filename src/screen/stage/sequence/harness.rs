@@ -8,8 +8,7 @@
 //! │ harness BLOCKS the repeat      │
 //! ```
 //!
-//! Each list of `forms` has alternative texts, of which the longest that fits is drawn. If room is short, the optional
-//! parts of a row are dropped, lowest [`FieldRank`] first.
+//! Each text is a [`Label`], which defines *forms* and *ranks*.
 
 use retryscope_core::internal::steps::{HarnessStep, RecordState, StepKind};
 use retryscope_core::model::AgentId;

@@ -1,13 +1,5 @@
-//! A line of fields that adapts to its width by shortening or dropping whole fields.
-//!
-//! A *field* has alternative texts, its *forms*, and a *rank* that says how important it is. As room shrinks:
-//!
-//! ```text
-//! sm_1 Your parcel arrives today +15550100
-//! sm_1 Your parcel… +15550100
-//! sm_1 +15550100
-//! sm_1
-//! ```
+//! A [`Label`] is a line of fields that adapts to its width by shortening or dropping whole fields. The functions after
+//! it give the shorter forms of a user's text.
 
 use ratatui::style::Style;
 use retryscope_core::internal::DisplayedArgument;
@@ -15,11 +7,19 @@ use retryscope_core::model::text::width;
 
 use super::Stage;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{LineBuilder, truncate};
+use crate::widgets::lines::{LineBuilder, last_chars, truncate};
 
 /// The width of the space between two fields.
 const SEPARATOR_COLUMNS: usize = 1;
 
+/// A *field* has alternative texts, its *forms*, and a *rank* that says how important it is. As room shrinks:
+///
+/// ```text
+/// sm_1 Your parcel arrives today +15550100
+/// sm_1 Your parcel… +15550100
+/// sm_1 +15550100
+/// sm_1
+/// ```
 #[derive(Clone)]
 pub(super) struct Label {
     appearance: Appearance,
@@ -255,6 +255,37 @@ pub(super) fn argument_forms(appearance: Appearance, argument: &DisplayedArgumen
     }
 }
 
+/// Alternative forms of `text`, longest first. Each keeps the first difference from `other` visible.
+///
+/// An ordinary abbreviation keeps the start, so "will arrive on Monday" and "will arrive on Tuesday" would look the
+/// same. Here they become "…Monday" and "…Tuesday".
+pub(super) fn forms_showing_difference(appearance: Appearance, text: &str, other: Option<&str>) -> Vec<String> {
+    /// A difference within this many bytes of a text's start counts as visible in every abbreviation.
+    const ALWAYS_VISIBLE_BYTES: usize = 6;
+
+    let pairs = text.chars().zip(other.unwrap_or_default().chars());
+    let common_bytes: usize =
+        pairs.take_while(|(left, right)| left == right).map(|(shared, _)| shared.len_utf8()).sum();
+    let mut forms = abbreviations(appearance, text);
+    let differs_early = common_bytes <= ALWAYS_VISIBLE_BYTES;
+    if differs_early || other == Some(text) {
+        return forms;
+    }
+
+    let common = &text[..common_bytes];
+    let start = match common.rfind(' ') {
+        // The difference is early in a word, so start with that word: `…Tuesday`.
+        Some(space) if common_bytes - space <= ALWAYS_VISIBLE_BYTES => space + 1,
+        // The difference is deep in a word. Beside `order-2024-0017`, `order-2024-0018` becomes `…0018`.
+        _ => common_bytes - last_chars(common, 3).len(),
+    };
+    let ending = format!("{}{}", appearance.glyph(Glyph::Ellipsis), &text[start..]);
+    // Keep only the uncut form, because the others may end before the difference.
+    forms.retain(|form| form == text);
+    forms.extend(abbreviations(appearance, &ending));
+    forms
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -274,5 +305,15 @@ mod tests {
         assert_eq!(fitted(28), "sm_1 Your parcel… +15550100");
         assert_eq!(fitted(18), "sm_1 +15550100");
         assert_eq!(fitted(12), "sm_1");
+    }
+
+    use super::*;
+
+    #[test]
+    fn texts_that_differ_late_still_differ_when_shortened() {
+        let first = "\"Your order has shipped and will arrive on Monday\"";
+        let second = "\"Your order has shipped and will arrive on Tuesday\"";
+        let shortest = |text, other| forms_showing_difference(Appearance::default(), text, Some(other)).pop().unwrap();
+        assert_eq!([shortest(first, second), shortest(second, first)], ["…Monday\"", "…Tuesday\""]);
     }
 }

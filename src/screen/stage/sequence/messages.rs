@@ -1,8 +1,7 @@
 //! The labels and colours of arrows. The names in them come from [`names`].
 //!
-//! For example, a request reads `req 1 no key`, and its response `charged: ch_1`. Each text is a [`Label`] with several
-//! *forms*, of which the longest that fits is drawn. If room is short, the parts of lower [`FieldRank`] are dropped
-//! first.
+//! For example, a request reads `req 1 no key`, and its response `charged: ch_1`. Each text is a [`Label`], which
+//! defines *forms* and *ranks*.
 //!
 //! A slow message has two rows: its `Arrow::Departure` and its `Arrow::Landing`. An *outbound* message goes from the
 //! agent to the service.

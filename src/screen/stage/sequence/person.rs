@@ -8,8 +8,7 @@
 //! │ runs it again │◀╌╌╌╌╌╌╌╌╌╌╌╌╌╌│╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌│╌┤ chooses "failed" │
 //! ```
 //!
-//! A stage without room for the column has the person's rows in the Agent column. Each list of texts holds
-//! alternatives, of which the longest that fits is drawn.
+//! A stage without room for the column has the person's rows in the Agent column.
 
 use std::ops::Range;
 

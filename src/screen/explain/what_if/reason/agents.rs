@@ -1,12 +1,7 @@
 //! Explains the answers to the two "What if" questions in which an operation starts twice: the agent restarts, or a
 //! second worker takes the task.
 //!
-//! `original` is the run as it was, and `changed` has the question's change. Each function returns the first
-//! sentence that is true of the runs, or `None` to fall back on the run's general explanation.
-//!
-//! A sentence names a cause only if the result depends on that cause. To find out, some checks simulate the run again
-//! without the cause. For example, `key_prevents_duplicate` holds if a service that ignores keys would make more
-//! effects. Simulating is slow, so such a check comes last in its condition.
+//! The [parent module](super) has the rules for these functions.
 
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::what_if::has_restart;

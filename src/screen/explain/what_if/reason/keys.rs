@@ -1,15 +1,13 @@
 //! Explains the answers to the "What if" questions about a service that ignores keys, or forgets them early.
 //!
-//! `before` is the original run, and `after` is the run with the question's change. Each function returns the first
-//! sentence that is true of the runs, or `None` to fall back on the run's general explanation.
+//! The [parent module](super) has the rules for these functions.
 //!
 //! For example, a new key per attempt charges twice after a lost response, both before and after the service ignores
 //! keys. The sentence must then say that the change makes no difference, instead of blaming it for the duplicate.
 
 use retryscope_core::trace::{Refusal, Response};
 
-use crate::explain::what_if::counterfactual::OutcomeWithTrueLifetime;
-use crate::explain::what_if::facts::RunFacts;
+use crate::explain::what_if::facts::{OutcomeWithTrueLifetime, RunFacts};
 
 /// What if the service ignores keys?
 pub(super) fn ignored_keys(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<String> {

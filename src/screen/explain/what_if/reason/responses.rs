@@ -1,10 +1,6 @@
 //! Explains the answers to the "What if" questions about late, lost and failed responses, and how the agent reacts.
 //!
-//! `before` is the original run, and `after` is the run with the question's change. Each function returns the first
-//! sentence that is true of the runs, or `None`. After `None`, `reason::of_run` gives a general explanation.
-//!
-//! Checks such as `retry_adds_effect` confirm a cause by simulating the run once more. That is slow, so they come
-//! last in a condition.
+//! The [parent module](super) has the rules for these functions.
 
 use retryscope_core::internal::names;
 use retryscope_core::internal::steps::StepKind;

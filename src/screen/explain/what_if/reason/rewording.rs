@@ -1,10 +1,9 @@
 //! Explains the answer to "What if the model rewords its retry?"
 //!
 //! For example, the model writes "March invoice" and then "Invoice for March". A pinned key resends the first words,
-//! while a hashed key changes with them. `before` is the original run, and `after` is the run with the rewording.
+//! while a hashed key changes with them.
 //!
-//! A check with `would` in its name confirms a cause by simulating the run with another kind of key. That is slow, so
-//! it comes last in a condition.
+//! The [parent module](super) has the rules for these functions.
 
 use retryscope_core::internal::steps::StepKind;
 

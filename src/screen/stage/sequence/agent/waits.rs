@@ -1,8 +1,6 @@
 //! Labels what the agent does while time passes, as in `waits 30 s` or `backs off 4 s`.
 //!
-//! The diagram has rows for events, and *wait rows* for the time between events. An *entry* is an event that appears in
-//! the Agent column, such as an attempt or a timeout. An *activity*, such as waiting for a response, usually lasts from
-//! one entry to the next.
+//! An *activity*, such as waiting for a response, usually lasts from one [entry](super) to the next.
 //!
 //! An event in another column can divide an activity. The agent cannot see that event, so the activity still gets only
 //! one label, in its last part:
@@ -19,8 +17,6 @@
 //! An entry in the middle of an activity, such as a progress notification, can give it a second label.
 //!
 //! A run with several agents has none of these labels, because its rows always give the activity as `Idle`.
-//!
-//! A [`Label`] has alternative texts, and shows the longest that fits.
 
 use retryscope_core::model::Time;
 

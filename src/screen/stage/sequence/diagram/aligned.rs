@@ -10,19 +10,22 @@
 //! 00:31   attempt 2                     run 2 needs only one row at 00:31, so this one is blank
 //! ```
 
-mod placement;
-mod selection;
-
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 
-use placement::move_onto_axis;
 use retryscope_core::model::{SimDuration, Time};
-use retryscope_core::trace::Trace;
-use selection::{Detail, UnalignedRun};
+use retryscope_core::trace::{Payload, Trace};
 
+use super::builder::DiagramBuilder;
+use super::fit::events_around;
 use super::spacing::{Spacing, wait_threshold};
-use super::{Diagram, Row, RowKind, RowOptions};
+use super::{AgentActivities, AgentEntry, Arrow, Diagram, Lane, LayoutInput, Row, RowKind, RowOptions};
+use crate::runs::clock::event_count_until;
+
+/// An estimate. Side by side, a row usually has one or two events, such as an arrival and its charge.
+const EVENTS_PER_ROW: usize = 2;
+/// A run with up to this many screenfuls of events is laid out in full.
+const WHOLE_RUN_SCREENFULS_MAX: usize = 2;
 
 pub(in crate::stage::sequence) struct AlignedDiagrams {
     /// The times and the waits, without any entries.
@@ -123,4 +126,148 @@ fn axis_rows(instants: &RowsPerInstant, spacing: Spacing, wait_threshold: SimDur
         previous = Some(at);
     }
     rows
+}
+
+/// A run that is not yet on the shared time axis.
+struct UnalignedRun<'a> {
+    trace: &'a Trace,
+    /// Only the rows of events. The shared axis supplies the waits and the blank rows.
+    diagram: Diagram,
+    /// The indices of the rows to show, as [`Self::select_rows`] last chose them.
+    selected_rows: Vec<usize>,
+}
+
+/// Which rows are kept. If the runs do not fit, leaving out unimportant rows is better than scrolling.
+///
+/// A response can be left out only if it is *quick*, which means that its whole arrow is in a single row.
+///
+/// An example of an unimportant row is a response that arrives at 01:32, long after the agent has reported "completed".
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Detail {
+    /// Every row, except for the quick response to a lookup. The Ledger column already shows what the lookup found.
+    Usual,
+    /// Also without quick responses that are *unread*, because they arrive after the agent has stopped waiting.
+    WithoutUnread,
+    /// Also without the row in which the model rewords. The next row still says which words are sent.
+    WithoutUnreadOrRewording,
+}
+
+impl Detail {
+    const LEAST: Self = Self::WithoutUnreadOrRewording;
+    const MOST_TO_LEAST: [Self; 3] = [Self::Usual, Self::WithoutUnread, Self::LEAST];
+}
+
+impl<'a> UnalignedRun<'a> {
+    fn new(trace: &'a Trace, options: RowOptions, height: usize, now: Time) -> Self {
+        let input = LayoutInput {
+            trace,
+            until: trace.end(),
+            options,
+            hidden_panes: &[],
+            is_side_by_side: true,
+            versus_run: None,
+        };
+        let diagram = DiagramBuilder::build(input, events_to_lay_out(trace, height, now));
+        Self { trace, diagram, selected_rows: Vec::new() }
+    }
+
+    fn select_rows(&mut self, period: &RangeInclusive<Time>, detail: Detail) {
+        let rows = &self.diagram.rows;
+        let in_period = (0..rows.len()).filter(|index| period.contains(&rows[*index].at));
+        self.selected_rows = in_period.filter(|index| self.is_kept(&rows[*index], detail)).collect();
+    }
+
+    fn is_kept(&self, row: &Row, detail: Detail) -> bool {
+        match (row.agent_entry(), row.arrow) {
+            // This is the row that reads "model rewords".
+            (Some(AgentEntry::CallHeading { .. }), _) => detail != Detail::WithoutUnreadOrRewording,
+            // The agent reads a quick response.
+            (Some(AgentEntry::Received(id)), Some(Arrow::SingleRow(_))) => {
+                !matches!(self.trace.message(id).payload, Payload::Finding { .. })
+            }
+            // A quick response arrives unread.
+            (None, Some(Arrow::SingleRow(id))) if self.diagram.unread_messages.contains(&id) => detail == Detail::Usual,
+            _ => true,
+        }
+    }
+}
+
+/// The indices of all events of a short run, or of a long run's events near `now`.
+fn events_to_lay_out(trace: &Trace, height: usize, now: Time) -> Range<usize> {
+    let event_count = trace.event_count();
+    let screenful = EVENTS_PER_ROW * height.max(1);
+    if event_count <= WHOLE_RUN_SCREENFULS_MAX * screenful {
+        return 0..event_count;
+    }
+
+    // The events before `now` must fill the screen. Later events are not drawn yet, so a few of them are enough to
+    // place the next rows.
+    let start = events_around(trace, event_count, screenful, now).start;
+    let lookahead_events = screenful / 8 + 1;
+    start..event_count.min(event_count_until(trace, now) + lookahead_events)
+}
+
+/// `shown` has the indices of the rows to move, and `period` is the time that the axis covers.
+fn move_onto_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period: &RangeInclusive<Time>) -> Diagram {
+    let mut rows = axis.rows.clone();
+    // For each old row, its index on the axis, or `None` if it is not shown.
+    let mut new_indices: Vec<Option<usize>> = vec![None; diagram.rows.len()];
+
+    // Each row takes the first free event row that has its time. The axis was sized for the busiest run, so one exists.
+    let mut axis_index = 0;
+    for &index in shown {
+        let row = diagram.rows[index];
+        while rows[axis_index].kind != RowKind::Event || rows[axis_index].at < row.at {
+            axis_index += 1;
+        }
+        rows[axis_index] = row;
+        new_indices[index] = Some(axis_index);
+        axis_index += 1;
+    }
+
+    // The rows that were copied from the axis do not say whether this run's agents are waiting. Every row without an
+    // entry in the Agent column gets that information from the run's own diagram.
+    for row in rows.iter_mut().filter(|row| row.agent_cell.is_none()) {
+        row.activities_before = activities_at(&diagram, row.at);
+    }
+
+    move_lanes(&mut diagram, &new_indices, rows.len(), period);
+
+    // The rows before the period are gone, but the stage still needs to know how many attempts and effects they had.
+    let totals_before_start = diagram.totals_above_row(diagram.rows.partition_point(|row| row.at < *period.start()));
+    Diagram { rows, spacing: axis.spacing, starts_midway: axis.starts_midway, totals_before_start, ..diagram }
+}
+
+/// What the agents of a run are doing once all events up to `at` have happened.
+///
+/// Each row stores what the agents did just before that row. So the answer is stored in the first row after `at`.
+fn activities_at(diagram: &Diagram, at: Time) -> AgentActivities {
+    let next = diagram.rows.get(diagram.rows.partition_point(|row| row.at <= at));
+    next.map_or(diagram.activities_at_end, |row| row.activities_before)
+}
+
+/// Updates the ends of each [`Lane`]. An end whose row is not shown becomes `None`, so that the lane enters at the top
+/// edge (`departure_row`) or runs on to the bottom edge (`landing_row`).
+fn move_lanes(
+    diagram: &mut Diagram,
+    new_indices: &[Option<usize>],
+    below_last_row: usize,
+    period: &RangeInclusive<Time>,
+) {
+    for lane in &mut diagram.lanes {
+        lane.departure_row = if is_outside_period(lane, &diagram.rows, period) {
+            // With `None` at both ends, this lane would be drawn from edge to edge. It cannot be removed either,
+            // because arrows refer to lanes by index. So it is moved out of sight.
+            Some(below_last_row)
+        } else {
+            lane.departure_row.and_then(|old_index| new_indices[old_index])
+        };
+        lane.landing_row = lane.landing_row.and_then(|old_index| new_indices[old_index]);
+    }
+}
+
+fn is_outside_period(lane: &Lane, rows: &[Row], period: &RangeInclusive<Time>) -> bool {
+    let lands_before_period = lane.landing_row.is_some_and(|index| rows[index].at < *period.start());
+    let departs_after_period = lane.departure_row.is_some_and(|index| rows[index].at > *period.end());
+    lands_before_period || departs_after_period
 }

@@ -9,15 +9,13 @@
 //! | `AttemptStarted`, `Sent`, `Arrived`, `Committed` | `attempt 1 ── req 1 ──▶ ch_1` |
 //! | `Sent`, `Arrived`, `Reported` | `completed ◀─ charged ──` |
 //!
-//! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. The stage puts
-//! more space above the start of an exchange than above other rows.
+//! Rows are grouped into [exchanges](crate::stage::sequence#terms).
 //!
 //! This file hands the entries to [`rows`] one by one, and `rows` decides whether an arrival or a charge joins the last
-//! row. [`harness_steps`] adds the steps, and [`attempts`] adds each attempt together with the model's call.
+//! row. [`calls`] adds the steps, and [`attempts`] adds each attempt together with the model's call.
 
 mod attempts;
 mod calls;
-mod harness_steps;
 mod rows;
 
 use std::collections::BTreeSet;

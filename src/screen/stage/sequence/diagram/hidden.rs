@@ -3,7 +3,7 @@
 //! A lesson page can hide a pane, such as the Ledger. A blank row in place of a charge would still give it away: the
 //! axis would show its time, and the highlight of the current row would pause on it.
 //!
-//! A row's arrow is in the In flight column (`Pane::Wire`), and a *lane* is the vertical line of a slow message.
+//! A row's arrow is in the In flight column (`Pane::Wire`).
 
 use retryscope_core::lesson::Pane;
 

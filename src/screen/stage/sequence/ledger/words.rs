@@ -1,7 +1,7 @@
 //! The words of the ledger entries that are not effects, such as `key 25D8 seen before` or `goes down`.
 //!
-//! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn. If room is short, optional
-//! parts are dropped, lowest [`FieldRank`] first. A *chip* is a short text on a solid background, such as `key 25D8`.
+//! Each text is a [`Label`], which defines *forms* and *ranks*. A key is drawn as a
+//! [chip](crate::stage::sequence::keys).
 
 use retryscope_core::internal::names::{self, SERVER_ERROR};
 use retryscope_core::model::contract::StoredOutcomes;

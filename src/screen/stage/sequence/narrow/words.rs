@@ -1,14 +1,13 @@
 //! The words of a narrow run, such as `◷ timed out` on the agent's side and `ch_2 DUP` on the ledger's.
 //!
-//! A *narrow run* is one of several that are drawn side by side:
+//! A row of a [narrow run](super) has the words of one side:
 //!
 //! ```text
 //! │ ◷ ┃ timed out  │   the agent's side
 //! │   ┗━▶ ch_2 DUP │   the ledger's side
 //! ```
 //!
-//! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn. If room is short, optional
-//! parts are dropped, lowest [`FieldRank`] first.
+//! Each text is a [`Label`], which defines *forms* and *ranks*.
 
 use std::cmp::Reverse;
 

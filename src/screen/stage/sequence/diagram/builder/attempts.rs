@@ -1,7 +1,7 @@
 //! Adds the row of an attempt, below any rows for the model's call that it sends.
 //!
-//! An attempt is usually one row, `attempt 2`. But if the model changes its words, or a lesson page supplies
-//! them, the call is *quoted*, and the text of the attempt refers to that quote:
+//! An attempt is usually one row, `attempt 2`. But if its call is [quoted](super::calls), the text of the attempt
+//! refers to that quote:
 //!
 //! ```text
 //! model retries in other words     the call
@@ -9,7 +9,7 @@
 //! harness sends it                 the attempt
 //! ```
 //!
-//! A call and its attempt form one *exchange*: a group of rows with extra space above it.
+//! A call and its attempt form one [exchange](crate::stage::sequence#terms).
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{HasSpec as _, PinOptions};
