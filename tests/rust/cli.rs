@@ -1259,10 +1259,7 @@ fn a_generated_lesson_has_the_authors_rewording_and_no_warnings() {
         let own = file("own-rewording", "task.json", own.to_string());
         let lesson = stdout_of(["lesson", "new", "--full", "--scenario", own.to_str().unwrap()]);
         assert!(lesson.contains("Seating, Berlin office") && !lesson.contains("Berlin: chairs"), "{lesson}");
-        assert!(
-            lesson.contains(r#"What if the \"quantity\" changes?"#) && lesson.contains("\"quantity\": 80"),
-            "{lesson}"
-        );
+        assert!(lesson.contains(r#"The argument \"quantity\" is"#) && lesson.contains("\"quantity\": 80"), "{lesson}");
         stdout_of(["lesson", "check", file("own-rewording", "lesson.json", lesson).to_str().unwrap()]);
     }
     let amount = json!({ "strategy": { "drift": { "args": { "amountCents": 1 } } }, "task": Scenario::presets().next().unwrap().task });

@@ -284,11 +284,20 @@ pub(super) fn of_earlier_releases() -> Placeholders {
 /// The effect's noun and its plural, short enough for every sentence: `shipping label request` becomes `request`.
 fn short_nouns(effect: &Effect) -> [String; 2] {
     let Effect { noun, plural, .. } = with_nouns_shortened_to(effect, WORD_COLUMNS);
-    [noun, plural].map(|word| fit(&word, WORD_COLUMNS, "…"))
+    [(&effect.noun, noun), (&effect.plural, plural)]
+        .map(|(whole, short)| fit(if width(whole) <= WORD_COLUMNS { whole } else { &short }, WORD_COLUMNS, "…"))
 }
 
+/// A long ID loses its middle, because two operations usually differ at the end.
 fn short_id(id: &Name) -> String {
-    fit(id, ID_COLUMNS, "…")
+    const ENDING_CHARACTERS: usize = 8;
+
+    if width(id) <= ID_COLUMNS {
+        return id.to_string();
+    }
+    let ending_start = id.char_indices().nth_back(ENDING_CHARACTERS - 1).map_or(0, |(index, _)| index);
+    let (start, ending) = id.split_at(ending_start);
+    fit(start, ID_COLUMNS.saturating_sub(width(ending)), "…") + ending
 }
 
 /// The user's request in a chat, the agent's reply, and the harm of a duplicate. A payment has its own words: its

@@ -119,3 +119,13 @@ fn the_first_call_marks_the_arguments_that_it_leaves_out() {
     let call = &last_beat(&text, "Model, harness and ledger")["model"][0];
     assert_eq!(call, r#"send_sms(one, two, three, …, text: "Come in")"#);
 }
+
+#[test]
+fn two_long_operation_ids_still_differ_when_shortened() {
+    let task = json!({ "id": "warehouse-rotterdam-shipment-4812", "tool": "ship", "args": {} });
+
+    let text = full_text(&serde_json::from_value(task).unwrap());
+
+    assert!(text.contains("names this operation: warehouse-rotte…ent-4812."));
+    assert!(text.contains("Here comes another operation: warehouse-rotte…ent-4813."));
+}

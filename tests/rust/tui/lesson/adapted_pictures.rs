@@ -5,7 +5,7 @@ use retryscope::model::Task;
 use retryscope::tui::app::App;
 use retryscope::tui::lesson::LessonState;
 
-use super::{forward, play_out, start, turn_until};
+use super::{forward, start, turn_until};
 use crate::tui::paint::{SIZE, paint, press, screen, text};
 use crate::tui::stage::Stage;
 
@@ -104,8 +104,7 @@ fn the_ninth_answer_shows_the_key_that_the_fourth_column_sends() {
     let mut fourth_column = chapter("Summary", PICKUP);
 
     press(&mut answer, "A 9");
-    press(&mut fourth_column, "Enter 4");
-    play_out(&mut fourth_column);
+    press(&mut fourth_column, "Enter");
 
     let run = fourth_column.trace();
     let key = run.key_text(run.ledger()[0].key.expect("a key"));

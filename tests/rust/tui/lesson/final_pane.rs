@@ -129,6 +129,9 @@ fn every_question_from_the_audience_is_listed_and_leads_back_with_one_key() {
         let mut app = last_page();
         press(&mut app, "]");
         assert!(screen(&app).starts_with("─ Q&A ─"), "{}", screen(&app));
+        assert!(screen(&app).contains(&*question.title), "the whole list fits 80x24\n{}", screen(&app));
+        // A smaller window scrolls to the selected question.
+        press(&mut app, &"↓ ".repeat(index));
         for size in [(60, 18), SIZE, (120, 40)] {
             let shown = text(&paint(&app, size));
             assert!(shown.contains(&format!("{label}{}", question.title)), "{shown}");

@@ -28,7 +28,7 @@ pub(super) fn slow_service(after: RunFacts<'_>) -> Option<String> {
     if after.outcome() == OutcomeKind::HonestUnknown && after.runs_out_of_attempts_during_work() {
         return Some(format!(
             "The service needs {processing}, and the attempts run out first, so a person decides. \
-             A 409 only says that it is still working."
+             A conflict (409) only says that it is still working."
         ));
     }
     None
