@@ -223,7 +223,7 @@ fn apply_post(account: &mut Account, path: &[&str], params: &Params) -> Result<P
         ["payment_intents", id, "capture"] => account.capture_intent(id, params),
         ["charges", id, "capture"] => account.capture_charge(id, params),
         ["refunds"] => account.create_refund(params),
-        ["customers"] => Ok(account.create_customer(params)),
+        ["customers"] => account.create_customer(params),
         ["customers", id] => account.update_customer(id, params),
         ["payment_methods"] => account.create_payment_method(params),
         ["payment_methods", id, "attach"] => account.attach_payment_method(id, params),

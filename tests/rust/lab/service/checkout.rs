@@ -322,3 +322,48 @@ fn a_payment_that_the_mock_refused_is_no_pass() {
         assert_eq!(verdict(&lab), expected, "{path} {body}");
     }
 }
+
+#[test]
+fn an_uncaptured_charge_is_refunded_only_if_it_has_no_intent() {
+    let lab = open(setup("none"));
+    post(&lab, "payment_intents", &format!("{ORDER}&{CARD}&confirm=true&capture_method=manual"));
+    post(&lab, "charges", &format!("{ORDER}&source=tok_visa&capture=false"));
+
+    for form in ["charge=ch_1", "payment_intent=pi_1"] {
+        assert_eq!(post(&lab, "refunds", form)["error"]["code"], "payment_intent_unexpected_state", "{form}");
+    }
+    assert_eq!(get(&lab, "payment_intents/pi_1")["status"], "requires_capture");
+    assert_eq!(post(&lab, "refunds", "charge=ch_2")["status"], "succeeded");
+}
+
+#[test]
+fn a_card_that_needs_3d_secure_or_has_a_wrong_check_digit_is_not_charged() {
+    let lab = open(setup("none"));
+    let pay =
+        |card| post(&lab, "payment_intents", &format!("{ORDER}&confirm=true&payment_method_data[card][number]={card}"));
+
+    for card in ["4000008400001629", "4000008400001280", "4000003800000446", "tok_threeDSecureRequiredProcessingError"]
+    {
+        assert_eq!(pay(card)["error"]["param"], "payment_method", "{card}");
+    }
+    assert_eq!(pay("5555555555554445")["error"]["code"], "incorrect_number");
+    assert_eq!(charges(&lab), 0);
+    for card in ["5555555555554444", "378282246310005", "4000000000003055"] {
+        assert_eq!(pay(card)["status"], "succeeded", "{card}");
+    }
+}
+
+#[test]
+fn a_card_that_its_issuer_declines_cannot_be_attached() {
+    let lab = open(setup("none"));
+    post(&lab, "customers", "");
+    post(&lab, "payment_methods", "type=card&card[number]=4000000000009995");
+
+    for (path, form) in [
+        ("customers", "source=tok_chargeDeclined"),
+        ("customers/cus_lab_1", "source=tok_chargeDeclined"),
+        ("payment_methods/pm_lab_1/attach", "customer=cus_lab_1"),
+    ] {
+        assert_eq!(post(&lab, path, form)["error"]["code"], "card_declined", "{path}");
+    }
+}

@@ -17,6 +17,13 @@ struct DeclinedCard {
     decline_code: &'static str,
 }
 
+impl DeclinedCard {
+    fn error(&self) -> StripeError {
+        let error = StripeError::from(ApiError::other(StatusCode::PAYMENT_REQUIRED, "Your card was declined."));
+        error.with_field("code", self.code).with_field("decline_code", self.decline_code)
+    }
+}
+
 const fn decline(
     token: &'static str,
     number: &'static str,
@@ -26,25 +33,30 @@ const fn decline(
     DeclinedCard { token, number, code, decline_code }
 }
 
+const INCORRECT_NUMBER: DeclinedCard =
+    decline("IncorrectNumber", "4242424242424241", "incorrect_number", "incorrect_number");
+const DECLINE_AFTER_ATTACHING: DeclinedCard =
+    decline("chargeCustomerFail", "4000000000000341", "card_declined", "generic_decline");
+
 /// The first match applies, so the generic decline is last: `tok_chargeDeclinedLostCard` also contains
 /// `chargeDeclined`.
 const DECLINES: [DeclinedCard; 12] = [
+    INCORRECT_NUMBER,
     decline("InsufficientFunds", "4000000000009995", "card_declined", "insufficient_funds"),
     decline("LostCard", "4000000000009987", "card_declined", "lost_card"),
     decline("StolenCard", "4000000000009979", "card_declined", "stolen_card"),
     decline("ExpiredCard", "4000000000000069", "expired_card", "expired_card"),
     decline("IncorrectCvc", "4000000000000127", "incorrect_cvc", "incorrect_cvc"),
-    decline("IncorrectNumber", "4242424242424241", "incorrect_number", "incorrect_number"),
     decline("ProcessingError", "4000000000000119", "processing_error", "processing_error"),
     decline("VelocityLimitExceeded", "4000000000006975", "card_declined", "card_velocity_exceeded"),
     decline("radarBlock", "4100000000000019", "card_declined", "fraudulent"),
     decline("riskLevelHighest", "4000000000004954", "card_declined", "fraudulent"),
-    decline("chargeCustomerFail", "4000000000000341", "card_declined", "generic_decline"),
+    DECLINE_AFTER_ATTACHING,
     decline("chargeDeclined", "4000000000000002", "card_declined", "generic_decline"),
 ];
 
 /// Test payment methods that need 3D Secure or are not cards, in lower case.
-const UNSUPPORTED: [&str; 12] = [
+const UNSUPPORTED: [&str; 16] = [
     "authenticationrequired",
     "threedsecurerequired",
     "threedsecure2required",
@@ -53,6 +65,10 @@ const UNSUPPORTED: [&str; 12] = [
     "4000000000003220",
     "4000008400000027",
     "4000008260003178",
+    "4000003800000446",
+    "4000008400001629",
+    "4000008400001280",
+    "4000000000003063",
     "usbankaccount",
     "sepa",
     "bacsdebit",
@@ -71,17 +87,39 @@ fn token_or_number(card: &Value) -> Option<&str> {
     [card, &card["token"], &card["number"]].into_iter().filter_map(Value::as_str).find(|text| !text.is_empty())
 }
 
-/// Fails for a declined or unsupported test card. Any other token or number is a valid card.
+/// Fails for a declined or unsupported test card, and for a number with a wrong check digit. Any other card is valid.
 pub(super) fn authorize(card: &str) -> Result<(), StripeError> {
     let card = card.replace([' ', '-'], "");
-    if let Some(decline) = DECLINES.iter().find(|decline| card.contains(decline.token) || card == decline.number) {
-        let error = StripeError::from(ApiError::other(StatusCode::PAYMENT_REQUIRED, "Your card was declined."));
-        return Err(error.with_field("code", decline.code).with_field("decline_code", decline.decline_code));
-    }
-    let card = card.to_ascii_lowercase();
-    if UNSUPPORTED.iter().any(|name| card.contains(name)) {
+    // This comes first, because `pm_card_threeDSecureRequiredProcessingError` also has the name of a decline.
+    let lower_case = card.to_ascii_lowercase();
+    if UNSUPPORTED.iter().any(|name| lower_case.contains(name)) {
         let expected = "a card that does not need 3D Secure";
         return Err(StripeError::invalid("payment_method", expected));
     }
-    Ok(())
+    find_decline(&card).map_or(Ok(()), |decline| Err(decline.error()))
+}
+
+/// Fails for a card that its issuer declines, because Stripe does not attach such a card to a customer.
+pub(super) fn check_attachable(card: &str) -> Result<(), StripeError> {
+    let Some(decline) = find_decline(&card.replace([' ', '-'], "")) else { return Ok(()) };
+    let fails_only_payments = decline.number == DECLINE_AFTER_ATTACHING.number || decline.decline_code == "fraudulent";
+    if fails_only_payments { Ok(()) } else { Err(decline.error()) }
+}
+
+fn find_decline(card: &str) -> Option<&'static DeclinedCard> {
+    if fails_luhn_check(card) {
+        return Some(&INCORRECT_NUMBER);
+    }
+    DECLINES.iter().find(|decline| card.contains(decline.token) || card == decline.number)
+}
+
+/// False for a token, which has no check digit.
+fn fails_luhn_check(card: &str) -> bool {
+    let mut remainder = 0;
+    for (position, letter) in card.chars().rev().enumerate() {
+        let Some(digit) = letter.to_digit(10) else { return false };
+        let weighted = if position % 2 == 1 { digit * 2 } else { digit };
+        remainder = (remainder + weighted / 10 + weighted % 10) % 10;
+    }
+    remainder != 0
 }

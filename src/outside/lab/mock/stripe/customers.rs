@@ -19,14 +19,16 @@ pub(super) fn billing_details(given: &Value) -> Value {
 
 /// An [`Account`] holds the Stripe objects that the client has created in the current run.
 impl Account {
-    pub(super) fn create_customer(&mut self, params: &Params) -> Value {
+    pub(super) fn create_customer(&mut self, params: &Params) -> Result<Value, StripeError> {
+        self.check_attachable(cards::named_in(params))?;
         let mut customer: Value = PROFILE_FIELDS.into_iter().map(|name| (name, params.get(name).clone())).collect();
         customer["default_source"] = cards::named_in(params).into();
         // `insert` adds the common fields, such as an id and the `metadata` in `params`, and returns the whole object.
-        self.customers.insert(customer, params)
+        Ok(self.customers.insert(customer, params))
     }
 
     pub(super) fn update_customer(&mut self, id: &str, params: &Params) -> Result<Value, StripeError> {
+        self.check_attachable(cards::named_in(params))?;
         let customer = self.customers.get_mut(id)?;
         for (name, value) in params.fields.iter().filter(|(name, _)| PROFILE_FIELDS.contains(&name.as_str())) {
             customer[name] = value.clone();
@@ -50,12 +52,17 @@ impl Account {
 
     pub(super) fn attach_payment_method(&mut self, id: &str, params: &Params) -> Result<Value, StripeError> {
         let customer = params.required("customer")?;
+        self.check_attachable(Some(id))?;
         let Ok(method) = self.payment_methods.get_mut(id) else {
             // A test token such as `pm_card_visa` creates a payment method each time it is used.
             return Ok(self.save_card(id, Some(customer), params));
         };
         method["customer"] = customer.into();
         Ok(method.clone())
+    }
+
+    fn check_attachable(&self, card: Option<&str>) -> Result<(), StripeError> {
+        card.map_or(Ok(()), |card| cards::check_attachable(self.underlying_card(card)))
     }
 
     fn save_card(&mut self, card: &str, customer: Option<&str>, params: &Params) -> Value {
@@ -69,8 +76,12 @@ impl Account {
     /// The token or number that a payment would be charged to.
     pub(super) fn card_to_charge<'a>(&'a self, params: &'a Params) -> Option<&'a str> {
         let card = cards::named_in(params).or_else(|| self.default_card(params.text("customer")?))?;
-        // A saved payment method, such as `pm_lab_1`, stands for the card from which it was created.
-        Some(self.card_by_method_id.get(card).map_or(card, String::as_str))
+        Some(self.underlying_card(card))
+    }
+
+    /// A saved payment method, such as `pm_lab_1`, stands for the card from which it was created.
+    fn underlying_card<'a>(&'a self, card: &'a str) -> &'a str {
+        self.card_by_method_id.get(card).map_or(card, String::as_str)
     }
 
     fn default_card(&self, customer_id: &str) -> Option<&str> {

@@ -139,6 +139,10 @@ impl Account {
                 Ok(refund)
             }
             Settlement::Authorized => {
+                // An uncaptured intent must be cancelled instead (<https://docs.stripe.com/refunds>).
+                if let Some(intent) = objects::intent_id(charge) {
+                    return Err(StripeError::unexpected_state("refund", self.render_current_intent(&intent)?));
+                }
                 params.refuse_if_present(&["amount"])?;
                 self.release(charge);
                 Ok(objects::amount(charge))
