@@ -2,7 +2,6 @@
 
 use retryscope_core::internal::recipe;
 
-use self::Subject::{Mutant, Quirks};
 use crate::probe::differential;
 use crate::probe::machine::State::{KeyDone, KeyRunning, Main};
 use crate::probe::machine::Step::{self, ClaimBeforeBody, ReadAnyBody, ReadBody, Release, SendStored, Store, Work};
@@ -10,32 +9,68 @@ use crate::probe::machine::{Body, Busy, Mutation, Repeat, Style};
 use crate::probe::run::{COUNT, DATA, OPTIONAL, in_parallel, probe, quick_cases, skip_slow};
 use crate::probe::service::{Quirk, Service};
 
-/// A service with one defect.
+/// A service with one defect, and how to probe it.
 #[derive(Clone, Copy, Debug)]
-enum Subject {
-    /// With the options that the defect needs.
-    Quirks(&'static [Quirk], &'static [&'static str]),
-    Mutant(Mutation),
+struct Subject {
+    defect: Defect,
+    options: &'static [&'static str],
+    /// The slow checks that must run, separated by spaces.
+    slow_checks: &'static str,
 }
 
-/// Each row has a service, the slow checks that it needs, and words of its cause. The services of one call have similar
-/// defects, and each must get its own cause and no other. A quick run tries the first `quick` of them.
-fn assert_told_apart(quick: usize, rows: &[(Subject, &str, &str)]) {
-    in_parallel(quick_cases(quick, rows), |&(subject, needed, cause)| {
-        let skip = skip_slow(needed);
-        let skip: &[&str] = if needed == ALL_SLOW { &[] } else { &[&skip] };
-        let run = match subject {
-            Quirks(quirks, options) => {
+#[derive(Clone, Copy, Debug)]
+enum Defect {
+    Quirks(&'static [Quirk]),
+    Mutation(Mutation),
+}
+
+struct Case {
+    subject: Subject,
+    /// Words that the reported cause must contain.
+    cause: &'static str,
+}
+
+const fn with_quirks(quirks: &'static [Quirk]) -> Subject {
+    Subject { defect: Defect::Quirks(quirks), options: &[], slow_checks: "" }
+}
+
+const fn mutant(mutation: Mutation) -> Subject {
+    Subject { defect: Defect::Mutation(mutation), options: &[], slow_checks: "" }
+}
+
+impl Subject {
+    const fn options(self, options: &'static [&'static str]) -> Self {
+        Self { options, ..self }
+    }
+
+    const fn slow_checks(self, slow_checks: &'static str) -> Self {
+        Self { slow_checks, ..self }
+    }
+
+    const fn has_cause(self, cause: &'static str) -> Case {
+        Case { subject: self, cause }
+    }
+}
+
+/// The services have similar defects, and each must get its own cause and no other.
+fn assert_told_apart(cases: impl Iterator<Item = Case>) {
+    in_parallel(cases, |Case { subject, cause }| {
+        let skip = skip_slow(subject.slow_checks);
+        let skip: &[&str] = if subject.slow_checks == ALL_SLOW { &[] } else { &[&skip] };
+
+        let run = match subject.defect {
+            Defect::Quirks(quirks) => {
                 let service = Service::start(quirks);
-                let run = probe(&service, &[DATA, COUNT, options, skip]);
+                let run = probe(&service, &[DATA, COUNT, subject.options, skip]);
                 assert_eq!(run.json()["effects"], service.rows.lock().len(), "{subject:?}");
                 run
             }
-            Mutant(mutation) => {
+            Defect::Mutation(mutation) => {
                 let style = Style { busy: Busy::Conflict, repeat: Repeat::Marked, body: Body::Id };
-                differential::probe(mutation, style, &[COUNT, skip].concat())
+                differential::probe(mutation, style, &[COUNT, subject.options, skip].concat())
             }
         };
+
         let causes = &run.json()["causes"];
         assert_eq!(causes.as_array().unwrap().len(), 1, "{subject:?} {causes}\n{}", run.summary());
         assert!(causes[0]["cause"].as_str().unwrap().contains(cause), "{subject:?} {causes}\n{}", run.summary());
@@ -47,92 +82,89 @@ const ALL_SLOW: &str = "concurrent disconnect history";
 #[test]
 fn the_causes_of_a_plain_retry_that_runs_again_are_told_apart() {
     let only_replay = &["--skip=volatile-headers,reordered-json,missing-key", "--settle=1500ms"];
-    assert_told_apart(
-        4,
-        &[
-            (Quirks(&[Quirk::IgnoresKey], &[]), "concurrent", "ignores"),
-            (Quirks(&[Quirk::Workers(2)], &[]), "concurrent", "several workers"),
-            (Quirks(&[Quirk::Workers(4), Quirk::ConstantResponse, Quirk::NoReplayMarker], &[]), "", "several workers"),
-            (Mutant(Mutation(KeyDone, &[Step::Repeat], &[Release, SendStored])), "", "after it has been replayed"),
-            (Quirks(&[Quirk::ForgetsWhenWritten], only_replay), "", "does not point to a single cause"),
-            (Quirks(&[Quirk::Workers(3), Quirk::OrderNumbers], &[]), ALL_SLOW, "several workers"),
-            (Quirks(&[Quirk::Workers(2), Quirk::RefusesRepeats], &[]), ALL_SLOW, "several workers"),
-            (Mutant(Mutation(Main, &[Store], &[Release])), "concurrent", "without a stored response"),
-            (Quirks(&[Quirk::WritesOnReplay], &[]), ALL_SLOW, "handler runs as well"),
-            (Quirks(&[Quirk::WritesOnReplay, Quirk::RefusesRepeats], &[]), "", "although the key check has failed"),
-        ],
-    );
+    let cases = [
+        with_quirks(&[Quirk::IgnoresKey]).slow_checks("concurrent").has_cause("ignores"),
+        with_quirks(&[Quirk::Workers(2)]).slow_checks("concurrent").has_cause("several workers"),
+        with_quirks(&[Quirk::Workers(4), Quirk::ConstantResponse, Quirk::NoReplayMarker]).has_cause("several workers"),
+        mutant(Mutation(KeyDone, &[Step::Repeat], &[Release, SendStored])).has_cause("after it has been replayed"),
+        with_quirks(&[Quirk::ForgetsWhenWritten]).options(only_replay).has_cause("does not point to a single cause"),
+        with_quirks(&[Quirk::Workers(3), Quirk::OrderNumbers]).slow_checks(ALL_SLOW).has_cause("several workers"),
+        with_quirks(&[Quirk::Workers(2), Quirk::RefusesRepeats]).slow_checks(ALL_SLOW).has_cause("several workers"),
+        mutant(Mutation(Main, &[Store], &[Release])).slow_checks("concurrent").has_cause("without a stored response"),
+        with_quirks(&[Quirk::WritesOnReplay]).slow_checks(ALL_SLOW).has_cause("handler runs as well"),
+        with_quirks(&[Quirk::WritesOnReplay, Quirk::RefusesRepeats]).has_cause("although the key check has failed"),
+    ];
+
+    assert_told_apart(quick_cases(4, cases));
 }
 
 #[test]
 fn the_causes_of_a_race_are_told_apart() {
-    assert_told_apart(
-        2,
-        &[
-            (
-                Mutant(Mutation(KeyRunning, &[Step::Busy], &[Release, Step::Busy])),
-                "concurrent",
-                "refused request releases",
-            ),
-            (Mutant(Mutation(Main, &[ReadBody, Step::Claim], &[ClaimBeforeBody])), "concurrent", "separate steps"),
-            (Quirks(&[Quirk::NoLock], &[]), ALL_SLOW, "separate steps"),
-            (Mutant(Mutation(Main, &[Store], &[Release, Work, Store])), "history", "neither locked nor stored"),
-            // The refusal is so slow that no copy can follow it while the first request runs.
-            (
-                Mutant(Mutation(KeyRunning, &[Step::Busy], &[Release, Work, Work, Work, Work, Step::Busy])),
-                "concurrent",
-                "could not tell which",
-            ),
-        ],
-    );
+    let cases = [
+        mutant(Mutation(KeyRunning, &[Step::Busy], &[Release, Step::Busy]))
+            .slow_checks("concurrent")
+            .has_cause("refused request releases"),
+        mutant(Mutation(Main, &[ReadBody, Step::Claim], &[ClaimBeforeBody]))
+            .slow_checks("concurrent")
+            .has_cause("separate steps"),
+        with_quirks(&[Quirk::NoLock]).slow_checks(ALL_SLOW).has_cause("separate steps"),
+        mutant(Mutation(Main, &[Store], &[Release, Work, Store]))
+            .slow_checks("history")
+            .has_cause("neither locked nor stored"),
+        // The refusal is so slow that no copy can follow it while the first request runs.
+        mutant(Mutation(KeyRunning, &[Step::Busy], &[Release, Work, Work, Work, Work, Step::Busy]))
+            .slow_checks("concurrent")
+            .has_cause("could not tell which"),
+    ];
+
+    assert_told_apart(quick_cases(2, cases));
 }
 
 #[test]
 fn the_causes_of_an_interrupted_request_are_told_apart() {
-    assert_told_apart(
-        1,
-        &[
-            (Quirks(&[Quirk::WritesBeforeError], OPTIONAL), "", "the failure releases the key"),
-            (Quirks(&[Quirk::StuckOnError], OPTIONAL), "", "skips the cleanup"),
-            (Quirks(&[Quirk::StuckOnHangUp], &[]), "disconnect", "skips the cleanup"),
-            (Quirks(&[Quirk::ForgetsOnHangUp], &[]), "disconnect", "when the client hangs up"),
-            (Quirks(&[Quirk::RollsBackOnHangUp], &[]), "disconnect", "before the effect is committed"),
-            (Mutant(Mutation(Main, &[ReadBody], &[ReadAnyBody])), "disconnect", "incomplete body"),
-            (Mutant(Mutation(Main, &[Store], &[])), "", "never stored"),
-        ],
-    );
+    let cases = [
+        with_quirks(&[Quirk::WritesBeforeError]).options(OPTIONAL).has_cause("the failure releases the key"),
+        with_quirks(&[Quirk::StuckOnError]).options(OPTIONAL).has_cause("skips the cleanup"),
+        with_quirks(&[Quirk::StuckOnHangUp]).slow_checks("disconnect").has_cause("skips the cleanup"),
+        with_quirks(&[Quirk::ForgetsOnHangUp]).slow_checks("disconnect").has_cause("when the client hangs up"),
+        with_quirks(&[Quirk::RollsBackOnHangUp]).slow_checks("disconnect").has_cause("before the effect is committed"),
+        mutant(Mutation(Main, &[ReadBody], &[ReadAnyBody])).slow_checks("disconnect").has_cause("incomplete body"),
+        mutant(Mutation(Main, &[Store], &[])).has_cause("never stored"),
+    ];
+
+    assert_told_apart(quick_cases(1, cases));
 }
 
 #[test]
 fn the_causes_of_a_wrong_response_are_told_apart() {
     let other_data = &[r#"--other-data={"item":"lamp {{unique}}"}"#, "--skip=changed-body"];
-    assert_told_apart(
-        2,
-        &[
-            (Quirks(&[Quirk::SharedByUsers], OPTIONAL), "", "All users share"),
-            (Quirks(&[Quirk::SharedByRoutes], OPTIONAL), "", "by key alone"),
-            (Quirks(&[Quirk::IgnoresBody], OPTIONAL), "", "payload is not compared"),
-            (Quirks(&[Quirk::SharesEmptyKey, Quirk::IgnoresBody], other_data), "", "same empty key"),
-            (Quirks(&[Quirk::KeyedByPayload], &[]), "", "deduplicated by payload"),
-            (Quirks(&[Quirk::EmptyReplay], &[]), ALL_SLOW, "whole response"),
-            (Quirks(&[Quirk::ReplaysLatest, Quirk::OrderNumbers], &[]), "history", "state of another key"),
-        ],
-    );
+    let cases = [
+        with_quirks(&[Quirk::SharedByUsers]).options(OPTIONAL).has_cause("All users share"),
+        with_quirks(&[Quirk::SharedByRoutes]).options(OPTIONAL).has_cause("by key alone"),
+        with_quirks(&[Quirk::IgnoresBody]).options(OPTIONAL).has_cause("payload is not compared"),
+        with_quirks(&[Quirk::SharesEmptyKey, Quirk::IgnoresBody]).options(other_data).has_cause("same empty key"),
+        with_quirks(&[Quirk::KeyedByPayload]).has_cause("deduplicated by payload"),
+        with_quirks(&[Quirk::EmptyReplay]).slow_checks(ALL_SLOW).has_cause("whole response"),
+        with_quirks(&[Quirk::ReplaysLatest, Quirk::OrderNumbers])
+            .slow_checks("history")
+            .has_cause("state of another key"),
+    ];
+
+    assert_told_apart(quick_cases(2, cases));
 }
 
 #[test]
 fn the_causes_of_a_key_that_is_not_found_again_are_told_apart() {
-    assert_told_apart(
-        2,
-        &[
-            (Quirks(&[Quirk::KeepsKeys(1)], &[]), "history", "when other keys arrive"),
-            (Quirks(&[Quirk::BytesInKey], &[]), "", "raw bytes"),
-            (Quirks(&[Quirk::KeepsKeys(4)], &[]), ALL_SLOW, "when other keys arrive"),
-            (Quirks(&[Quirk::FingerprintsTracing], &[]), "", "includes headers"),
-            (Quirks(&[Quirk::ShortRetention], &["--retention=4s"]), "", "before the tested time"),
-            (Quirks(&[Quirk::KeysInMemory], OPTIONAL), "", "memory of one process"),
-        ],
-    );
+    let cases = [
+        with_quirks(&[Quirk::KeepsKeys(1)]).slow_checks("history").has_cause("when other keys arrive"),
+        with_quirks(&[Quirk::BytesInKey]).has_cause("raw bytes"),
+        with_quirks(&[Quirk::KeepsKeys(4)]).slow_checks(ALL_SLOW).has_cause("when other keys arrive"),
+        with_quirks(&[Quirk::FingerprintsTracing]).has_cause("includes headers"),
+        with_quirks(&[Quirk::ShortRetention]).options(&["--retention=4s"]).has_cause("before the tested time"),
+        with_quirks(&[Quirk::KeysInMemory]).options(OPTIONAL).has_cause("memory of one process"),
+    ];
+
+    assert_told_apart(quick_cases(2, cases));
 }
 
 #[test]

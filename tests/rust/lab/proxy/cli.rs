@@ -1,10 +1,12 @@
 //! The reverse proxy through the command line.
 
+use std::process::Command;
+
 use super::*;
 
 use crate::support;
 
-/// The client that the table test runs. It makes up to two attempts.
+/// The client that these tests run. It makes up to two attempts.
 #[test]
 #[ignore = "the client that another test starts"]
 fn client() {
@@ -21,67 +23,110 @@ fn client() {
     assert!(pays() || pays(), "out of attempts");
 }
 
-#[test]
-fn the_fault_table_works_with_an_upstream() {
-    let shop = Shop::open();
-    let upstream = format!("http://{}/api", shop.address);
-    let table = |keyed: bool, more: &[&str]| {
-        let mut lab = support::program();
-        lab.args(["lab", "--port", "0", "--lost", "reset", "--format", "json", "--upstream", &upstream]).args(more);
-        lab.args([
-            "--match",
-            "POST /orders",
-            "--faults",
-            "none,lost-ack,late-commit,error-before",
-            "--time-scale",
-            "0.0001",
-        ]);
-        lab.arg("--").arg(env::current_exe().expect("this program")).args([
-            "--ignored",
-            "--exact",
-            "lab::proxy::cli::client",
-        ]);
-        if keyed {
-            lab.env("RETRYSCOPE_TEST_KEY", "1");
-        }
-        shop.orders.lock().expect("no panic").clear();
-        let output = lab.stdin(Stdio::null()).output().expect("the lab runs");
+const COUNT_ORDERS: [&str; 4] = ["--count", "GET /orders", "--pointer", "/data"];
+
+/// The lab in front of `url`, with [`client`] as its client.
+fn lab_command(url: &str, options: &[&str]) -> Command {
+    let mut lab = support::program();
+    lab.args(["lab", "--port", "0", "--upstream", url]).args(options).arg("--");
+    lab.arg(env::current_exe().expect("this program")).args(["--ignored", "--exact", "lab::proxy::cli::client"]);
+    lab.stdin(Stdio::null());
+    lab
+}
+
+fn new_shop_url() -> String {
+    format!("http://{}/api", Shop::open().address)
+}
+
+/// The result of `--faults` against a new shop.
+struct FaultTable {
+    status: Option<i32>,
+    charges_by_fault: Value,
+    stderr: String,
+}
+
+impl FaultTable {
+    fn without_key(options: &[&str]) -> Self {
+        Self::run(&mut Self::command(options))
+    }
+
+    fn with_key(options: &[&str]) -> Self {
+        Self::run(Self::command(options).env("RETRYSCOPE_TEST_KEY", "1"))
+    }
+
+    fn command(options: &[&str]) -> Command {
+        let faults = ["--faults=none,lost-ack,late-commit,error-before", "--time-scale=0.0001", "--lost=reset"];
+        lab_command(&new_shop_url(), &[&faults, options, &["--match=POST /orders", "--format=json"]].concat())
+    }
+
+    fn run(lab: &mut Command) -> Self {
+        let output = lab.output().expect("the lab runs");
         let table: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
-        let runs = table["runs"].as_array().cloned().unwrap_or_default();
-        let charges: Vec<u64> = runs.iter().filter_map(|run| run["charges"].as_u64()).collect();
-        (output.status.code(), charges, String::from_utf8_lossy(&output.stderr).into_owned())
-    };
-    let (status, made, text) = table(false, &[]);
-    assert_eq!((status, made), (Some(1), vec![1, 2, 1, 1]), "{text}");
-    let (status, made, text) = table(false, &["--count", "GET /orders", "--pointer", "/data"]);
-    assert_eq!((status, made), (Some(1), vec![1, 2, 1, 1]), "{text}");
+        let runs = table["runs"].as_array().into_iter().flatten();
+        Self {
+            status: output.status.code(),
+            charges_by_fault: runs
+                .map(|run| (run["fault"].as_str().expect("a name"), run["charges"].clone()))
+                .collect(),
+            stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
+        }
+    }
+}
+
+#[test]
+fn the_fault_table_finds_a_duplicate_with_or_without_a_count() {
+    for count in [&[][..], &COUNT_ORDERS] {
+        let table = FaultTable::without_key(count);
+
+        assert_eq!(table.status, Some(1), "{}", table.stderr);
+        assert_eq!(table.charges_by_fault, json!({ "none": 1, "lost-ack": 2, "late-commit": 1, "error-before": 1 }));
+    }
+}
+
+#[test]
+fn the_fault_table_passes_a_client_with_a_key() {
+    let table = FaultTable::with_key(&COUNT_ORDERS);
+
+    assert_eq!(table.status, Some(0), "{}", table.stderr);
     // Keys never expire, so later runs get a replay of the order that the first run counted.
-    let (status, made, text) = table(true, &["--count", "GET /orders", "--pointer", "/data"]);
-    assert_eq!((status, made), (Some(0), vec![1, 1, 1, 1]), "{text}");
-    for (more, shown) in
+    assert_eq!(table.charges_by_fault, json!({ "none": 1, "lost-ack": 1, "late-commit": 1, "error-before": 1 }));
+}
+
+#[test]
+fn a_request_outside_the_match_is_untested_and_may_have_written() {
+    let url = new_shop_url();
+    for (faults, lower_bound) in
         [(&[][..], "Charges: at least 0 (not known)."), (&["--faults", "none"], "Duplicates: at least 0 of 1")]
     {
-        let mut lab = support::program();
-        lab.args(["lab", "--port", "0", "--format", "text", "--upstream", &upstream, "--match", "POST /other"]);
-        lab.args(more).arg("--").arg(env::current_exe().expect("this program"));
-        let text = lab.args(["--ignored", "--exact", "lab::proxy::cli::client"]).stdin(Stdio::null()).output();
-        let text = String::from_utf8_lossy(&text.expect("the lab runs").stdout).into_owned();
+        let options = [&["--format", "text", "--match", "POST /other"], faults].concat();
+
+        let output = lab_command(&url, &options).output().expect("the lab runs");
+
+        let text = String::from_utf8_lossy(&output.stdout);
         assert!(text.contains("Nothing was tested: 1 request passed through"), "{text}");
-        assert!(text.contains(shown), "an unmatched request may have written: {text}");
+        assert!(text.contains(lower_bound), "{text}");
     }
-    let (status, _, text) = table(false, &["--count", "GET /nowhere"]);
-    assert_eq!(status, Some(2), "{text}");
-    assert!(text.contains("GET /nowhere: the service returned 404"), "{text}");
-    assert!(!text.contains("1 of 4"), "no client was started: {text}");
-    let (status, _, text) = table(false, &["--count", "POST /orders"]);
-    assert!(status == Some(2) && text.contains("--count: expected GET and a path"), "{text}");
+}
+
+#[test]
+fn a_failing_count_stops_the_table_before_any_client_starts() {
+    let FaultTable { status, stderr, .. } = FaultTable::without_key(&["--count", "GET /nowhere"]);
+
+    assert_eq!(status, Some(2), "{stderr}");
+    assert!(stderr.contains("GET /nowhere: the service returned 404"), "{stderr}");
+    assert!(!stderr.contains("1 of 4"), "{stderr}");
+}
+
+#[test]
+fn a_count_that_would_write_is_refused() {
+    let FaultTable { status, stderr, .. } = FaultTable::without_key(&["--count", "POST /orders"]);
+
+    assert_eq!(status, Some(2), "{stderr}");
+    assert!(stderr.contains("--count: expected GET and a path"), "{stderr}");
 }
 
 fn run_lab(url: &str, options: &[&str]) -> std::process::Output {
-    let mut lab = support::program();
-    lab.args(["lab", "--port", "0", "--lost", "reset", "--format", "json", "--upstream", url]).args(options).arg("--");
-    lab.arg(env::current_exe().expect("this program")).args(["--ignored", "--exact", "lab::proxy::cli::client"]);
-    lab.stdin(Stdio::null()).output().expect("the lab runs")
+    lab_command(url, &[&["--lost", "reset", "--format", "json"], options].concat()).output().expect("the lab runs")
 }
 
 fn result_of(output: &std::process::Output) -> Value {
