@@ -6,6 +6,8 @@ use retryscope_core::trace::Verdict;
 use serde::Serialize;
 use strum::Display;
 
+use super::ledger::InterveningEffect;
+
 /// How the lab knows which requests are one task, or how many effects there were. The stronger source sorts first.
 #[derive(Clone, Copy, Debug, Display, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -150,6 +152,8 @@ pub struct Assessment {
     pub(crate) uncounted_first_calls: Vec<usize>,
     /// Whether a field named the tasks, as with `--key order_id`, and no call had an idempotency key.
     pub(crate) has_operation_ids_but_no_keys: bool,
+    /// An effect that a pass takes for another task's, although it could come from a reworded retry.
+    pub(crate) assumed_separate_task: Option<InterveningEffect>,
     /// How it is known which requests are the same task.
     pub identity: Source,
     /// How the effects are known.

@@ -17,6 +17,7 @@ use serde_json::Value;
 use self::routes::{endpoint, route_without_prefix, route_without_variant};
 use super::outline::RequestOutline;
 use super::payload::{self, Fingerprint, Fingerprints};
+use super::route_objects::RouteObjects;
 
 /// A request's caller, route, idempotency key and payload, as fingerprints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,6 +33,8 @@ pub struct Identity {
     /// The route without its ids, so `PUT /orders/1` and `PUT /orders/2` have the same endpoint. The GraphQL mutations
     /// `pay` and `refund` have different endpoints, although they share a path.
     pub(super) endpoint: Fingerprint,
+    /// The ids in the route, such as 7 in `/orders/7/refund`.
+    pub(super) route_objects: RouteObjects,
     /// The idempotency key.
     pub(super) key: Option<Fingerprint>,
     pub(super) operation_id: Option<OperationId>,
@@ -65,6 +68,7 @@ impl Identity {
             route_without_prefix: route_without_prefix(route),
             route_without_variant: route_without_variant(route),
             endpoint: endpoint(route, payload),
+            route_objects: RouteObjects::of(route),
             key: payload::find_key(payload).map(Fingerprint::of),
             operation_id: None,
             payload: payload::fingerprints(payload),

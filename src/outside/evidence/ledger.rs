@@ -42,6 +42,7 @@ mod split_operations;
 mod tested;
 mod unfaulted_writers;
 mod unmatched;
+mod unrecognised_retries;
 
 // Answering the lab's other questions.
 mod advice;
@@ -63,6 +64,8 @@ use self::interference::Interference;
 use self::retries::ChangedRetries;
 pub(crate) use self::retries::ChangedRetry;
 pub(crate) use self::unmatched::UnmatchedRetry;
+use self::unrecognised_retries::UnmatchedWrites;
+pub(crate) use self::unrecognised_retries::{InterveningEffect, UnmatchedWriteId};
 pub(crate) use self::writes::KnownNonWrites;
 use super::assessment::{Doubt, Expectation, Remark};
 use super::identity::Identity;
@@ -141,6 +144,8 @@ pub struct Ledger {
     interference: Interference,
     /// The possible retries that went to a route outside `--match`, and may have taken effect there.
     unmatched_retries: Vec<UnmatchedRetry>,
+    /// Further writes outside `--match`, which only their payloads tie to a task.
+    unmatched_writes: UnmatchedWrites,
     /// Whether the client's final report was anything but "completed".
     has_client_failed: bool,
     /// Whether the time of `--settle` has passed, so that no further effects are expected.

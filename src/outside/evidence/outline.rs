@@ -15,6 +15,7 @@ use serde_json::Value;
 use super::arguments::{is_job_execution_field, is_uuid_or_ulid};
 use super::fields::{self, FieldRole};
 use super::payload::Fingerprint;
+use super::values::PayloadValues;
 
 /// How far a client's clock reading may be from ours, in seconds.
 const CLOCK_SKEW_S: u64 = 120;
@@ -30,6 +31,9 @@ pub(super) struct RequestOutline {
     pub without_run_ids: Fingerprint,
     /// Also leaves out every other UUID. It still matches if a client draws a new order number for each attempt.
     pub without_uuids: Fingerprint,
+    /// The payload alone, which still matches on another route. With two or more [`lasting_values`], it also matches if
+    /// the fields are renamed. `None` for an empty payload.
+    pub payload: Option<Fingerprint>,
     /// The names of the top-level fields, which still match if "a book" is reworded as "one book". `None` unless the
     /// payload is an object with at least one field.
     pub field_names: Option<Fingerprint>,
@@ -44,11 +48,13 @@ impl RequestOutline {
     pub(super) fn of(route: &str, payload: &Value, now_unix_s: Option<u64>) -> Self {
         let (method_and_path, query) = route.split_once('?').unwrap_or((route, ""));
         let mut hashers = Hashers { now_unix_s, ..Hashers::default() };
+        hashers.add("", payload);
+        let payload_alone = hashers.payload_fingerprint(payload);
+
         method_and_path.hash(&mut hashers.non_uuids);
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             hashers.add_field(&name, &value.into());
         }
-        hashers.add("", payload);
 
         let method = method_and_path.split(' ').next();
         let last_segment = method_and_path.rsplit('/').next();
@@ -59,11 +65,19 @@ impl RequestOutline {
             without_clock_readings: Fingerprint::of((without_run_ids, hashers.run_ids.finish())),
             without_run_ids,
             without_uuids,
+            payload: payload_alone,
             field_names: field_names_fingerprint(payload),
             method_and_last_segment: Fingerprint::of((method, last_segment)),
             longest_array_len: hashers.longest_array_len,
         }
     }
+}
+
+/// The hashes of the [values](PayloadValues) that any retry of this payload keeps, which excludes its clock readings.
+pub(crate) fn lasting_values(payload: &Value, now_unix_s: Option<u64>) -> Vec<Fingerprint> {
+    let mut hashers = Hashers { now_unix_s, ..Hashers::default() };
+    hashers.add("", payload);
+    hashers.values_without_clock_readings(payload)
 }
 
 pub(super) fn field_names_fingerprint(value: &Value) -> Option<Fingerprint> {
@@ -80,6 +94,9 @@ struct Hashers {
     run_ids: DefaultHasher,
     /// Everything else, including the route and the names of the fields.
     non_uuids: DefaultHasher,
+    clock_readings: Vec<Value>,
+    /// Whether any value other than `null` has been hashed.
+    has_value: bool,
     longest_array_len: usize,
     now_unix_s: Option<u64>,
 }
@@ -111,8 +128,10 @@ impl Hashers {
 
     fn add_scalar(&mut self, name: &str, scalar: &Value) {
         if self.now_unix_s.is_some_and(|now| is_clock_reading(scalar, now)) {
+            self.clock_readings.push(scalar.clone());
             return;
         }
+        self.has_value |= !scalar.is_null();
         if !is_uuid_or_ulid(scalar) {
             scalar.hash(&mut self.non_uuids);
         } else if is_job_execution_field(name) {
@@ -121,10 +140,26 @@ impl Hashers {
             scalar.hash(&mut self.entity_uuids);
         }
     }
+
+    /// Call this after adding `payload`, and nothing else.
+    fn payload_fingerprint(&self, payload: &Value) -> Option<Fingerprint> {
+        let values = self.values_without_clock_readings(payload);
+        if values.len() >= 2 {
+            return Some(Fingerprint::of(values));
+        }
+        // Unrelated payloads often share one value, as `{"user": 1}` and `{"quantity": 1}` do. So the names count too.
+        let with_names = [&self.non_uuids, &self.entity_uuids, &self.run_ids].map(Hasher::finish);
+        self.has_value.then(|| Fingerprint::of(with_names))
+    }
+
+    fn values_without_clock_readings(&self, payload: &Value) -> Vec<Fingerprint> {
+        let clock_readings = PayloadValues::of(&self.clock_readings.as_slice().into());
+        PayloadValues::of(payload).as_slice().iter().copied().filter(|value| !clock_readings.contains(*value)).collect()
+    }
 }
 
 /// Whether a value is the present time: as Unix time in any unit down to nanoseconds, in ISO 8601 or as an HTTP date.
-fn is_clock_reading(value: &Value, now_unix_s: u64) -> bool {
+pub(super) fn is_clock_reading(value: &Value, now_unix_s: u64) -> bool {
     match value {
         Value::Number(number) => is_present_unix_time(&number.to_string(), now_unix_s),
         Value::String(text) => {

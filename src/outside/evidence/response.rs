@@ -8,6 +8,7 @@ mod comparison;
 mod effect_range;
 mod id_list;
 mod ids;
+mod replay_values;
 
 use serde_json::Value;
 
@@ -16,6 +17,7 @@ pub(super) use self::comparison::IdChange;
 pub use self::effect_range::{EffectRange, estimate};
 pub(super) use self::ids::is_object_id_field;
 pub use self::ids::object_id;
+pub(crate) use self::replay_values::ReplayValues;
 use super::fields;
 use super::payload::{self, Fingerprint};
 use super::reader::{self, CallInfo, Classification, RawResponse, Reason, ResponseKind};

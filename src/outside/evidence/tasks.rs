@@ -30,6 +30,8 @@ pub(super) struct Task {
     // What its client has seen.
     /// The number of successes that the client has received.
     successes: u32,
+    /// The index that the next call of any task gets after the first success.
+    first_call_after_success: Option<usize>,
     /// A later success does not clear this.
     latest_failure: Option<Failure>,
     /// The index that the next call of any task gets after `latest_failure`.
@@ -79,6 +81,15 @@ impl Task {
 
     pub(super) const fn awaits_retry(&self) -> bool {
         self.latest_failure.is_some() && !self.client_saw_success()
+    }
+
+    pub(super) fn client_saw_ambiguous_failure(&self) -> bool {
+        self.latest_failure == Some(Failure::Ambiguous)
+    }
+
+    /// Whether the client had seen this task succeed when it sent `call`, which may belong to any task.
+    pub(super) fn success_precedes(&self, call: usize) -> bool {
+        self.first_call_after_success.is_some_and(|first_call_after| call >= first_call_after)
     }
 
     /// Whether the client had seen this task's latest failure when it sent `call`, which may belong to any task.
@@ -209,7 +220,10 @@ impl Tasks {
             self.awaiting_retry_count -= 1;
         }
         match ending {
-            CallEnding::Success => task.successes += 1,
+            CallEnding::Success => {
+                task.successes += 1;
+                task.first_call_after_success.get_or_insert(next_call);
+            }
             CallEnding::Failure(failure) => {
                 task.latest_failure = Some(failure);
                 task.first_call_after_latest_failure = Some(next_call);

@@ -15,13 +15,14 @@ mod headers;
 mod http;
 pub(super) mod mcp;
 mod meter;
+mod observed_body;
 pub(super) mod tunnel;
 
 use std::io;
 use std::sync::Arc;
 
 use http_body_util::Full;
-use hyper::body::Incoming;
+use hyper::body::{Body, Bytes, Incoming};
 use hyper::http::request::Parts;
 use hyper::{Method, Request, StatusCode};
 
@@ -29,13 +30,15 @@ use self::forward::{Forwarder, HeldRequest};
 use self::http::HttpProxy;
 use self::mcp::http::{McpProxy, ToolCounter};
 use self::meter::EffectMeter;
+use self::observed_body::ObservedBody;
 use super::config::upstream::{Pattern, Upstream};
+use super::engine::call::read_payload;
 use super::engine::{AttemptHandle, Engine, IN_FLIGHT_TIMEOUT};
 use super::error_format::ErrorFormat;
 use crate::count::Counter;
 use crate::http::buffer::RequestBuffer;
 use crate::http::client::{Client, ClientError};
-use crate::http::{ApiError, Reply, closing, encoding, into_reply};
+use crate::http::{ApiError, BoxError, Reply, closing, encoding, into_reply};
 use crate::mcp::http::SESSION_HEADER;
 
 #[derive(Debug)]
@@ -111,7 +114,7 @@ impl Proxy {
         // After `POST /orders` fails, a client may fall back to `POST /backup/orders`. If `--match` leaves that route
         // out, this *unmatched retry* could make a duplicate that the lab does not see.
         let unmatched_retry = engine.record_if_unmatched_retry(head);
-        let reply = self.forwarder.pass_through(head, body).await?;
+        let reply = self.pass_through_and_compare(head, body).await?;
         if let Some(retry) = unmatched_retry {
             // The retry was harmless if the upstream rejected it, or replayed an earlier response.
             engine.record_reply_to_unmatched_retry(&retry, &reply);
@@ -119,6 +122,25 @@ impl Proxy {
 
         // An MCP client may fetch the result of an earlier tool call with a GET, which also passes through here.
         Ok(self.mcp.watch_for_tool_results(head, reply))
+    }
+
+    /// Passes a request through. If it could repeat a write that has not succeeded, the engine also gets its payload.
+    async fn pass_through_and_compare<B>(&self, head: &Parts, body: B) -> io::Result<Reply>
+    where
+        B: Body<Data = Bytes, Error: Into<BoxError>> + Send + Unpin + 'static,
+    {
+        let Some(write) = self.forwarder.engine.record_if_unmatched_write(head) else {
+            return self.forwarder.pass_through(head, body).await;
+        };
+
+        let engine = self.forwarder.engine.clone();
+        let headers = head.headers.clone();
+        let body = ObservedBody::new(body, move |bytes| {
+            engine.record_unmatched_payload(write, &read_payload(&bytes, &headers, engine.options().task_field()));
+        });
+        let reply = self.forwarder.pass_through(head, body).await?;
+        self.forwarder.engine.record_reply_to_unmatched_write(write, &reply);
+        Ok(reply)
     }
 
     /// Buffers a request whose route matches, and passes it to the proxy for its protocol.
@@ -142,7 +164,7 @@ impl Proxy {
 
         attempt.set_body(&request.body, matches_body);
         if !matches_body {
-            return self.forwarder.pass_through(&request.head, Full::new(request.body)).await;
+            return self.pass_through_and_compare(&request.head, Full::new(request.body)).await;
         }
 
         // With `--match "POST /orders"`, the user declares that this request writes. A *catch-all* pattern, such as the

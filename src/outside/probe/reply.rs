@@ -20,7 +20,7 @@ use super::field_fingerprints::FieldFingerprints;
 use super::redact::{Redactor, unmasked_excerpt};
 use super::template::{Endpoint, McpFraming, Request};
 use crate::evidence::reader::{self, CallInfo, RawResponse, Reason as FailureReason, ResponseKind};
-use crate::evidence::{self, Fingerprint, Outcome, fields, payload};
+use crate::evidence::{self, Fingerprint, Outcome, ReplayValues, fields, payload};
 use crate::http::{client, encoding};
 use crate::mcp::http::find_response;
 use crate::mcp::message::Message;
@@ -37,6 +37,8 @@ pub(super) struct Reply {
     pub(super) failure: Option<FailureReason>,
     /// Fingerprints of the individual fields.
     pub(super) fields: FieldFingerprints,
+    /// The values that a replay must repeat.
+    pub(super) values: ReplayValues,
     /// Whether it answers an MCP tool call, with a 2xx status or over stdio. Only the body then shows a failure.
     pub(super) is_tool_result: bool,
     /// Whether it has a header such as `Idempotent-Replayed: true`, or the same mark in MCP's `_meta`.
@@ -91,6 +93,7 @@ impl Reply {
             evidence,
             failure,
             fields: FieldFingerprints::new(&normalised.json, normalised.location.as_deref()),
+            values: ReplayValues::of(&normalised.json, UNIX_EPOCH.elapsed().unwrap_or_default().as_secs()),
             is_tool_result,
             is_marked_replay: has_replay_header || has_replay_meta,
             says_in_progress: reader::says_in_progress(normalised.text()),

@@ -20,6 +20,7 @@ mod shop;
 mod suites;
 mod tls;
 mod transparency;
+mod unrecognised;
 mod verdicts;
 
 use std::collections::BTreeMap;

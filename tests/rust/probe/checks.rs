@@ -291,6 +291,22 @@ fn an_equal_first_id_proves_no_replay_if_another_id_changes() {
 }
 
 #[test]
+fn an_equal_id_proves_no_replay_if_any_other_value_changes() {
+    let bodies = [r#"{"cartId": $ID, "number": $ROWS}"#, r#"{"id": $ID, "payment": {"id": "p$ROWS"}}"#];
+    in_parallel(bodies, |body| {
+        let replay_check = |quirks| probe(&Service::start(quirks), &[DATA, &[&skip_slow("")]]).check("replay");
+        let sound = [Quirk::Responds(body)];
+        let duplicating = [Quirk::Responds(body), Quirk::WritesOnReplay];
+
+        let doubted = replay_check(&duplicating[..]);
+
+        assert_eq!(doubted["status"], "unknown", "{doubted}");
+        assert!(doubted["summary"].as_str().unwrap().starts_with("a repeat changed \""), "{doubted}");
+        assert_eq!(replay_check(&sound[..])["status"], "pass", "{body}");
+    });
+}
+
+#[test]
 fn a_failure_under_the_second_key_is_reported_with_its_own_status() {
     let service = Service::start(&[Quirk::UniqueItems, Quirk::UnhandledConflict]);
     let run = probe(&service, &[DATA, COUNT, &[&skip_slow("")]]);

@@ -93,6 +93,8 @@ pub(crate) enum Quirk {
     OrderNumbers,
     /// Responds with an `authorId` for each operation, and a `commentId` for each row.
     TwoIds,
+    /// Responds with this JSON and no replay marker. `$ID` is the id, and `$ROWS` the number of rows for its item.
+    Responds(&'static str),
     McpSessions,
     McpStateless,
     ChecksMcpHeaders,
@@ -245,6 +247,14 @@ impl Service {
             let rows = self.rows.lock().iter().filter(|row| row.item == response.body["item"]).count();
             let id = &response.body["id"];
             response.body = json!({ "authorId": id, "commentId": format!("{id}-{rows}") });
+            response.headers.clear();
+        }
+        if let Some(Quirk::Responds(template)) = self.quirks.iter().find(|quirk| matches!(quirk, Quirk::Responds(_)))
+            && response.status == 201
+        {
+            let rows = self.rows.lock().iter().filter(|row| row.item == response.body["item"]).count();
+            let body = template.replace("$ID", &response.body["id"].to_string()).replace("$ROWS", &rows.to_string());
+            response.body = serde_json::from_str(&body).unwrap();
             response.headers.clear();
         }
         if self.has(Quirk::EchoesCredentials) && response.body.is_object() {

@@ -44,6 +44,8 @@ impl Ledger {
             assessment.verdict = None;
             assessment.missing = 0;
         }
+
+        judge.withhold_pass_for_unrecognised_retry(&mut assessment);
         assessment
     }
 }
@@ -70,6 +72,7 @@ impl Judge<'_> {
             uncounted_first_calls: Vec::new(),
             has_operation_ids_but_no_keys: self.run_has_explicit_operation_ids
                 && ledger.tasks.all.iter().all(|task| task.identity.key.is_none()),
+            assumed_separate_task: None,
             identity: grouping_source,
             effects: effects_source,
             doubts: ledger.doubts.clone(),

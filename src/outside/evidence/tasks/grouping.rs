@@ -93,6 +93,7 @@ impl Tasks {
             first_call: self.calls.len(),
             last_call: self.calls.len(),
             successes: 0,
+            first_call_after_success: None,
             latest_failure: None,
             first_call_after_latest_failure: None,
             was_faulted: false,

@@ -22,8 +22,7 @@ use hyper::http::request::Parts;
 use retryscope_core::model::task::Args;
 use serde_json::Value;
 
-use self::body::read_payload;
-pub(crate) use self::body::{read_query, with_key_sources};
+pub(crate) use self::body::{read_payload, read_query, with_key_sources};
 use self::shown_args::{trace_args, without_key};
 use super::key::{FoundKey, KeyRule, KeySources};
 use super::puts::UrlWrite;
@@ -41,6 +40,8 @@ pub(crate) struct Call {
     pub args: Args,
     /// The features by which the request is assigned to a task, such as its route, payload and caller.
     pub identity: Identity,
+    /// The values of the payload, by which a retry outside `--match` is recognised.
+    pub values: Vec<Fingerprint>,
     /// The idempotency key and where the client put it, even if the service ignores that place. The report lists these
     /// places. The mock payment API reports its keys separately, and leaves this `None`.
     pub found_key: Option<FoundKey>,
@@ -79,6 +80,7 @@ impl Call {
             key_kind: ShownKeyKind::Idempotency,
             args,
             identity,
+            values: Vec::new(),
             found_key: None,
             procedure: None,
             credentials: Vec::new(),
@@ -126,6 +128,7 @@ impl Call {
             key_or_operation_id: shown_key.map(truncate_key),
             key_kind,
             identity,
+            values: values_to_repeat(&payload),
             procedure: procedure::find(sources).map(Fingerprint::of),
             credentials: credentials(headers, sent_key),
             args: trace_args(route, headers, payload_label, without_key(payload, found_key.as_ref())),
@@ -137,14 +140,23 @@ impl Call {
 
 /// Any key that the client sent shows which requests belong together, even a key in a header that the service ignores.
 fn identify(route: &str, request: KeySources<'_>, sent_key: Option<&str>, operation_id: Option<&str>) -> Identity {
-    // A timestamp changes with each attempt. `Identity` needs the current time to recognise one in the payload.
-    let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
-    Identity::new_at(&normalized_route(route, sent_key), request.payload, now_unix_s)
+    Identity::new_at(&normalized_route(route, sent_key), request.payload, now_unix_s())
         // Only AWS and SOAP need this. For other protocols, `Identity` finds the procedure in the payload.
         .with_action(procedure::aws_or_soap_action(request))
         .with_caller(evidence::caller(header_pairs(request.headers)))
         .with_key(sent_key)
         .with_name(operation_id)
+}
+
+/// A JSON-RPC request names its route in `method`, so only its parameters are the payload.
+fn values_to_repeat(body: &Value) -> Vec<Fingerprint> {
+    let payload = body.get("jsonrpc").and_then(|_| body.get("params")).unwrap_or(body);
+    evidence::lasting_values(payload, now_unix_s())
+}
+
+/// A timestamp changes with each attempt, and it takes the current time to recognise one in a payload.
+fn now_unix_s() -> Option<u64> {
+    SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs())
 }
 
 /// The values of secret headers, apart from the idempotency key. Cookies are left out too, because many of them hold

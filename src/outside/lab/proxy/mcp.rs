@@ -191,6 +191,9 @@ impl Interceptor {
         if message.hides_tool_call() {
             self.engine.warn_unknown(NOT_INTERCEPTED);
         }
+        if let Some(tool) = message.called_tool_name().filter(|tool| !self.is_read_only(tool)) {
+            self.engine.record_unmatched_tool_call(tool, &message.json["params"]["arguments"]);
+        }
 
         let Some(cancelled_id) = message.cancelled_id() else { return };
         let call = self.calls.lock().remove(&Fingerprint::of((scope, cancelled_id)));

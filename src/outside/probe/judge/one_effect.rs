@@ -4,6 +4,7 @@
 //! have made one order or two. Without a count of its effects, the finding is then "unknown".
 
 use super::{Judge, NEEDS_COUNT, RuleResult, SUCCESS_NOT_COUNTED, unknown};
+use crate::evidence::ReplayValues;
 use crate::probe::Check;
 use crate::probe::reply::Reply;
 use crate::probe::trial::{Exchange, ExchangeResult};
@@ -26,7 +27,18 @@ impl Judge<'_> {
         if !has_one_result || self.trial.exchanges.iter().any(|exchange| self.may_hide_effect(exchange)) {
             return Err(unknown(NEEDS_COUNT));
         }
-        Ok(())
+        self.ensure_no_value_changed(original)
+    }
+
+    /// An equal id does not show that a repeat created nothing else, so the other values must agree too.
+    fn ensure_no_value_changed(&self, original: &Reply) -> RuleResult {
+        let unmarked = self.observations.final_successes(self.trial).filter(|reply| !reply.is_marked_replay);
+        let Some(name) = ReplayValues::changed_field(unmarked.map(|reply| &reply.values)) else { return Ok(()) };
+
+        // Even a name can be a secret, so show it only if the masked excerpt does.
+        let quoted = format!("{name:?}");
+        let field = if !name.is_empty() && original.excerpt.contains(&quoted) { &quoted } else { "a value" };
+        Err(unknown(format!("a repeat changed {field} and has no replay marker, so {NEEDS_COUNT}")))
     }
 
     /// Whether a request may have taken effect although it got no success.

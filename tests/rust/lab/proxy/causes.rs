@@ -221,7 +221,7 @@ fn without_a_count_a_retry_that_no_longer_matches_is_no_pass() {
         ("/backup/orders", "k", 504, "", true),
         ("/backup/orders", "k", 201, "idempotent-replayed: true\r\n", false),
         ("/backup/orders", "k", 404, "", false),
-        ("/log", "new", 201, "", false),
+        ("/purchases", "new", 201, "", true),
     ] {
         let server = serve(move |request, stream| {
             let (status, headers) = if request.line == "POST /api/orders" { (201, "") } else { (status, headers) };

@@ -427,7 +427,7 @@ fn a_deduplicated_rewording_does_not_excuse_a_retry_on_a_backup_route() {
 }
 
 #[test]
-fn a_new_key_between_attempts_is_doubted_if_the_paths_differ_by_a_prefix_or_version() {
+fn a_new_key_between_attempts_is_doubted_unless_the_paths_name_different_objects() {
     for (first, second, passes) in [
         ("/orders", "/backup/orders", false),
         ("/primary/orders", "/orders", false),
@@ -437,12 +437,12 @@ fn a_new_key_between_attempts_is_doubted_if_the_paths_differ_by_a_prefix_or_vers
         ("/v1/orders", "/backup/orders", false),
         ("/api/orders", "/api/fallback/orders", false),
         ("/primary/orders", "/backup/orders", false),
-        ("/databases", "/databases/backup", true),
-        ("/v1/orders", "/v2/invoices", true),
+        ("/databases", "/databases/backup", false),
+        ("/v1/orders", "/v2/invoices", false),
         ("/v1/shops/1/orders", "/v1/shops/2/orders", true),
         ("/v1/vans/v1/orders", "/v1/vans/v2/orders", true),
-        ("/orders", "/invoices", true),
-        ("/eu/orders", "/us/orders", true),
+        ("/orders", "/invoices", false),
+        ("/eu/orders", "/us/orders", false),
     ] {
         let service = Counted::open("lost-ack", Options::default(), |request, rows| {
             if rows.len() == 2 { (200, json!({ "id": 1 })) } else { append(request, rows) }

@@ -118,3 +118,22 @@ fn a_key_in_meta_is_shown_although_the_task_name_is_secret() {
     let story = lab.engine.inspect(|live, _| retryscope::report::story::text(live.trace()));
     assert!(story.contains("order-7") && !story.contains("made-up-value"), "{story}");
 }
+
+#[test]
+fn an_unselected_tool_is_doubted_if_it_gets_the_values_of_an_unanswered_call() {
+    for (order, verdict) in [("A", None), ("B", Some(Verdict::ExactlyOnce))] {
+        let server = serve(|request, stream| {
+            let result = json!({ "content": [{ "type": "text", "text": "saved" }] });
+            let response = json!({ "jsonrpc": "2.0", "id": id_of(request), "result": result });
+            respond(stream, 200, "content-type: application/json\r\n", response.to_string());
+        });
+        let lab = in_front_of(server.address, "POST /mcp create_", None, setup("lost-ack"));
+        let params = json!({ "name": "buy", "arguments": { "reference": order } });
+        let other_tool = json!({ "jsonrpc": "2.0", "id": 2, "method": "tools/call", "params": params });
+
+        _ = call(&lab, 1, "A");
+        exchange(&lab, &request("POST", "/mcp", SESSION, &other_tool.to_string())).expect("a response");
+
+        assert_eq!(finish(&lab).result.verdict, verdict, "{order}");
+    }
+}

@@ -6,7 +6,7 @@
 use crate::evidence::ledger::judge::Judge;
 
 impl Judge<'_> {
-    pub(super) fn credited_effects_suggest_duplicate(&self) -> bool {
+    pub(in crate::evidence::ledger) fn credited_effects_suggest_duplicate(&self) -> bool {
         // "A book" took effect, and so did its unchanged retry.
         if self.has_task_that_wrote_twice() {
             return true;

@@ -33,7 +33,7 @@ impl Judge<'_> {
     }
 
     /// An excuse is confirmed if the task got a replay, or if its key or operation ID took effect in another task.
-    fn tasks_with_unconfirmed_excuse(&self) -> impl Iterator<Item = TaskId> {
+    pub(in crate::evidence::ledger) fn tasks_with_unconfirmed_excuse(&self) -> impl Iterator<Item = TaskId> {
         let tasks = &self.ledger.tasks.all;
         // Collect the idempotency keys and the operation IDs under which tasks took effect.
         let mut tasks_with_effect_per_key: HashMap<_, usize> = HashMap::new();
@@ -76,7 +76,7 @@ impl Judge<'_> {
         }
 
         // Any call that took effect after the failure may be the task's reworded retry. In the example, no such call
-        // follows the lamp. If "one book" had come last, the lab would take it for the lamp's retry, and miss the loss.
+        // follows the lamp. If "one book" had come last, the rules in `unrecognised_retries` would raise the doubt.
         let retry_may_have_taken_effect = task.latest_failure_precedes(last_call_with_effect);
         !retry_may_have_taken_effect
     }

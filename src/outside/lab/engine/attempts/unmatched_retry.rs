@@ -11,16 +11,18 @@
 //! A lookup such as `POST /search/orders` can look like the order too. So if the order had a key and the later request
 //! has none, that request is marked `may_be_lookup`. It then raises the doubt only if some task never succeeded.
 //!
-//! The proxy passes unmatched requests on without reading their bodies. So only the `head` is known: the method, URL
-//! and headers.
+//! Those tests need only the `head`: the method, URL and headers. Any request that may write is also recorded as an
+//! *unmatched write*, whose payload the ledger compares with the writes that have not succeeded.
 
 use std::cell::LazyCell;
 
 use hyper::header::CONTENT_LENGTH;
 use hyper::http::request::Parts;
+use serde_json::Value;
 
 use super::RecentAttempts;
-use crate::evidence::{Ledger, Outcome, Response, UnmatchedRetry, fields};
+use crate::evidence::values::PayloadValues;
+use crate::evidence::{Ledger, Outcome, Response, UnmatchedRetry, UnmatchedWriteId, fields};
 use crate::http::Reply;
 use crate::http::client::header_pairs;
 use crate::lab::engine::Engine;
@@ -29,6 +31,13 @@ use crate::lab::engine::retry::{PathChange, SentRequest, TaskHints};
 /// An unmatched retry that awaits its reply.
 pub(crate) struct PendingRetry {
     retry: UnmatchedRetry,
+    run_number: u32,
+}
+
+/// An unmatched write that awaits its payload and its reply.
+#[derive(Clone, Copy)]
+pub(crate) struct PendingWrite {
+    id: UnmatchedWriteId,
     run_number: u32,
 }
 
@@ -54,12 +63,42 @@ impl Engine {
     /// lookup. Any other reply, even a 200, leaves the doubt as it is.
     pub(crate) fn record_reply_to_unmatched_retry(&self, pending: &PendingRetry, reply: &Reply) {
         let PendingRetry { retry, run_number } = pending;
-        let is_replay = header_pairs(reply.headers()).any(|(name, value)| fields::marks_replay(name, value));
-        let is_rejected = Response::http(reply.status().as_u16(), [], None).outcome == Outcome::Rejected;
-        if is_replay || is_rejected {
+        if rules_out_effect(reply) {
             self.update_ledger_of_run(*run_number, |ledger| ledger.dismiss_unmatched_retry(retry));
         } else if reply.status() == 201 {
             self.update_ledger_of_run(*run_number, |ledger| ledger.mark_unmatched_retry_as_write(retry));
+        }
+    }
+
+    /// Returns `None` if the request only reads, if the lab has a count, or if every write so far has succeeded.
+    pub(crate) fn record_if_unmatched_write(&self, head: &Parts) -> Option<PendingWrite> {
+        if head.method.is_safe() {
+            return None;
+        }
+        self.add_unmatched_write(|| SentRequest::new(head).masked_route())
+    }
+
+    /// For a tool that is neither selected nor known to be read-only. The lab does not read its result.
+    pub(crate) fn record_unmatched_tool_call(&self, tool: &str, arguments: &Value) {
+        if let Some(write) = self.add_unmatched_write(|| format!("The tool {tool:?}")) {
+            self.record_unmatched_payload(write, arguments);
+        }
+    }
+
+    fn add_unmatched_write(&self, route: impl FnOnce() -> String) -> Option<PendingWrite> {
+        let mut state = self.lock();
+        let id = state.ledger()?.add_unmatched_write(route)?;
+        Some(PendingWrite { id, run_number: state.run_number })
+    }
+
+    pub(crate) fn record_unmatched_payload(&self, write: PendingWrite, payload: &Value) {
+        let values = PayloadValues::of(payload);
+        self.update_ledger_of_run(write.run_number, |ledger| ledger.record_unmatched_payload(write.id, &values));
+    }
+
+    pub(crate) fn record_reply_to_unmatched_write(&self, write: PendingWrite, reply: &Reply) {
+        if rules_out_effect(reply) {
+            self.update_ledger_of_run(write.run_number, |ledger| ledger.dismiss_unmatched_write(write.id));
         }
     }
 
@@ -71,6 +110,12 @@ impl Engine {
             change(ledger);
         }
     }
+}
+
+fn rules_out_effect(reply: &Reply) -> bool {
+    let is_replay = header_pairs(reply.headers()).any(|(name, value)| fields::marks_replay(name, value));
+    let is_rejected = Response::http(reply.status().as_u16(), [], None).outcome == Outcome::Rejected;
+    is_replay || is_rejected
 }
 
 impl RecentAttempts {
@@ -113,7 +158,7 @@ fn as_retry_of(write: &SentRequest, head: &Parts, hints: &TaskHints<'_>) -> Opti
     Some(UnmatchedRetry { route: later.masked_route(), may_be_lookup })
 }
 
-/// Compares the lengths of the bodies, since their contents are not available. This tells a retry from the client's
+/// Compares the lengths of the bodies, since their contents have not arrived. This tells a retry from the client's
 /// next step: `POST /orders` and `POST /payments` may share a key, but their bodies are rarely equally long.
 fn has_same_length(write: &SentRequest, head: &Parts) -> bool {
     write.headers().get(CONTENT_LENGTH) == head.headers.get(CONTENT_LENGTH)

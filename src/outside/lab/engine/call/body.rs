@@ -17,7 +17,7 @@ use crate::http::{encoding, form};
 use crate::lab::engine::key::KeySources;
 
 /// Reads a multipart body, JSON or a form. Of XML, it reads only the element that `--key` names (`task_field`).
-pub(super) fn read_payload(body: &Bytes, headers: &HeaderMap, task_field: Option<&str>) -> Value {
+pub(crate) fn read_payload(body: &Bytes, headers: &HeaderMap, task_field: Option<&str>) -> Value {
     let decompressed = encoding::decode(headers, body);
     let body: &[u8] = decompressed.as_ref().unwrap_or(body);
     if body.is_empty() {

@@ -76,9 +76,12 @@ impl EngineState {
             warnings.push(format!("Counting delayed a response by {delay}, and the client stopped waiting for it."));
         }
 
-        let uncounted_retry = self.ledger_state.as_ref().and_then(|state| state.ledger.uncounted_retry());
-        if let Some(retry) = uncounted_retry {
-            warnings.push(format!("{} is outside --match, and may have been a retry.", retry.route));
+        let uncounted_retry = self.ledger_state.as_ref().and_then(|state| {
+            let lookalike = state.ledger.uncounted_retry().map(|retry| retry.route.as_str());
+            lookalike.or_else(|| state.ledger.unmatched_route_with_open_payload())
+        });
+        if let Some(route) = uncounted_retry {
+            warnings.push(format!("{route} is outside --match, and may have been a retry."));
         }
         let may_have_overlooked_retry = uncounted_retry.is_some() || judgement.has_unrecognised_retry;
         if !may_have_overlooked_retry {
@@ -156,10 +159,21 @@ pub(super) fn ledger_warnings(
     let mut warnings: Vec<String> = assessment.doubts.iter().map(|doubt| doubt_warning(*doubt, options)).collect();
     warnings.extend(list_first_few(uncounted_tasks).map(|requests| format!("Not counted: {requests}.")));
     warnings.extend(assessment.remarks.iter().map(ToString::to_string));
+    warnings.extend(separate_task_warning(assessment));
     warnings.extend(untested_warning(untested_tasks, setup, options));
     warnings.extend(time_scale_warning(simulator, setup));
     warnings.extend(imitation_warning(simulator));
     warnings
+}
+
+fn separate_task_warning(assessment: &Assessment) -> Option<String> {
+    let effect = assessment.assumed_separate_task?;
+    Some(format!(
+        "Request {} arrived before request {} had succeeded. The lab assumed that it is another task, and not a \
+         reworded retry. To check that, pass --expect.",
+        effect.later_call + 1,
+        effect.open_call + 1
+    ))
 }
 
 fn list_first_few(descriptions: &[String]) -> Option<String> {

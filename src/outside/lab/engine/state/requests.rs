@@ -111,6 +111,7 @@ impl EngineState {
     fn assign_task(&mut self, call: &Call) {
         let Some(ledger) = self.ledger() else { return };
         let task = ledger.add_call(&call.identity);
+        ledger.keep_values_while_open(task, &call.values);
         // The simulator needs the task in order to mark a duplicate in the trace.
         self.simulator.assign_next_call(task);
         // It also needs to know how many tasks may take effect. With `--expect 1`, any second effect is a duplicate.
