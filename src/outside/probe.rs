@@ -4,6 +4,9 @@
 //! check's requests and counts their effects (`checks`, `runner`, `transport`). Pure functions then judge those
 //! observations (`judge`, `comparison`) and turn them into three things: a [`Report`], saved runs for the run screen,
 //! and the service's measured contract.
+//!
+//! A *check* tests one property of the service, and a *finding* is its result. A *trial* is one experiment of a check,
+//! such as a request and its retry. Start reading at `checks`, and then `judge`.
 
 mod catalog;
 mod checks;

@@ -8,7 +8,6 @@
 //!
 //! The verdict sets the exit status if there is a client command, or if an option such as `--expect` asks for that.
 
-mod engine;
 mod fault_list;
 mod setup;
 

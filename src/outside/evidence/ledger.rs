@@ -11,18 +11,17 @@
 //! If another task's delivery had been running in step 4, the effect could have been either's, and the ledger would
 //! guess. If the guess matters, a [`Doubt`] makes the verdict unknown.
 //!
+//! An *endpoint* is a route without its ids, such as `PUT /orders/ID`. A task has *failed* if its client never received
+//! a success, whether or not it took effect.
+//!
 //! This file holds the state of a run, and records its calls. Read `delivery` next, and then `judgement`.
 
 // Recording a run.
 mod attribution;
 mod bulk;
 mod delivery;
-mod effect_from_replay;
-mod effect_from_success;
 mod effects;
-mod faults;
 mod interference;
-mod resumed_call;
 mod returned_object;
 
 // Judging it. `judge` computes the shared facts, the others are rules, and `judgement` applies those.
@@ -40,7 +39,6 @@ mod misattribution;
 mod retry_links;
 mod split_operations;
 mod tested;
-mod unfaulted_writers;
 mod unmatched;
 mod unrecognised_retries;
 
@@ -131,7 +129,6 @@ pub struct Ledger {
     calls_with_effect: HashSet<CallId>,
     /// The keys under which each task has taken effect.
     keys_with_effect: HashSet<(TaskId, Fingerprint)>,
-    /// An endpoint is a route without its ids: `PUT /orders/ID`.
     endpoints_with_credited_effect: HashSet<Fingerprint>,
     /// Whether a request with a list, such as `["book", "lamp"]`, has taken effect.
     any_bulk_request_took_effect: bool,

@@ -31,8 +31,6 @@ mod unmatched;
 
 // Judging a run and explaining the result. Start with `judgement`.
 mod at_most_once;
-mod delays;
-mod doubts;
 mod expectation;
 mod giving_up;
 mod judgement;

@@ -1,6 +1,6 @@
 //! Runs the checks in order. The submodules hold their requests, and `judge` interprets the results.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry.
+//! The [probe](crate::probe) defines checks, trials and findings.
 //!
 //! If a check finds a duplicate, a *diagnosis* follows. It repeats a request in further patterns, such as in bursts and
 //! one retry at a time, to tell the possible causes apart.

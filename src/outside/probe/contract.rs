@@ -1,6 +1,6 @@
 //! Describes the measured behaviour as a scenario, so that `explore` can check a retry policy against it.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. A *finding* is the check's result.
+//! The [probe](crate::probe) defines checks, trials and findings.
 //!
 //! The contract starts as the default one, and each observed difference changes a field. For example, a duplicate in
 //! `concurrent` sets `in_progress` to `BothRun`. Anything that was not measured, or that no field can express, is

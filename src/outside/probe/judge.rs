@@ -1,6 +1,6 @@
 //! Gives each check of the probe a status, from the recorded requests, responses and counts. It does no I/O.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. Some checks reuse a key for a changed
+//! The [probe](crate::probe) defines checks, trials and findings. Some checks reuse a key for a changed
 //! request. A *control* sends that request under a fresh key, to show that the service accepts it at all.
 //!
 //! A check *fails* if the service did harm, such as a duplicate. It *warns* about a harmless deviation from the IETF
@@ -17,10 +17,8 @@ mod diagnosis;
 mod disconnect;
 mod duplicate;
 mod history;
-mod one_effect;
 mod repeat;
 mod replay;
-mod replay_cause;
 mod retry_response;
 mod separate;
 

@@ -3,7 +3,7 @@
 //! The probe sees when requests leave and responses arrive, and how many effects there were. Times inside the service,
 //! and which of several overlapping requests wrote, are estimates.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. An *exchange* is one request and how it
+//! The [probe](crate::probe) defines checks, trials and findings. An *exchange* is one request and how it
 //! ended.
 //!
 //! Each exchange becomes five phases. For a request that took 100 ms, they are:

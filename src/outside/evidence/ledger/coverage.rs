@@ -9,7 +9,7 @@
 //! | `POST /emails`, which got "201 Created" twice | The email may be a duplicate | Unknown |
 //! | `POST /backup/orders`, with an order's fields | It may be an order that was accepted but never stored | Unknown |
 //!
-//! An *endpoint* is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` have the same endpoint.
+//! The [ledger](super) defines an endpoint.
 
 use std::collections::HashSet;
 

@@ -94,7 +94,7 @@ impl Ledger {
     }
 
     /// Also compares the returned object with earlier ones, and remembers it for later comparisons.
-    pub(super) fn store_response(&mut self, id: DeliveryId, response: Response) {
+    fn store_response(&mut self, id: DeliveryId, response: Response) {
         self.deliveries[id].response = response;
         self.deliveries[id].returned_object = self.compare_and_remember_response(id);
     }
@@ -135,5 +135,32 @@ impl Ledger {
         let is_unmarked_replay =
             self.has_count() && delivery.returned_object == ReturnedObject::SameAsEarlier && delivery.effects == 0;
         delivery.response.outcome == Outcome::Replay || is_unmarked_replay
+    }
+
+    /// An MCP server can send its response as a stream of events. If that stream breaks, the client may reconnect and
+    /// *resume* it. This records the response that the client then receives.
+    ///
+    /// For example, an order's stream breaks, so its delivery finishes with an unknown result. But the server's handler
+    /// keeps running, and the client later fetches "order 1". That is no new delivery, but the result of the first one.
+    pub(crate) fn resume_call(&mut self, call: CallId, response: Response) -> Vec<Effect> {
+        if response.outcome.looks_successful() {
+            self.tasks.record_late_success(call);
+        }
+
+        if let Some(id) = self.interrupted_delivery(call) {
+            self.store_response(id, response);
+            if self.infers_effects_from_responses() {
+                self.credit_effect_shown_by_success(id);
+            }
+            self.credit_effect_shown_by_replay(id);
+        }
+        self.take_newly_credited_effects()
+    }
+
+    /// The call's first delivery, if its response broke off, never arrived, or was a timeout.
+    fn interrupted_delivery(&self, call: CallId) -> Option<DeliveryId> {
+        let deliveries_of_task = &self.task_results[self.task_of(call)].deliveries;
+        let first = deliveries_of_task.iter().copied().find(|id| self.deliveries[*id].call == call)?;
+        self.deliveries[first].response.handler_may_be_running().then_some(first)
     }
 }

@@ -1,10 +1,11 @@
-//! Adds an effect to its task's [`TaskResult`], and marks a second effect as a duplicate.
+//! Credits the effects that a count or a response has shown. It adds each to its task's [`TaskResult`], and marks a
+//! second effect as a duplicate.
 //!
 //! The exception is a bulk request: `{"items": ["book", "lamp"]}` may rightly raise the service's count by two. If a
 //! second effect may be such an item, the ledger raises a doubt instead, which asks the user how many are intended.
 
-use super::{Delivery, DeliveryId, Effect, Ledger};
-use crate::evidence::Doubt;
+use super::{Delivery, DeliveryId, Effect, Ledger, ReturnedObject};
+use crate::evidence::{Doubt, Outcome, Remark};
 
 /// The deliveries and effects of one task.
 #[derive(Debug, Default)]
@@ -98,5 +99,140 @@ impl Ledger {
     /// Whether a bulk request in this run seems to have had several effects, one for each item.
     pub(super) fn any_request_had_several_effects(&self) -> bool {
         self.doubts.contains(&Doubt::SeveralEffects)
+    }
+
+    /// Without a count, credits an effect if a success shows a new one.
+    ///
+    /// A task's first success normally does. Suppose that it returned order 1, and that a retry now succeeds too:
+    ///
+    /// | The retry has | It gets | A second effect? |
+    /// |---|---|---|
+    /// | The same key | Anything | No |
+    /// | A new key, or none | Order 1, or only `{"ok": true}` | No |
+    /// | A new key, or none | Order 2 | Yes |
+    ///
+    /// "No" only means that nothing is credited. Whether the retry may still have written is asked at the end of the
+    /// run.
+    ///
+    /// Some MCP tools are assumed to execute every call. For those, the middle row is "Yes" too.
+    pub(super) fn credit_effect_shown_by_success(&mut self, delivery: DeliveryId) {
+        let Delivery { task, response, .. } = self.deliveries[delivery];
+        if response.outcome != Outcome::Success {
+            return;
+        }
+
+        if !self.has_effect(task) {
+            self.infer_first_effect(delivery);
+        } else if self.success_shows_further_effect(delivery) {
+            self.credit_effect(delivery, EffectCause::ThisDelivery);
+        }
+    }
+
+    fn success_shows_further_effect(&self, delivery: DeliveryId) -> bool {
+        let Delivery { call, response, returned_object, .. } = self.deliveries[delivery];
+        // Few services mark their replays, and some build the response anew. So under a key that has taken effect,
+        // even a different response proves no second effect. If a call has no key, its operation ID serves as one.
+        if self.has_effect_under_same_key(call) {
+            return false;
+        }
+        // Order 2 after order 1 is a new write. Some MCP tools only answer "sent", which leaves nothing to compare.
+        // For those, the lab assumes that each success is an effect.
+        returned_object == ReturnedObject::DiffersFromEarlier || response.each_success_is_effect
+    }
+
+    /// A task's first success is normally an effect. But the service may have mistaken this task for another, and only
+    /// replayed that task's response. The two signs of that are a shared key and an equal response.
+    fn infer_first_effect(&mut self, delivery: DeliveryId) {
+        let Delivery { task, response, returned_object, .. } = self.deliveries[delivery];
+        let shares_key = self.tasks.any_other_task_has_same_key(task);
+        let got_response_of_other_task = returned_object == ReturnedObject::OfOtherTask;
+
+        // Under a shared key, a response without an id, such as `{"ok": true}`, cannot show whether the service wrote
+        // or replayed the other task's response. `Doubt::Uncounted` asks the user for a count.
+        let names_object = response.id_and_body().is_some();
+        if shares_key && !names_object {
+            self.doubts.insert(Doubt::Uncounted);
+        }
+        // If both tasks got order 1, the service may have created only one order. That doubt does not arise for an MCP
+        // tool that is assumed to execute every call.
+        if got_response_of_other_task && !response.each_success_is_effect {
+            self.doubts.insert(Doubt::Uncounted);
+        }
+
+        // Even in doubt, the ledger records its best guess: the task took effect, unless it shows both signs.
+        let is_replay_of_other_task = shares_key && got_response_of_other_task;
+        if !is_replay_of_other_task {
+            self.credit_effect(delivery, EffectCause::ThisDelivery);
+        }
+    }
+
+    /// Credits an earlier request's effect that a marked replay shows, if the ledger does not have it yet.
+    ///
+    /// The mark is a header such as `Idempotent-Replayed: true`. If the lab counts the service's effects, a replay can
+    /// only reveal an effect of an earlier run. Without a count, it can reveal:
+    ///
+    /// - A task's first effect. An order gets a 504, which leaves its effect unknown. Its retry then gets a replay.
+    /// - A second effect. An order with key A gets id 1. Its retry with key B gets a 504. Key B is sent again, and the
+    ///   service replays id 2.
+    pub(super) fn credit_effect_shown_by_replay(&mut self, delivery: DeliveryId) {
+        let Delivery { task, response, returned_object, .. } = self.deliveries[delivery];
+        if response.outcome != Outcome::Replay {
+            return;
+        }
+        // A replay of another task's response says nothing about this task.
+        let may_replay_other_task =
+            returned_object == ReturnedObject::OfOtherTask || self.tasks.any_other_task_has_same_key(task);
+        if may_replay_other_task {
+            return;
+        }
+        // Most replays repeat an effect that is already credited. Crediting it again would invent a duplicate.
+        if !self.replay_reveals_unknown_effect(delivery) {
+            return;
+        }
+
+        self.credit_effect(delivery, EffectCause::EarlierRequest);
+        // If a task's very first delivery gets a replay, the original is from before this run.
+        if self.task_results[task].deliveries[0] == delivery {
+            self.remarks.insert(Remark::EarlierEffect);
+        }
+    }
+
+    fn replay_reveals_unknown_effect(&self, replay: DeliveryId) -> bool {
+        let task = self.deliveries[replay].task;
+        // A count shows all of this run's effects, so only an effect of an earlier run can be unknown.
+        if self.has_count() {
+            return !self.has_effect(task) && self.took_effect_in_earlier_run(task);
+        }
+        if self.has_effect(task) { self.reveals_second_effect(replay) } else { self.reveals_first_effect(replay) }
+    }
+
+    fn reveals_first_effect(&self, replay: DeliveryId) -> bool {
+        let Delivery { task, response, .. } = self.deliveries[replay];
+        // A replayed 202 shows that the work was queued, and not that it was done.
+        if response.status == Some(202) {
+            return false;
+        }
+        // If the replay is the task's only delivery, the original is from an earlier run, and is not running now.
+        if self.task_results[task].deliveries.len() == 1 {
+            return true;
+        }
+        // If the original is still running, its own response will credit the effect. The ledger cannot tell which
+        // deliveries are running, so it requires that none is.
+        self.is_idle()
+    }
+
+    /// Whether the replay shows a second object, like id 2 under key B in the example above.
+    fn reveals_second_effect(&self, replay: DeliveryId) -> bool {
+        let Delivery { call, task, response, .. } = self.deliveries[replay];
+        // A replay counts as a success, so it may itself be `first_success`. There is then no earlier id to compare.
+        let Some(earlier_success) = self.task_results[task].first_success.filter(|first| *first != replay) else {
+            return false;
+        };
+        // A second effect is credited only once for each key, or for each operation ID if there is no key. With
+        // neither, every further replay of id 2 would be credited again.
+        if self.tasks.calls[call].key_or_operation_id.is_none() || self.has_effect_under_same_key(call) {
+            return false;
+        }
+        response.has_other_primary_id_or_location(&self.deliveries[earlier_success].response)
     }
 }

@@ -17,7 +17,7 @@ pub(super) struct Judge<'a> {
     pub retry_links: RetryLinks<'a>,
     /// Which kinds of request the service's count of effects covers. A count of orders does not cover logins, say.
     pub count_coverage: CountCoverage,
-    /// The endpoints that succeeded at least once. An endpoint is a route without its ids: `PUT /orders/ID`.
+    /// The endpoints that succeeded at least once.
     pub endpoints_with_success: HashSet<Fingerprint>,
     /// For each task with an effect, a hash that its reruns share.
     rerun_fingerprints_with_effect: HashSet<Fingerprint>,

@@ -12,20 +12,17 @@
 //!   that key for everything.
 
 mod duplicate;
-mod duplicate_evidence;
 mod excused_tasks;
-mod late_effect;
 mod matches;
-mod other_caller;
-mod rejected_task;
 mod rewordings;
 mod weak_signs;
 
+use super::judge::Judge;
+use super::links::LinkRule;
+use crate::evidence::{Doubt, Outcome};
+
 #[cfg(test)]
 mod tests;
-
-use super::judge::Judge;
-use crate::evidence::Doubt;
 
 /// The doubt that asks the user for an operation ID, such as `order_id`, to tell a retry from a new operation.
 const NEEDS_OPERATION_IDS: Doubt = Doubt::IdenticalTasks;
@@ -95,5 +92,96 @@ impl Judge<'_> {
             return Some(if self.run_has_explicit_operation_ids { Doubt::HiddenLoss } else { NEEDS_OPERATION_IDS });
         }
         None
+    }
+
+    /// Finds a task that the service rejected, and that only seems to have an effect.
+    ///
+    /// For example, an order for a book arrives twice, an order for a lamp is rejected, and the count rises by two. The
+    /// requests overlapped, so the lab had to guess their effects, and gave one to the lamp. That effect is more likely
+    /// a second book.
+    fn has_repeat_credited_to_rejected_task(&self) -> bool {
+        let ledger = self.ledger;
+        let has_repeat = ledger.task_indices().any(|task| self.count_unrejected_deliveries(task) > 1);
+        if !has_repeat {
+            return false;
+        }
+        let mut always_rejected = ledger.task_indices().filter(|task| self.count_unrejected_deliveries(*task) == 0);
+        // A similar request could be the rejected task's retry, and then the task is not lost.
+        always_rejected.any(|task| ledger.task_results[task].was_credited_by_guess && !self.has_similar_request(task))
+    }
+
+    fn count_unrejected_deliveries(&self, task: usize) -> usize {
+        self.deliveries(task).filter(|delivery| delivery.response.outcome != Outcome::Rejected).count()
+    }
+
+    /// Whether another task has the same route and payload, apart from fields such as `timestamp` and `note`.
+    fn has_similar_request(&self, task: usize) -> bool {
+        let ledger = self.ledger;
+        let request = ledger.task_identity(task).route_and_essential_payload();
+        ledger
+            .task_indices()
+            .any(|other| other != task && ledger.task_identity(other).route_and_essential_payload() == request)
+    }
+
+    /// Checks whether one caller's order may be lost, while another caller's equal order took effect twice.
+    ///
+    /// For example, Ann and Bob each order one book, with their own access tokens. Ann's order is lost, and Bob's is
+    /// duplicated, so the total is right. Their requests are *similar*: equal in route and payload, apart from free
+    /// text such as a `note`. Without this check, the lab would take Bob's request for Ann's retry, and her order as
+    /// done.
+    ///
+    /// The loss is only a suspicion, since the second token could also be Ann's after a refresh.
+    fn duplicate_may_hide_other_callers_loss(&self) -> bool {
+        // Look for Bob's two books.
+        if !self.equal_requests_took_effect() {
+            return false;
+        }
+
+        // Look for Ann's order. She saw no success, and somebody else's similar request then took effect.
+        let each_effect_has_own_key = self.each_effect_has_own_key();
+        self.writes_without_effect().any(|task| {
+            self.ledger.failed_for_client(task)
+                && self.retry_links.has_possible_retry_with_effect(task, LinkRule::SimilarRequest)
+                && !self.same_callers_retry_took_effect(task, each_effect_has_own_key)
+        })
+    }
+
+    /// Ann's own retry is recognised by her access token, or else by her idempotency key.
+    fn same_callers_retry_took_effect(&self, task: usize, each_effect_has_own_key: bool) -> bool {
+        if self.retry_links.has_possible_retry_with_effect(task, LinkRule::SimilarRequestFromSameCaller) {
+            return true;
+        }
+        // Ann and Bob may share a key that is hashed from the payload. So a key counts only if each order has its own.
+        each_effect_has_own_key
+            && self.retry_links.has_possible_retry_with_effect(task, LinkRule::SimilarRequestWithSameKey)
+    }
+
+    /// A client orders a book and a lamp under `retryscope lab --expect 2`, and each task is credited with an effect.
+    /// But the lamp's effect came late. Could it really be a second book?
+    ///
+    /// For example, the lamp's request succeeds while the count stays at 1. The count later rises to 2, but does not
+    /// show who raised it. The lab *guesses* that the lamp did, because that task has no effect yet. But the service
+    /// may have dropped the lamp, and ordered the book again.
+    fn late_effect_may_hide_loss(&self) -> bool {
+        // A late effect is normal for a service that is known to write after it responds.
+        if self.ledger.attribution.service_writes_late {
+            return false;
+        }
+
+        // Look for the lamp: a task that succeeded without raising the count, and was later credited by a guess.
+        let mut succeeded_before_effect =
+            self.ledger.task_results.iter().filter(|task| task.had_success_without_effect);
+        let has_late_effect = succeeded_before_effect.any(|task| task.was_credited_by_guess);
+        if !has_late_effect {
+            return false;
+        }
+
+        // A service that has already duplicated an order may have done so again.
+        if self.has_task_that_wrote_twice() {
+            return true;
+        }
+        // Otherwise, trust the guess unless there is a sign against it. For example, the book was resent without a key,
+        // and succeeded while the lamp's request was running.
+        self.may_have_credited_repeat_to_other_task()
     }
 }

@@ -8,9 +8,13 @@
 //! - A *rewording* orders `{"item": "one book"}` after the fault has lost `{"item": "a book"}`. That could also be a
 //!   second order, so the lab accepts it only if it can check the total, as with `--expect 1`.
 
+use std::collections::HashSet;
+
+use super::Ledger;
 use super::absence::AbsenceReason;
 use super::judge::Judge;
 use super::links::LinkRule;
+use crate::evidence::{Fingerprint, Outcome};
 
 impl Judge<'_> {
     pub(super) fn first_calls_of_untested_tasks(&self) -> Vec<usize> {
@@ -39,7 +43,7 @@ impl Judge<'_> {
     }
 
     /// Whether a fault hit this task, or this task seems to be another attempt that needs no test of its own.
-    pub(super) fn counts_as_tested(&self, task: usize) -> bool {
+    fn counts_as_tested(&self, task: usize) -> bool {
         if self.ledger.tasks.all[task].was_faulted || self.resends_faulted_request(task) {
             return true;
         }
@@ -95,5 +99,120 @@ impl Judge<'_> {
         let has_same_fields = original.outline.field_names == retry.outline.field_names;
         let has_same_key = original.has_same_key(retry) == Some(true);
         original.endpoint == retry.endpoint && (has_same_fields || has_same_key)
+    }
+
+    pub(super) fn has_fault_hit_task_with_effect(&self) -> bool {
+        // The judge keeps the result of `Ledger::unfaulted_possible_writers`, below. If there is such a task, a guessed
+        // effect may really belong to it.
+        let can_trust_guesses = self.unfaulted_possible_writers.is_empty();
+        self.tasks_with_effect().any(|task| {
+            let is_credit_certain = !self.ledger.task_results[task].was_credited_by_guess;
+            self.counts_as_tested(task) && (is_credit_certain || can_trust_guesses)
+        })
+    }
+}
+
+impl Ledger {
+    /// Records that a fault has touched a call. Its task then counts as tested, with one exception.
+    ///
+    /// | The call | Tested? |
+    /// |---|---|
+    /// | Never arrived | Yes, because the client must cope with the loss |
+    /// | May have reached the code that writes | Yes |
+    /// | Was rejected as a duplicate of its own retry | Yes |
+    /// | Was rejected for another reason, as with a 401 | No |
+    ///
+    /// For example, the lab loses the response to an order. If that response was a 201, a careless retry would order
+    /// twice, so the fault counts. If it was a 401, the request never reached the code that writes, so the fault does
+    /// not count.
+    ///
+    /// Calls are numbered in the order of sending, and deliveries in the order of arrival.
+    pub fn mark_tested(&mut self, call: usize) {
+        // A call that never arrived has no entry.
+        let was_rejected = self.reached_handler.get(&call) == Some(&false);
+        if !was_rejected || self.was_overtaken_by_retry(call) {
+            let task = self.task_of(call);
+            self.tasks.all[task].was_faulted = true;
+        }
+    }
+
+    /// Whether a rejected call arrived after its own retry had taken effect. A service with a unique field rejects
+    /// such a late request, so that rejection is the deduplication under test.
+    fn was_overtaken_by_retry(&self, call: usize) -> bool {
+        let task = self.task_of(call);
+        let mut deliveries = self.task_results[task].deliveries.iter().copied();
+        let Some(late_delivery) = deliveries.find(|id| self.deliveries[*id].call == call) else { return false };
+
+        let response = &self.deliveries[late_delivery].response;
+        // A request for credentials or for more input shows no deduplication. Nor does a rate limit.
+        let has_unrelated_cause =
+            response.outcome == Outcome::Interim || matches!(response.status, Some(401 | 403 | 407 | 429));
+        if has_unrelated_cause {
+            return false;
+        }
+
+        // The retry is normally part of the same task. But if its payload holds the current time, it looks like another
+        // request, and the lab has listed it as the next task. `rerun_fingerprint` is a hash that ignores the time.
+        let next = task + 1;
+        let next_is_retry = next < self.tasks.all.len()
+            && self.task_identity(next).rerun_fingerprint() == self.task_identity(task).rerun_fingerprint();
+        let tasks = if next_is_retry { task..=next } else { task..=task };
+        tasks.filter_map(|task| self.task_results[task].first_delivery_with_effect).any(|delivery_with_effect| {
+            let was_sent_later = self.deliveries[delivery_with_effect].call > call;
+            let arrived_earlier = delivery_with_effect < late_delivery;
+            was_sent_later && arrived_earlier
+        })
+    }
+
+    /// Records whether a call may have reached the code that writes. If it did not, a fault on that call tested
+    /// nothing.
+    pub(super) fn record_whether_handler_was_reached(&mut self, call: usize, outcome: Outcome) {
+        // `Interim` means that the service needs more input first, as when an MCP tool asks the user a question.
+        let has_reached_handler = !matches!(outcome, Outcome::Interim | Outcome::Rejected);
+        *self.reached_handler.entry(call).or_default() |= has_reached_handler;
+    }
+
+    /// The tasks that have neither a fault nor a credited effect, but may have written.
+    ///
+    /// Suppose that a client sends an order and a login, and the fault hits only the login. When the service's count of
+    /// effects rises, the lab may have to *guess* which request wrote. It can wrongly credit the login in two cases:
+    ///
+    /// - *Overlap*: the order and the login run at the same time.
+    /// - *Late write*: the order is answered, the login follows, and only then does the count rise.
+    ///
+    /// A write then seems to be tested, although none was. This finds the tasks like that order, which are called
+    /// *unfaulted possible writers*.
+    pub(super) fn unfaulted_possible_writers(&self) -> HashSet<usize> {
+        let late_endpoints = self.endpoints_suspected_of_late_write();
+        let candidates =
+            self.task_indices().filter(|task| !self.tasks.all[*task].was_faulted && !self.has_effect(*task));
+        let possible_writers = candidates.filter(|&task| {
+            let may_write_late = late_endpoints.contains(&self.endpoint(task));
+            self.deliveries_of(task).any(|delivery| {
+                let other_task_may_have_credit = delivery.overlaps_other_task || may_write_late;
+                // A delivery that the service rejected, for example, cannot have written.
+                other_task_may_have_credit && delivery.may_have_uncredited_effect()
+            })
+        });
+        possible_writers.collect()
+    }
+
+    /// The endpoints, such as `POST /orders`, that no fault touched and that may have made a late write.
+    fn endpoints_suspected_of_late_write(&self) -> HashSet<Fingerprint> {
+        if !self.attribution.service_writes_late {
+            return HashSet::new();
+        }
+        // "202 Accepted" announces a late write, so the lab knows which request to credit.
+        if self.deliveries.iter().any(|delivery| delivery.response.outcome == Outcome::Accepted) {
+            return HashSet::new();
+        }
+
+        // Any endpoint may have made the late write. But if it was one that the fault touched, a write was tested after
+        // all, so only the others matter.
+        let mut endpoints: HashSet<_> = self.task_indices().map(|task| self.endpoint(task)).collect();
+        for task in self.task_indices().filter(|task| self.tasks.all[*task].was_faulted) {
+            endpoints.remove(&self.endpoint(task));
+        }
+        endpoints
     }
 }

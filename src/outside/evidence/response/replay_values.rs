@@ -1,7 +1,8 @@
 //! The values that a true replay of a response must repeat.
 //!
-//! `{"id": 7, "number": 1}` and `{"id": 7, "number": 2}` share an id, but the second request may have created something.
-//! So any changed value raises a doubt, except a time, a tracing id, a replay marker and the object's status.
+//! `{"id": 7, "number": 1}` and `{"id": 7, "number": 2}` share an id, but the second request may have created
+//! something. So any changed value raises a doubt, except a time, a tracing id, a replay marker and the object's
+//! status.
 
 use std::collections::{BTreeMap, HashMap};
 

@@ -12,23 +12,27 @@
 
 mod body;
 mod procedure;
-mod shown_args;
 
 use std::time::SystemTime;
 
 use hyper::body::Bytes;
 use hyper::header::{COOKIE, HeaderMap};
 use hyper::http::request::Parts;
+use retryscope_core::model::json;
 use retryscope_core::model::task::Args;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
+use self::body::digest;
 pub(crate) use self::body::{read_payload, read_query, with_key_sources};
-use self::shown_args::{trace_args, without_key};
-use super::key::{FoundKey, KeyRule, KeySources};
+use self::procedure::action_in_header;
+use super::key::{FoundKey, KeyPlace, KeyRule, KeySources};
 use super::puts::UrlWrite;
 use crate::evidence::{self, Fingerprint, Identity, fields, secrets};
 use crate::http::client::header_pairs;
-use crate::http::key::truncate_key;
+use crate::http::key::{take_key, truncate_key};
+
+/// Larger payloads appear in the trace as a `digest`: their size and a hash.
+const SHOWN_BYTES_MAX: usize = 4 * 1024;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
@@ -181,4 +185,43 @@ fn normalized_route(route: &str, sent_key: Option<&str>) -> String {
     let mut pairs: Vec<&str> = query.split('&').filter(is_argument).collect();
     pairs.sort_unstable();
     format!("{path}?{}", pairs.join("&"))
+}
+
+/// How does a request appear in the run's trace? The trace shows every request as the arguments of a tool call, so an
+/// HTTP request's route serves as the name of the tool.
+fn trace_args(route: &str, headers: &HeaderMap, payload_label: &str, payload: Value) -> Args {
+    // AWS and SOAP use one URL for everything, and may name the action in a header.
+    let tool = match action_in_header(headers) {
+        Some(action) => format!("{route} {action}"),
+        None => route.to_owned(),
+    };
+    let mut args = Map::from_iter([("tool".to_owned(), tool.into())]);
+    if !payload.is_null() {
+        args.insert(payload_label.to_owned(), payload_for_trace(payload));
+    }
+    Args::new(args).expect("only `customer` and `amountCents` are validated")
+}
+
+/// Removes the key from a payload, because the trace shows it separately.
+fn without_key(mut payload: Value, key: Option<&FoundKey>) -> Value {
+    // For a key in `metadata.token`, the field to remove is `token`.
+    let key_field = match key.map(|key| &key.place) {
+        Some(KeyPlace::Field(path)) => path.rsplit('.').next(),
+        _ => None,
+    };
+    take_key(&mut payload, &|name| fields::is_key(name) || key_field == Some(name));
+    payload
+}
+
+/// The payload itself if a saved trace can hold it, and otherwise a string that stands for it.
+fn payload_for_trace(payload: Value) -> Value {
+    let text = payload.to_string();
+    if text.len() > SHOWN_BYTES_MAX {
+        return digest(text.as_bytes());
+    }
+
+    // The parser for saved traces rejects some valid JSON, such as a 64-bit integer or very deep nesting. In the file,
+    // the payload is nested two levels deep, so test it inside two pairs of brackets.
+    let can_be_read_back = json::from_str::<Value>(&format!("[[{text}]]")).is_ok();
+    if can_be_read_back { payload } else { text.into() }
 }

@@ -17,15 +17,17 @@
 //!
 //! The engine's methods in this file block, so they must not be called on the server's thread.
 
-mod final_count;
-
+use std::sync::mpsc::{TryRecvError, channel};
 use std::time::{Duration, Instant};
 
 use retryscope_core::model::number::counted;
 use retryscope_core::model::{SimDuration, Time};
 
 use super::Engine;
+use super::quiet_period::LONGEST_DEFAULT_QUIET_PERIOD;
 use super::state::EngineState;
+use super::upstream::IN_FLIGHT_TIMEOUT;
+use crate::count::settle_limit;
 
 /// How long the upstream may take to respond and be counted after the user has asked to exit.
 const INTERRUPT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -191,6 +193,44 @@ impl Engine {
             std::thread::sleep(POLL_INTERVAL);
         }
         true
+    }
+
+    /// Asks the proxy to count the upstream's effects, and waits until that count has stopped changing. The lab also
+    /// calls this at startup, to check that counting works.
+    ///
+    /// A service may store an order after it has responded, so the count is final only after a [quiet
+    /// period](super::quiet_period). The proxy does the counting, while the calling thread blocks.
+    pub fn count_upstream(&self) {
+        let (done, finished) = channel();
+        let run_number = self.run_number();
+        match &self.lock().upstream {
+            Some(upstream) => _ = upstream.count_request_sender.send(done),
+            // A mock has nothing to count. Closing the channel ends the wait below at once.
+            None => drop(done),
+        }
+
+        let is_done_or_closed = || matches!(finished.try_recv(), Ok(()) | Err(TryRecvError::Disconnected));
+        let has_finished = self.wait_until(|| self.final_count_timeout(), is_done_or_closed);
+        if !has_finished {
+            self.update_if_current_run(run_number, |state| {
+                state.record_fatal_error("the final count did not finish".to_owned());
+            });
+        }
+    }
+
+    /// The timeout must allow for the longest quiet period that the lab may choose.
+    fn final_count_timeout(&self) -> Duration {
+        // The user can set the period with `--settle`.
+        let base_period = self.options().settle.unwrap_or(LONGEST_DEFAULT_QUIET_PERIOD);
+
+        // The *lag* is how long an effect took to appear in the count. The lab extends the period for a slow service,
+        // but never beyond twice the longest lag.
+        let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.longest_effect_lag);
+        let quiet_period_max = base_period.max(lag * 2);
+
+        // Each change of the count restarts the quiet period, so `settle_limit` allows for several periods.
+        let time_to_settle = settle_limit(quiet_period_max);
+        time_to_settle + IN_FLIGHT_TIMEOUT
     }
 }
 

@@ -4,11 +4,10 @@
 //! `{"password": "[secret-1]"}`. Each secret has its own placeholder, so a mock service can still check that a retry
 //! has the same arguments as its first attempt.
 
-mod payment;
-
 use std::collections::HashMap;
 
 use retryscope_core::model::task::Args;
+use retryscope_core::sim::live::{ARGS_BYTES_MAX, Charge, Full};
 use serde_json::Value;
 
 use super::call::{Call, ShownKeyKind};
@@ -25,7 +24,7 @@ pub(super) struct Secrets {
     masker: Masker,
     /// The arguments that the mock payment API returns to its client, by the fingerprint of their masked form.
     originals: HashMap<Fingerprint, Args>,
-    /// The total size of `originals`. The `payment` module fills that map, and limits its size.
+    /// The total size of `originals`. `mask_payment` fills that map, and limits its size.
     original_bytes: usize,
 }
 
@@ -63,6 +62,48 @@ impl Secrets {
             call.key_or_operation_id = call.key_or_operation_id.as_deref().map(truncate_key);
             call.args = masked_args(args, &call.args);
         }
+    }
+
+    /// Masks `call.args` in place. It does not search them for the secrets of earlier calls, so equal arguments
+    /// always have the same masked form.
+    ///
+    /// Keeps the original arguments for [`Self::unmask_charge`], or returns `Full` if there is no room for them.
+    ///
+    /// A client pays with `{"token": "hunter22"}`, and the trace holds `{"token": "[secret-1]"}`. But the mock's
+    /// response repeats the arguments of the charge, and the client must get `hunter22` back. So the original arguments
+    /// are kept outside the trace, under the fingerprint of their masked form.
+    pub(super) fn mask_payment(&mut self, call: &mut Call) -> Result<(), Full> {
+        // Fields such as `customer` are never masked, because the ledger looks up charges by them.
+        if call.args.map().keys().all(|name| LEDGER_FIELDS.contains(&name.as_str())) {
+            return Ok(());
+        }
+        let mut args = call.args.to_value();
+        let has_secret = self.masker.mask(|pass| pass.mask_json(&mut args));
+        if !has_secret {
+            return Ok(());
+        }
+
+        let masked = masked_args(args, &call.args);
+        let fingerprint = Fingerprint::of(masked.map());
+        if !self.originals.contains_key(&fingerprint) {
+            self.original_bytes += call.args.to_value().to_string().len();
+            if self.original_bytes > ARGS_BYTES_MAX {
+                return Err(Full);
+            }
+            self.originals.insert(fingerprint, call.args.clone());
+        }
+        call.args = masked;
+        Ok(())
+    }
+
+    /// The charge as its client made it.
+    pub(super) fn unmask_charge(&self, mut charge: Charge) -> Charge {
+        if !self.originals.is_empty()
+            && let Some(original) = self.originals.get(&Fingerprint::of(charge.args.map()))
+        {
+            charge.args = original.clone();
+        }
+        charge
     }
 }
 

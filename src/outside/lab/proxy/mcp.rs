@@ -16,7 +16,6 @@
 //! Two clients may both use the JSON-RPC request id 7. So an id always comes with its *scope*: the session or caller.
 
 mod delivery;
-mod description;
 pub(super) mod http;
 mod http_count;
 mod legacy;
@@ -36,12 +35,13 @@ use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
 use self::delivery::{Delivery, DeliveryResult, ServerResponse, TrackedCall};
-use self::description::describe_call;
 use self::resume::ReconnectTracker;
 pub use self::summary::executions;
 use super::meter::EffectMeter;
-use crate::evidence::Fingerprint;
+use crate::evidence::{Fingerprint, payload};
 use crate::http::ApiError;
+use crate::http::key::truncate_key;
+use crate::lab::engine::call::{Call, ShownKeyKind};
 use crate::lab::engine::{CallEnd, CallHooks, Dispatch, Engine};
 use crate::lab::error_format::mcp::failed_call_response;
 use crate::mcp::message::Message;
@@ -211,4 +211,29 @@ impl Interceptor {
 
 fn no_response() -> ApiError {
     ApiError::other(StatusCode::BAD_GATEWAY, "the MCP server sent no usable response")
+}
+
+/// Describes a tool call for the engine, with its idempotency key and its operation ID.
+///
+/// Either value may be in the arguments or the headers. A harness may also put it in `_meta`, out of the model's reach.
+/// For example, under `--key order_id`, a call with `"_meta": {"order_id": "A-17"}` has the operation ID `A-17`.
+fn describe_call(request: &Message, headers: &HeaderMap, task_field: Option<&str>) -> Call {
+    let mut call =
+        Call::mcp_tool(request.called_tool_name().unwrap_or_default(), request.arguments(), headers, task_field);
+
+    // The lab groups calls into tasks by their identity. A value in `_meta` replaces the one from the arguments or
+    // headers, while `None` changes nothing.
+    let meta_idempotency_key = payload::find_key(request.meta());
+    let meta_operation_id = task_field.and_then(|field| payload::find_field(request.meta(), field));
+    call.identity = call.identity.with_key(meta_idempotency_key.as_deref()).with_name(meta_operation_id.as_deref());
+
+    // The run's trace shows only one value as the call's key. An idempotency key in `_meta` takes
+    // precedence over any value from the arguments or headers. An operation ID in `_meta` is the last resort.
+    if meta_idempotency_key.is_some() {
+        call.key_kind = ShownKeyKind::Idempotency;
+    }
+    let from_arguments_or_headers = call.key_or_operation_id.take();
+    call.key_or_operation_id =
+        meta_idempotency_key.or(from_arguments_or_headers).or(meta_operation_id).as_deref().map(truncate_key);
+    call
 }

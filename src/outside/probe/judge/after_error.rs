@@ -11,9 +11,6 @@
 //! | "409, already done" | 0 | Fail: the key is stuck, because it counts as used although nothing was written. |
 //! | The same 500, as a replay | 0 | Warning: no retry can ever succeed. |
 //! | A 500 with another message | 0 | Warning: that message could report a lock. |
-//!
-//! `self.trial` holds the request and its retries. `self.counted_effects` is the number of their effects, or `None`
-//! without a reliable `--count`.
 
 use super::{DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
 use crate::probe::trial::{Exchange, ExchangeResult};

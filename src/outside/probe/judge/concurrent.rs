@@ -3,9 +3,6 @@
 //!
 //! For example, the round passes if one copy gets "201, order 7", the others get 409, and the retry gets order 7. If
 //! the retry still gets "409, in progress" instead of such a *final answer*, the key is *stuck*.
-//!
-//! `self.counted_effects` is the number of effects of these requests, or `None` without a reliable `--count`. A rule
-//! such as `ensure_no_duplicate` returns its finding as `Err`, so that `?` skips the later rules.
 
 use super::{Cause, Defect, Finding, Judge, RuleResult, pass, unknown, warn};
 use crate::probe::Check;

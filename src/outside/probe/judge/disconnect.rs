@@ -3,9 +3,6 @@
 //!
 //! The last retry must get a *final answer*: either the result, "201, order 7", or the service's usual refusal, "409,
 //! already done". If it still gets "409, in progress", the key is *stuck*.
-//!
-//! `self.counted_effects` is the number of effects of these requests, or `None` without a reliable `--count`. A rule
-//! such as `ensure_no_duplicate` returns its finding as `Err`, so that `?` skips the later rules.
 
 use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, warn};
 use crate::probe::trial::{Exchange, Role};

@@ -3,9 +3,6 @@
 //!
 //! There must be one effect, and the retry must get a *final answer*: either the result, "201, order 7", or the
 //! service's usual refusal, "409, already done".
-//!
-//! `self.trial` has the order and its retries. A rule such as `ensure_no_duplicate` returns its finding as `Err`, so
-//! that `?` skips the later rules.
 
 use super::{Finding, Judge, RuleResult, pass, unknown, warn};
 use crate::probe::Check;

@@ -7,8 +7,6 @@
 //! - A permanent refusal: "409, already done". This refusal and a result are the two kinds of *final answer*.
 //! - A request to wait, because the service still holds a lock on the key. That can be an error ("409, in progress") or
 //!   a success ("202, processing").
-//!
-//! A rule returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
 use super::{Defect, Finding, Judge, RuleResult, fail, unknown, warn};
 use crate::probe::reply::Reply;

@@ -1,6 +1,6 @@
 //! The text and Markdown reports.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. A *finding* is the check's result.
+//! The [probe](crate::probe) defines checks, trials and findings.
 
 use retryscope_core::internal::recipe;
 use retryscope_core::model::text::{fit, wrap};

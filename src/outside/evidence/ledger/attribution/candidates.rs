@@ -7,7 +7,7 @@
 //! Deliveries that overlap in time form a *batch*. A batch ends when the lab counts while no request is in flight. A
 //! delivery of an earlier batch can only be the cause if the service wrote after it responded.
 //!
-//! An *endpoint* is a route without its ids, such as `PUT /orders/ID`.
+//! The [ledger](crate::evidence::ledger) defines an endpoint.
 
 use std::collections::{HashMap, VecDeque};
 

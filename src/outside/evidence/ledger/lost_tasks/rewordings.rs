@@ -17,7 +17,7 @@
 
 use std::collections::HashSet;
 
-use super::duplicate_evidence::DuplicateEvidence;
+use super::duplicate::DuplicateEvidence;
 use crate::evidence::ledger::judge::Judge;
 use crate::evidence::ledger::links::LinkRule;
 

@@ -10,8 +10,6 @@
 //!   *path change*, and sends the order's key to `/v2/orders`.
 //! - An *uncounted* retry is not among the requests that the user selected with `--match`. If the lab has no count, it
 //!   cannot see the effect of that retry.
-//!
-//! A *shortfall* is a reason why the run tested too little, such as a fault that only hit a login.
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::model::contract::Retention;
@@ -21,10 +19,9 @@ use retryscope_core::model::text::capital;
 use retryscope_core::sim::live::{FaultSchedule, Live};
 
 use super::{Judgement, is_mock};
-use crate::evidence::Assessment;
+use crate::evidence::{Assessment, Doubt};
 use crate::lab::config::options::Options;
 use crate::lab::engine::attempts::RetryDifference;
-use crate::lab::engine::doubts::doubt_warning;
 use crate::lab::engine::key::Protocol;
 use crate::lab::engine::retry::PathChange;
 use crate::lab::engine::state::EngineState;
@@ -235,4 +232,35 @@ fn imitation_warning(simulator: &Live) -> Option<String> {
         "The lab only imitated this failure. The service did not fail or crash, so its recovery was not tested."
             .to_owned()
     })
+}
+
+/// A doubt's usual text tells the user to pass an option, such as `--settle`. If they have already passed it, the
+/// warning says what to change instead: "Raise --settle".
+pub(in crate::lab::engine) fn doubt_warning(doubt: Doubt, options: &Options) -> String {
+    let warning = match doubt {
+        Doubt::Unsettled if options.settle.is_some() => {
+            "The service accepted a request, but its effect has not been counted. Raise --settle to the longest time \
+             that its worker needs."
+        }
+        Doubt::CountIncomplete if options.settle.is_some() => {
+            "The responses report more writes than were counted. Check that --count covers every row; if the service \
+             writes in the background, raise --settle."
+        }
+        Doubt::UncountedWrite if options.match_option.is_passed() => {
+            "A write that never changed the count may have been lost or repeated. Widen the count to cover it, or narrow \
+             --match to exclude it."
+        }
+        Doubt::IdenticalTasks if options.key.is_some() => {
+            "The total is as expected, but one task may have taken effect twice while another is missing. Change --key \
+             to a field that tells the tasks apart, or run one task at a time."
+        }
+        Doubt::Attribution if options.expect.is_some() => {
+            "A counted effect may belong to either of two tasks. Run one task at a time."
+        }
+        Doubt::Refused if options.expect.is_some() => {
+            "The lab refused a write itself, so a task may be missing. Send a request that it can take."
+        }
+        _ => return doubt.to_string(),
+    };
+    warning.to_owned()
 }

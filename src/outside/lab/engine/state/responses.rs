@@ -19,7 +19,7 @@ use retryscope_core::trace::{Refusal, Response};
 
 use super::EngineState;
 use super::losses::OnConnectionBreak;
-use crate::lab::engine::delays::is_delayed;
+use crate::lab::engine::shortfall::is_delayed;
 use crate::lab::engine::{CallHooks, Dispatch, LossMode, call_index};
 
 impl EngineState {

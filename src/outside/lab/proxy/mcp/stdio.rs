@@ -11,11 +11,9 @@
 //! 3. `count_until_run_ends` takes that count.
 //! 4. `shut_down` ends the server.
 
-mod counter;
-
 use std::ffi::OsString;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use hyper::header::HeaderMap;
@@ -27,14 +25,15 @@ use tokio::sync::watch;
 use tokio::task::{JoinSet, spawn_blocking, yield_now};
 use tokio::time::sleep;
 
-use self::counter::effect_counter;
-use super::{DeliveryResult, Interception, Interceptor, POLL_INTERVAL};
+use super::{DeliveryResult, Interception, Interceptor, POLL_INTERVAL, no_response};
+use crate::count::{CountTool, Counter};
 use crate::evidence::{self, Fingerprint, object_id};
+use crate::http::BoxError;
 use crate::lab::engine::Engine;
 use crate::lab::proxy::meter::EffectMeter;
 use crate::mcp::client::Session;
 use crate::mcp::message::Message;
-use crate::mcp::pending::PendingRequests;
+use crate::mcp::pending::{PendingRequests, fresh_id};
 use crate::mcp::pipes::{Line, Pipes, start_server};
 use crate::mcp::rpc::{CALLS_MAX, too_many_calls};
 use crate::process::Process;
@@ -270,6 +269,15 @@ impl StdioProxy {
     fn disconnect_client(&self) {
         self.client.send_replace(None);
     }
+
+    async fn count(&self, tool: &CountTool) -> Result<u64, BoxError> {
+        let pending = self.pending.register(fresh_id());
+        let request = tool.request(&self.count_session.lock(), pending.id, &[]);
+        self.send_to_server(request.text).await;
+        let response = pending.response.await.map_err(|_| no_response().message)?;
+        let count_json_pointer = &self.interceptor.engine.options().pointer;
+        Ok(CountTool::read_count(&response, count_json_pointer)?)
+    }
 }
 
 fn evidence_of_effect(response: &Message) -> evidence::Response {
@@ -286,4 +294,25 @@ fn evidence_of_effect(response: &Message) -> evidence::Response {
 /// The scope in which request ids are unique. It is constant, because there is only one client.
 fn request_id_scope() -> Fingerprint {
     Fingerprint::of(())
+}
+
+/// Counts the server's effects by `--count-tool` or `--count-command`.
+///
+/// `None` if the user has passed neither option. The reference is weak, because the proxy owns its counter.
+///
+/// With `--count-tool list_orders`, the proxy calls that tool itself, through the pipes that also carry the client's
+/// calls. The client never sees the response. With `--count-command`, the lab runs the user's command instead.
+fn effect_counter(engine: &Engine, proxy: Weak<StdioProxy>) -> Option<Counter> {
+    let options = engine.options();
+    let Some(tool) = options.mcp.count_tool.clone() else {
+        return options.count_command.as_ref().map(|command| Counter::command(command, &options.pointer));
+    };
+    Some(Counter::custom(move || {
+        let proxy = proxy.upgrade();
+        let tool = tool.clone();
+        async move {
+            let proxy = proxy.ok_or_else(|| tool.describe_error("the lab has stopped"))?;
+            proxy.count(&tool).await.map_err(|error| tool.describe_error(&error))
+        }
+    }))
 }
