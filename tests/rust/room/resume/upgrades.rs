@@ -1,7 +1,8 @@
 //! A workshop resumes although the program or the lesson's file has changed.
 //!
 //! In both workshops that 6a7b9910 saved, three phones have voted on the first question of the first quiz, and on every
-//! question of the lesson up to the open one.
+//! question of the lesson up to the open one. In that of 8bba9724, they have voted on the whole first quiz, the lesson's
+//! first question and half of the second quiz. Ctrl-C then saved the two files of results.
 
 use std::fs;
 
@@ -21,10 +22,11 @@ fn upgraded(test: &str, workshop: &str) -> (Host, Phone) {
     let host = Host::new(test);
     host.end_by(Signal::KILL);
     let port = host.address.port();
-    let saved = saved_ago(&fixture(workshop), 60);
-    fs::write(host.home.join(format!("retryscope/rooms/{port}.json")), &saved).unwrap();
+    let text = saved_ago(&fixture(workshop), 60);
+    let saved: Value = serde_json::from_str(&text).unwrap();
+    let name = saved["lesson"]["id"].as_str().map_or_else(|| port.to_string(), |id| format!("{port}-{id}"));
+    fs::write(host.home.join(format!("retryscope/rooms/{name}.json")), text).unwrap();
 
-    let saved: Value = serde_json::from_str(&saved).unwrap();
     let votes = saved["state"]["votes"]["1000000"].as_object().unwrap();
     let device: u128 = votes.iter().find(|(_, option)| **option == 1).unwrap().0.parse().unwrap();
     let phone = Phone { address: host.address, cookie: format!("Cookie: device-{port}={device:032x}\r\n") };
@@ -40,6 +42,34 @@ fn write_edited_lesson(host: &Host, edit: impl FnOnce(&mut Vec<Value>)) {
 fn interrupt(host: &mut Host) {
     host.session.send(CTRL_C);
     host.session.assert_exit(130);
+}
+
+#[test]
+fn a_workshop_of_8bba9724_resumes_in_its_second_quiz_with_every_vote() {
+    let (mut host, mut phone) = upgraded("second-quiz", "8bba9724-second-quiz");
+
+    host.start_with(&[]);
+    host.wait_for("has resumed. It was at question 3 of the second quiz, and 3 had joined.");
+    assert_eq!(state(&mut phone)["mine"], 1);
+
+    for question in 3..=6 {
+        host.turn_to(FORWARD, question);
+    }
+    host.press(FORWARD);
+    host.wait_for("22 % right before,");
+    let scores = state(&mut phone)["scores"].take();
+    assert_eq!([&scores["before"]["answered"], &scores["after"]["answered"]], [6, 3]);
+}
+
+#[test]
+fn an_unfinished_quiz_of_8bba9724_is_compared_on_its_answered_questions() {
+    let files = ["before", "after-unfinished"].map(|name| data(format!("rooms/8bba9724-quiz-{name}.json")));
+
+    let output = crate::support::program().args(["quiz", "compare"]).args(files).output().unwrap();
+
+    let printed = crate::tui::paint::words(&String::from_utf8(output.stdout).unwrap());
+    assert!(printed.starts_with("The second quiz is unfinished, with answers to 3 of its 6 questions."), "{printed}");
+    assert!(printed.contains("Total 22 % 22 %"), "{printed}");
 }
 
 #[test]
