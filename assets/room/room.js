@@ -199,5 +199,12 @@ async function poll() {
   }
 }
 
+/** @param {KeyboardEvent} event A digit votes for the option with that number. Some layouts need Shift to type one. */
+function voteByDigit({ key, ctrlKey, metaKey, altKey, repeat }) {
+  if (ctrlKey || metaKey || altKey || repeat || !/^[1-9]$/.test(key)) return;
+  byId("options").querySelectorAll("button")[Number(key) - 1]?.click();
+}
+
+addEventListener("keydown", voteByDigit);
 byId("game").addEventListener("click", () => setPlayer(true));
 poll();

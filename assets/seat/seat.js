@@ -90,6 +90,7 @@ function tap(input, button) {
 }
 
 async function play() {
+  byId("loading").hidden = false;
   for (;;) {
     const size = wantedSize();
     const isLight = matchMedia("(prefers-color-scheme: light)").matches;
@@ -164,6 +165,7 @@ function setText(element, text) {
 
 /** @param {View} view */
 function show({ picture, targets, buttons, announcement, isList, advice }) {
+  byId("loading").hidden = true;
   draw(picture);
   byId("stage").classList.toggle("list", isList);
   offerAdvice(advice);

@@ -154,6 +154,13 @@ export async function room() {
     await one.keyboard.press('Enter');
     await one.waitForFunction(() => document.querySelector('#options button').getAttribute('aria-pressed') === 'true');
     same('a vote can be changed by keyboard', await pressed(one), 0);
+    await one.keyboard.press('3');
+    await one.waitForSelector('#options button:nth-child(3)[aria-pressed="true"]');
+    for (const key of ['0', '9', 'Alt+2']) await one.keyboard.press(key);
+    check('a shortcut, or a digit without an option, does not vote', await one.evaluate(() => pendingVote === null && markedVote === 2));
+    await one.keyboard.press('1');
+    await one.waitForSelector('#options button:nth-child(1)[aria-pressed="true"]');
+    same('a digit votes', await one.evaluate(async () => (await (await fetch('/question')).json()).mine), 0);
     const status = () => one.textContent('#status');
     const voted = await status();
     await one.context().setOffline(true);

@@ -156,6 +156,26 @@ async function loseResponse(page) {
   same('a reload keeps the game', await page.textContent('#prompt'), prompt);
 }
 
+async function loadSlowly(page) {
+  let release;
+  const released = new Promise((resolve) => { release = resolve; });
+  await page.route('**/seat', (route) => released.then(() => route.continue()));
+  await page.reload();
+  check('a seat says that it is loading', await page.getByText('Loading your seat').isVisible());
+  await audit('a seat that is loading', page);
+  release();
+  await settled(page);
+  check('the first picture replaces that message', !(await page.isVisible('#loading')));
+}
+
+async function moveWithoutHost(page) {
+  await page.route('**/seat', (route) => (route.request().postData().includes('Enter') ? route.abort() : route.continue()));
+  await tap(page, 'deliver');
+  await page.waitForSelector('#slow:not([hidden])', { state: 'attached' });
+  await says(page, 'reason', 'cannot be reached');
+  same('a seat shows one warning at a time', await page.locator('[role=alert]:visible').count(), 1);
+}
+
 /** A page follows the host from a quiz to the seats and back. The challenge's text has markup. */
 async function followHost() {
   const markup = '<img src=x onerror="document.title=1"> </script>&amp;';
@@ -185,7 +205,7 @@ export async function seats() {
     for (const size of [SMALL, SIDEWAYS]) await withSeat(address, size, winEveryLevel);
     for (const size of [UPRIGHT, SIDEWAYS]) await withSeat(address, size, tapLists);
     await withSeat(address, DESKTOP, useKeys);
-    await withSeat(address, { ...UPRIGHT, losesHost: true }, loseResponse);
+    for (const mishap of [loseResponse, loadSlowly, moveWithoutHost]) await withSeat(address, { ...UPRIGHT, losesHost: true }, mishap);
   } finally {
     await end();
   }

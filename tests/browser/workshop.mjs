@@ -225,8 +225,10 @@ export async function restart() {
   const page = await phone(host.address, { losesHost: true, missesVote: true });
   const tapWhileDown = async (option) => {
     await host.end();
+    await page.waitForSelector('#offline');
     await page.locator('#options button').nth(option).tap();
     await page.waitForSelector('#slow');
+    same('a phone shows one warning at a time', await page.locator('[role=alert]:visible').count(), 1);
   };
   const resumeWith = async (option) => {
     host = await present(lesson, port);
