@@ -20,6 +20,7 @@ use super::input;
 use super::output_file::write_atomically;
 use super::quick_save::{NAMES_MAX, name_and_directory, write_under_free_name};
 use crate::report::json::pretty;
+use crate::room::autosave::fresh_start;
 use crate::tui::app::App;
 use crate::tui::lesson::LessonState;
 
@@ -139,7 +140,7 @@ pub(super) fn recent_first_quiz() -> Option<EarlierQuiz> {
     })
 }
 
-/// The modification time and the name of the file, if it is a recent `quiz-before*.json`.
+/// The modification time and the name of the file, if it is a recent `quiz-before*.json` of this group.
 fn time_and_name_if_candidate(entry: &DirEntry) -> Option<(SystemTime, String)> {
     let name = entry.file_name().into_string().ok()?;
     let stem = name.strip_suffix(".json")?;
@@ -148,7 +149,8 @@ fn time_and_name_if_candidate(entry: &DirEntry) -> Option<(SystemTime, String)> 
     }
     let modified = fs::metadata(&name).ok().filter(Metadata::is_file)?.modified().ok()?;
     let age = modified.elapsed().unwrap_or_default();
-    if age <= FIRST_QUIZ_AGE_MAX { Some((modified, name)) } else { None }
+    let is_of_this_group = age <= FIRST_QUIZ_AGE_MAX && !fresh_start::is_before_cutoff(modified);
+    is_of_this_group.then_some((modified, name))
 }
 
 /// The former and the current name of each topic in an older set of questions. Saved files may have either name, and

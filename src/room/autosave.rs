@@ -5,9 +5,11 @@
 //!
 //! The module `file` reads and writes the files, and `resume` restores one of them at the next start.
 //! `lesson` identifies the lesson of a file, and `first_format` handles the files of version 0.1.5.
+//! [`fresh_start`] keeps the quizzes of a discarded or ended workshop out of the next one.
 
 mod file;
 mod first_format;
+pub(crate) mod fresh_start;
 mod lesson;
 mod resume;
 
@@ -94,6 +96,7 @@ impl Autosave {
         let initial_checkpoint = room.state.lock().workshop.get_or_insert_default().checkpoint.clone();
         // Resuming also finds this lesson's saved files.
         let files_at_start = resume::resume_newest(&folder, room, app, &lesson, options.bind);
+        let saved_at = files_at_start.iter().filter_map(StateFile::modified_at).max();
 
         let mut saver = Saver {
             room: room.clone(),
@@ -103,6 +106,8 @@ impl Autosave {
             bind: options.bind,
             initial_checkpoint,
             last_saved: None,
+            saved_fresh_starts: 0,
+            is_earlier_group: saved_at.is_some_and(fresh_start::is_before_cutoff),
         };
         saver.last_saved = saver.snapshot();
 
@@ -117,8 +122,12 @@ impl Autosave {
     }
 
     /// Ends the workshop, so that the next start is a fresh one.
-    pub(crate) fn stop_and_remove_files(self) -> io::Result<()> {
-        self.stop_thread()?.remove_files()
+    pub(crate) fn end_workshop(self) -> io::Result<()> {
+        let mut saver = self.stop_thread()?;
+        saver.discard_workshop()?;
+        // Without the marker, the next start only lacks its explanation.
+        _ = saver.file.mark_ended();
+        Ok(())
     }
 
     fn stop_thread(self) -> io::Result<Saver> {
@@ -144,6 +153,10 @@ struct Saver {
     initial_checkpoint: Checkpoint,
     /// The result of [`Self::snapshot`] at the start, or at the latest successful save.
     last_saved: Option<Snapshot>,
+    /// How many of the host's fresh starts have reached the disk.
+    saved_fresh_starts: usize,
+    /// Whether another workshop has started afresh or ended since this one last ran.
+    is_earlier_group: bool,
 }
 
 impl Saver {
@@ -162,7 +175,15 @@ impl Saver {
     }
 
     fn save(&mut self) -> io::Result<()> {
-        let snapshot = self.snapshot();
+        // The count is read last, so that a snapshot from after a fresh start is never saved without its cutoff.
+        let mut snapshot = self.snapshot();
+        let fresh_starts = self.room.state.lock().workshop.as_ref().map_or(0, |workshop| workshop.fresh_starts);
+        if fresh_starts != self.saved_fresh_starts {
+            self.discard_workshop()?;
+            self.saved_fresh_starts = fresh_starts;
+            snapshot = self.snapshot();
+        }
+
         if snapshot == self.last_saved {
             return Ok(());
         }
@@ -170,7 +191,20 @@ impl Saver {
             Some(state) => self.file.write(&SavedWorkshop::new(self.lesson.clone(), state.clone()))?,
             None => self.remove_files()?,
         }
+        if self.is_earlier_group {
+            // The change may be that this group's quiz was saved just now, for example by Ctrl-C.
+            fresh_start::move_cutoff_to_now()?;
+        }
         self.last_saved = snapshot;
+        Ok(())
+    }
+
+    /// The cutoff moves first. In the other order, a crash could leave a clean room that uses the discarded quiz.
+    fn discard_workshop(&mut self) -> io::Result<()> {
+        fresh_start::move_cutoff_to_now()?;
+        self.remove_files()?;
+        self.last_saved = None;
+        self.is_earlier_group = false;
         Ok(())
     }
 

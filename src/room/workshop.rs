@@ -58,6 +58,8 @@ pub(super) struct WorkshopState {
     pub(super) joined_before_resume: usize,
     /// The `--bind` option of the saved workshop that was resumed.
     pub(super) bind_before_resume: Option<IpAddr>,
+    /// How often the host has started afresh since the program started.
+    pub(super) fresh_starts: usize,
     /// Why the workshop cannot be saved. The host's screen clears this message when it shows it.
     pub(super) save_error: Option<String>,
     /// `None` until the host has opened the levels.
@@ -145,6 +147,7 @@ impl WorkshopServer for RoomHandle {
     fn start_afresh(&mut self) {
         self.room.state.lock().restart_talk_and_forget_devices();
         self.room.update_workshop(|workshop| {
+            workshop.fresh_starts += 1;
             workshop.seats = None;
             workshop.joined_before_resume = 0;
             workshop.bind_before_resume = None;

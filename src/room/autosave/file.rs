@@ -1,7 +1,8 @@
 //! The files of saved workshops, in the folder `rooms` of the user's state folder.
 //!
 //! Each lesson has its own file, `PORT-ID.json`, in which the ID is a hash of the lesson's questions and `--short`. So
-//! starting another lesson overwrites nothing. Version 1 of the file format had only `PORT.json`.
+//! starting another lesson overwrites nothing. Version 1 of the file format had only `PORT.json`. A workshop
+//! that has ended leaves only `PORT-ID.ended`, from which the next start can say why it is a fresh one.
 
 use std::fmt;
 use std::fs::{self, File};
@@ -69,7 +70,7 @@ pub(super) struct Folder {
 impl Folder {
     /// Creates the folder, and deletes the files of any port that are more than a week old.
     pub(super) fn open(port: u16) -> io::Result<Self> {
-        let path = state_dir().ok_or_else(|| io::Error::other("there is no home folder"))?.join("rooms");
+        let path = state_folder()?.join("rooms");
         create_private_dirs(&path)?;
 
         for entry in fs::read_dir(&path)?.flatten() {
@@ -134,18 +135,24 @@ impl StateFile {
         Ok(saved)
     }
 
-    /// Replaces the file atomically, so that a crash leaves either the old state or the new one.
     pub(super) fn write(&self, saved: &SavedWorkshop) -> io::Result<()> {
-        let json = serde_json::to_vec(saved)?;
+        replace_atomically(&self.path, &serde_json::to_vec(saved)?)?;
+        _ = fs::remove_file(self.end_marker_path());
+        Ok(())
+    }
 
-        // A crash may have left the temporary file behind.
-        let temporary = self.temporary_path();
-        _ = fs::remove_file(&temporary);
-        let mut file = create_private(&temporary)?;
-        file.write_all(&json)?;
-        file.sync_data()?;
-        drop(file);
-        fs::rename(&temporary, &self.path)
+    pub(super) fn modified_at(&self) -> Option<SystemTime> {
+        modified_at(&self.path)
+    }
+
+    /// Notes that the workshop has ended. The note lasts until the next workshop is written.
+    pub(super) fn mark_ended(&self) -> io::Result<()> {
+        touch(&self.end_marker_path())
+    }
+
+    /// Whether the previous workshop has ended, and would otherwise be recent enough to resume.
+    pub(super) fn has_recently_ended(&self) -> bool {
+        modified_at(&self.end_marker_path()).is_some_and(|time| time.elapsed().unwrap_or_default() <= RESUME_AGE_MAX)
     }
 
     /// Renames a damaged or outdated file to `NAME.set-aside.json`, so that later starts ignore it.
@@ -156,16 +163,45 @@ impl StateFile {
 
     /// Succeeds also if the file does not exist.
     pub(super) fn remove(&self) -> io::Result<()> {
-        _ = fs::remove_file(self.temporary_path());
+        _ = fs::remove_file(temporary_path(&self.path));
         match fs::remove_file(&self.path) {
             Err(error) if !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Err(error),
             _ => Ok(()),
         }
     }
 
-    fn temporary_path(&self) -> PathBuf {
-        self.path.with_extension("new")
+    fn end_marker_path(&self) -> PathBuf {
+        self.path.with_extension("ended")
     }
+}
+
+pub(super) fn state_folder() -> io::Result<PathBuf> {
+    state_dir().ok_or_else(|| io::Error::other("there is no home folder"))
+}
+
+pub(super) fn modified_at(path: &Path) -> Option<SystemTime> {
+    fs::metadata(path).ok()?.modified().ok()
+}
+
+/// Creates or rewrites a file of which only the modification time matters.
+pub(super) fn touch(path: &Path) -> io::Result<()> {
+    replace_atomically(path, &[])
+}
+
+/// A crash leaves either the old contents or the new ones.
+fn replace_atomically(path: &Path, contents: &[u8]) -> io::Result<()> {
+    // A crash may have left the temporary file behind.
+    let temporary = temporary_path(path);
+    _ = fs::remove_file(&temporary);
+    let mut file = create_private(&temporary)?;
+    file.write_all(contents)?;
+    file.sync_data()?;
+    drop(file);
+    fs::rename(&temporary, path)
+}
+
+fn temporary_path(path: &Path) -> PathBuf {
+    path.with_extension("new")
 }
 
 fn unix_seconds() -> u64 {

@@ -5,6 +5,7 @@
 //! | The saved workshop is | Then |
 //! |---|---|
 //! | from this lesson | It resumes, unless the lesson has a newer saved workshop |
+//! | from this lesson, and has ended | Its file is gone, and the room starts afresh |
 //! | from another lesson | It is kept, and resumes when the host starts that lesson again |
 //! | too old, damaged, or at odds with its own lesson | It is *set aside*: renamed, so that later starts ignore it |
 //!
@@ -25,6 +26,8 @@ use crate::room::Room;
 use crate::room::ballot::Votes;
 use crate::room::gate::Signer;
 use crate::tui::app::App;
+
+const ENDED_NOTICE: &str = "The room has started afresh, because the last workshop ended with its second quiz.";
 
 /// A saved workshop that has the same questions as the open lesson.
 struct Candidate {
@@ -77,6 +80,8 @@ pub(super) fn resume_newest(
             set_aside_notice(ResumeError::Damaged)
         };
         notice.sentences.insert(0, sentence);
+    } else if folder.file_of(lesson).has_recently_ended() {
+        notice.sentences.insert(0, ENDED_NOTICE.to_owned());
     }
 
     set_join_notice(app, notice);

@@ -1,14 +1,16 @@
-//! Generated sequences of starts, options, votes, quits and kills, compared with a plain list of the votes.
+//! Generated sequences of starts, options, votes, quits and kills, compared with a plain account of the votes and of
+//! the group that cast them.
 
-use std::fs;
+use std::time::Duration;
+use std::{fs, thread};
 
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 use rustix::process::Signal;
 
-use super::{Host, Phone, QUIZ_BEFORE, round_of, state};
+use super::{FORWARD, Host, PAST_LAST_ANSWER, Phone, QUIZ_AFTER, QUIZ_BEFORE, round_of, state};
 use crate::support::{data, effort};
-use crate::terminal::session::{CTRL_C, assert_exits, wait_for};
+use crate::terminal::session::{CTRL_C, CTRL_S, assert_exits, wait_for};
 
 /// Each of these has its own workshop.
 const COMMANDS: [&[&str]; 3] =
@@ -95,4 +97,134 @@ fn wait_until_all_are_saved(host: &Host, phones: &[Phone; PHONES], expected: &[O
         saved.sort_unstable();
         saved == expected
     });
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Quit {
+    Key,
+    CtrlC,
+    ClosedTerminal,
+    Kill,
+}
+
+impl Quit {
+    const ALL: [Self; 4] = [Self::CtrlC, Self::Key, Self::ClosedTerminal, Self::Kill];
+
+    fn random(random: &mut TestRng) -> Self {
+        Self::ALL[random.random_range(0..Self::ALL.len())]
+    }
+}
+
+fn restart(host: &mut Host, quit: Quit, command: &[&str]) {
+    match quit {
+        Quit::Key => host.press("qq"),
+        Quit::CtrlC => host.session.send(CTRL_C),
+        Quit::ClosedTerminal => host.session.signal(Signal::HUP),
+        Quit::Kill => {
+            // A room saves each change within a second.
+            thread::sleep(Duration::from_secs(1));
+            host.session.signal(Signal::KILL);
+        }
+    }
+    assert_exits(host.session.program);
+    host.start_with(command);
+}
+
+/// A new group takes the second quiz. Returns whether its results are compared with a first quiz.
+fn is_second_quiz_compared(host: &mut Host) -> bool {
+    host.take_quiz(QUIZ_AFTER, &mut Phone::joined(host.address));
+    host.session.screen().contains("right before")
+}
+
+fn host_after_first_quiz(name: &str) -> Host {
+    let mut host = Host::new(name);
+    fs::copy(data("rooms/lesson.json"), host.home.join("other.json")).unwrap();
+    host.take_quiz(QUIZ_BEFORE, &mut Phone::joined(host.address));
+    host
+}
+
+fn start_afresh(host: &mut Host) {
+    host.wait_for("has resumed.");
+    host.press("rr");
+    host.wait_for("has started afresh.");
+}
+
+#[test]
+fn a_workshop_ends_only_if_the_host_quits_after_its_last_answer() {
+    for (seed, last_quit) in effort::sampled((0..).zip(Quit::ALL), 4) {
+        let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
+        let mut host = host_after_first_quiz(&format!("ending-{seed}"));
+        assert!(is_second_quiz_compared(&mut host));
+        host.session.send(CTRL_S);
+        host.wait_for("Saved");
+
+        for page in 1..=PAST_LAST_ANSWER {
+            let quit = if random.random() { last_quit } else { Quit::random(&mut random) };
+            restart(&mut host, quit, COMMANDS[0]);
+            host.wait_for("has resumed. the second quiz,");
+            host.press(FORWARD);
+            host.turn_to_answer(page);
+        }
+        host.wait_for("right before,");
+        restart(&mut host, last_quit, COMMANDS[0]);
+
+        if matches!(last_quit, Quit::Key | Quit::CtrlC) {
+            host.wait_for("has started afresh, because the last workshop ended");
+            restart(&mut host, Quit::random(&mut random), COMMANDS[random.random_range(0..COMMANDS.len())]);
+            assert!(!is_second_quiz_compared(&mut host), "seed {seed}");
+        } else {
+            host.wait_for("has resumed. It was at the results of the second quiz,");
+        }
+    }
+}
+
+#[test]
+fn no_restart_brings_back_the_quiz_from_before_a_fresh_start() {
+    for seed in 0..effort::count(10_u8) {
+        let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
+        let mut host = host_after_first_quiz(&format!("afresh-{seed}"));
+        restart(&mut host, Quit::CtrlC, COMMANDS[0]);
+        assert!(host.home.join("work/quiz-before.json").exists());
+        start_afresh(&mut host);
+
+        for _ in 0..random.random_range(1..4) {
+            // A room in which nothing has happened saves no workshop.
+            if random.random() {
+                host.turn_to(QUIZ_AFTER, 1);
+            }
+            restart(&mut host, Quit::random(&mut random), COMMANDS[random.random_range(0..COMMANDS.len())]);
+        }
+
+        assert!(!is_second_quiz_compared(&mut host), "seed {seed}");
+    }
+}
+
+#[test]
+fn a_quiz_that_an_earlier_group_saves_only_after_the_fresh_start_is_ignored_too() {
+    let [rehearsal, workshop, _] = COMMANDS;
+    let mut host = host_after_first_quiz("late-save");
+    restart(&mut host, Quit::ClosedTerminal, workshop);
+    host.turn_to(QUIZ_AFTER, 1);
+    restart(&mut host, Quit::CtrlC, workshop);
+    start_afresh(&mut host);
+
+    restart(&mut host, Quit::CtrlC, rehearsal);
+    restart(&mut host, Quit::CtrlC, workshop);
+
+    assert!(host.home.join("work/quiz-before.json").exists());
+    assert!(!is_second_quiz_compared(&mut host));
+}
+
+#[test]
+fn a_quiz_that_is_taken_after_a_fresh_start_is_still_found_by_another_command() {
+    let mut host = host_after_first_quiz("own-quiz");
+    restart(&mut host, Quit::CtrlC, COMMANDS[0]);
+    start_afresh(&mut host);
+    wait_for("the removal of the file", || !host.state_file().exists());
+
+    host.take_quiz(QUIZ_BEFORE, &mut Phone::joined(host.address));
+    restart(&mut host, Quit::CtrlC, COMMANDS[1]);
+
+    assert!(is_second_quiz_compared(&mut host));
+    host.wait_for("The first quiz is from quiz-before-2.json.");
 }
