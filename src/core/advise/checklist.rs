@@ -29,8 +29,15 @@ impl SpecAdvice {
         steps.chain(self.precautions()).collect()
     }
 
-    /// General precautions that apply to the recommended run, and that the fix does not already state.
+    /// [`Self::client_precautions`], for a user who also gets the recommended scenario as a file.
     pub fn precautions(&self) -> Vec<String> {
+        let mut items = self.client_precautions();
+        items.push("Commit the scenario file with the client's code, and check it in CI.".into());
+        items
+    }
+
+    /// General precautions that apply to the recommended run, and that the fix does not already state.
+    pub fn client_precautions(&self) -> Vec<String> {
         let run = self.recommended_spec();
         let scenario: &Scenario = run.settings();
         let Scenario { contract, strategy, .. } = scenario;
@@ -76,7 +83,6 @@ impl SpecAdvice {
             let key_suffix = if uses_key { ", and its key" } else { "" };
             items.push(format!("Tell the person who decides what to look for: {sought_charge}{key_suffix}."));
         }
-        items.push("Commit the scenario file with the client's code, and check it in CI.".into());
 
         // If the task is not a payment, replace words such as "charge".
         items.iter().map(|item| scenario.task.effect().substitute_nouns(item)).collect()

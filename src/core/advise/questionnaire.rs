@@ -20,6 +20,7 @@ use serde_json::Value;
 
 pub use spec::{all_questions, answer_index_in, answer_text_in, is_same_spec, retention_answer, spec_with_answers};
 
+use super::rewording::drift_of_hashed_answer;
 use crate::model::by_name::Preset;
 use crate::model::contract::{Keys, ReadPath};
 use crate::model::spec::RunSpec;
@@ -32,6 +33,10 @@ pub(super) const CLIENT_KEY: &str = "client-key";
 pub(super) const LOOKUP: &str = "looks";
 /// The ID of "How many attempts does your client make, and what then?"
 pub(super) const ATTEMPTS: &str = "tries";
+/// The ID of "What is the timeout, and does an SDK or proxy retry on its own?"
+const TIMEOUT: &str = "waits";
+/// The ID of "Can the whole task be started again?"
+const RESTARTS: &str = "above";
 /// The ID of "How long does the service keep a key?", which also accepts any duration as its answer.
 pub const RETENTION: &str = "kept";
 /// The IDs of the questions on what the service does with a key.
@@ -75,10 +80,13 @@ pub fn questions() -> Vec<Question> {
 }
 
 /// Whether the earlier answers leave a reason to ask this question.
-pub fn is_relevant(question: &Question, scenario: &Scenario) -> bool {
+pub fn is_relevant(question: &Question, run: &RunSpec) -> bool {
+    let scenario: &Scenario = run.settings();
     let Scenario { contract, strategy, .. } = scenario;
     match question.id.as_str() {
         id if KEY_HANDLING.contains(&id) => contract.stores_keys(),
+        // A record stops a restarted task from sending again, and a lookup may use the key, whatever the service does.
+        CLIENT_KEY if run.key_source().pin_options().is_some() || strategy.verify == Verify::ByKey => true,
         // A service that rejects keys stores none, but it still matters whether the client sends one.
         CLIENT_KEY => contract.keys != Keys::Ignored,
         // Skip the question if the service offers no lookup, unless the scenario has a client that tries one anyway.
@@ -106,6 +114,10 @@ impl Answer {
         self.set.pointer("/strategy/key")?.as_str()
     }
 
+    fn allows_several_attempts(&self) -> bool {
+        self.set.pointer("/strategy/maxAttempts").is_some_and(|attempts| attempts != 1)
+    }
+
     /// Applies this answer. Fails if it contradicts the rest of the scenario.
     pub fn apply(&self, scenario: &Scenario) -> Result<Scenario, json::Errors> {
         answered(scenario, &[self])
@@ -114,7 +126,13 @@ impl Answer {
 
 /// Applies all answers. Fails if they contradict each other or the scenario.
 pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, json::Errors> {
-    let run = spec_with_answers(&RunSpec::from_scenario(scenario.clone()), answers)?;
+    let mut answers: Vec<Answer> = answers.iter().copied().cloned().collect();
+    for hashed in answers.iter_mut().filter(|answer| answer.client_key() == Some("hashed")) {
+        hashed.set["strategy"]["drift"] = serde_json::json!(drift_of_hashed_answer());
+    }
+
+    let answers: Vec<&Answer> = answers.iter().collect();
+    let run = spec_with_answers(&RunSpec::from_scenario(scenario.clone()), &answers)?;
     Ok(run.to_scenario())
 }
 

@@ -7,7 +7,8 @@ use crate::model::number::WholeNumber;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::Drift;
 
-/// The retry to simulate if a user answers that their key is "a hash of the model's arguments".
+/// How a `Scenario` expresses the answer "a hash of the model's arguments". A `RunSpec` needs no drift, because the
+/// safety check rewords the retry of any hashed key, in the words of the task.
 ///
 /// The model changes a free-text argument from the second attempt on, and a hashed key changes with it.
 pub(super) fn drift_of_hashed_answer() -> Drift {

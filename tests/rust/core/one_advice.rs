@@ -298,6 +298,18 @@ fn answers_apply_to_any_file_and_the_retention_can_be_any_time() {
 }
 
 #[test]
+fn a_file_that_sends_once_reads_as_one_attempt_until_an_answer_allows_more() {
+    let strategy = json!({ "key": "pinned", "keyLifetime": "0s", "maxAttempts": 3, "onExhausted": "escalate" });
+    let folder = Folder::with("once", &json!({ "strategy": strategy, "fault": "none", "whatIf": ["keys-ignored"] }));
+
+    let (_, once) = folder.run("advise mine.json --details");
+    let (_, thrice) = folder.run("advise mine.json --details --answer attempts=3-then-escalate");
+
+    assert!(once.contains("1, then ask a person"), "{once}");
+    assert!(thrice.contains("3, then ask a person") && thrice.contains("it is 0 s here"), "{thrice}");
+}
+
+#[test]
 fn a_stored_error_gets_its_remedy_and_an_mcp_client_the_guard() {
     let file = json!({ "strategy": { "key": "per-intent" }, "fault": "error-before", "contract": "stripe-v1" });
     let folder = Folder::with("stored", &file);

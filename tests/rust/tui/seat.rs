@@ -1,5 +1,7 @@
 //! A seat without its server, and the host's list of challenges.
 
+mod applied_fix;
+
 use std::sync::Arc;
 use std::time::Duration;
 

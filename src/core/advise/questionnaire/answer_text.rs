@@ -6,9 +6,10 @@
 
 use serde_json::Value;
 
-use super::{ATTEMPTS, Answer, CLIENT_KEY, LOOKUP, Question};
+use super::{ATTEMPTS, Answer, CLIENT_KEY, LOOKUP, Question, RESTARTS, TIMEOUT};
 use crate::advise::rewording;
-use crate::model::strategy::{KeyPolicy, OnExhausted};
+use crate::model::number::counted;
+use crate::model::strategy::{KeyPolicy, OnExhausted, Survival};
 use crate::model::{Scenario, SimDuration, Strategy, json};
 
 impl Question {
@@ -45,6 +46,8 @@ impl Question {
             }
             // Every other kind of lookup has a listed answer.
             LOOKUP => effect.substitute_nouns("looks for a recent matching charge"),
+            TIMEOUT => timeout_text(strategy),
+            RESTARTS => restart_text(scenario),
             _ => self.single_field_text(scenario).unwrap_or_else(|| self.contract_or_strategy_reference(scenario)),
         }
     }
@@ -76,6 +79,34 @@ impl Question {
         let name = if is_about_service { scenario.contract.name.to_string() } else { scenario.strategy.title() };
         format!("as in \"{name}\"")
     }
+}
+
+/// For example, `40 s, no SDK retries`.
+fn timeout_text(strategy: &Strategy) -> String {
+    let timeout = strategy.timeout.human();
+    let Some(sdk) = &strategy.transport else { return format!("{timeout}, no SDK retries") };
+
+    let retries = if sdk.retries.get() == 1 { "retry" } else { "retries" };
+    let key = if sdk.repeats_key { "with the same key" } else { "without a key" };
+    format!("{}, {} SDK {retries} {key}, {timeout} in all", sdk.timeout.human(), sdk.retries)
+}
+
+/// For example, `after a crash at 3 s, with only its key`.
+fn restart_text(scenario: &Scenario) -> String {
+    let mut parts = Vec::new();
+    if let Some(crash) = &scenario.strategy.crash {
+        let saved = match (crash.key, crash.progress) {
+            (Survival::Kept, Survival::Kept) => "its key and progress",
+            (Survival::Kept, Survival::Lost) => "only its key",
+            (Survival::Lost, Survival::Kept) => "only its progress",
+            (Survival::Lost, Survival::Lost) => "no saved state",
+        };
+        parts.push(format!("after a crash at {}, with {saved}", crash.at.human()));
+    }
+    if !scenario.others.is_empty() {
+        parts.push(format!("it runs beside {}", counted(scenario.others.len(), "other agent")));
+    }
+    parts.join("; ")
 }
 
 /// Describes a `per-intent` key whose retries change the arguments, for example from $49 to $99. `None` for any other

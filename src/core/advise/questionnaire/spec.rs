@@ -4,6 +4,7 @@
 //! `Scenario` with two additions, and each needs special care here:
 //!
 //! - The base scenario shows both a pinned and a hashed key as `per-intent`, so their answers are looked up separately.
+//!   A pinned key also has a lifetime. If that is zero, the client sends once, whatever its number of attempts.
 //! - A circumstance overrides fields. So it is first *inlined*: `key-expires` becomes a `retention` of 20 s.
 
 use serde_json::{Value, json};
@@ -11,8 +12,9 @@ use serde_json::{Value, json};
 use super::{Answer, CLIENT_KEY, Question, is_same_service, preset_name_or};
 use crate::advise::rewording;
 use crate::model::contract::Retention;
-use crate::model::spec::{KeySource, RunSpec};
-use crate::model::{SimDuration, Text, json};
+use crate::model::spec::{KeySource, PinOptions, RunSpec};
+use crate::model::strategy::Attempts;
+use crate::model::{Scenario, SimDuration, Text, json};
 
 /// The name of a strategy that matches no preset.
 const CUSTOM_CLIENT_NAME: &str = "your-client";
@@ -39,15 +41,40 @@ pub fn retention_answer(text: &str) -> Result<Answer, String> {
 
 /// The index of the answer that describes the run, if any.
 pub fn answer_index_in(question: &Question, run: &RunSpec) -> Option<usize> {
-    pinned_or_hashed_answer(question, run).or_else(|| question.given(run.with_circumstances_inlined().base_scenario()))
+    pinned_or_hashed_answer(question, run).or_else(|| question.given(&described_scenario(run)))
 }
 
 /// The text of the answer that describes the run, or the run's own value if none does.
 pub fn answer_text_in(question: &Question, run: &RunSpec) -> String {
-    match pinned_or_hashed_answer(question, run) {
-        Some(index) => question.answers[index].say.to_string(),
-        None => question.answer_text(run.with_circumstances_inlined().base_scenario()),
+    let Some(index) = pinned_or_hashed_answer(question, run) else {
+        return question.answer_text(&described_scenario(run));
+    };
+
+    // The verdict depends on the lifetime, so these texts are short enough for a phone's row.
+    match run.key_source().pin_options() {
+        Some(pin) if pin.sends_once() && run.settings().contract.stores_keys() => "a pinned key, sent once".to_owned(),
+        Some(pin) if pin.sends_once() => "a saved call, sent once".to_owned(),
+        Some(pin) if pin.key_lifetime != PinOptions::DEFAULT_KEY_LIFETIME => {
+            format!("pinned, lifetime {}", pin.key_lifetime.human())
+        }
+        _ => question.answers[index].say.to_string(),
     }
+}
+
+/// The scenario from which the answers are read.
+///
+/// A client that sends once uses its other attempts only if a request certainly had no effect. It counts as making one
+/// attempt, because a reader would take "3 attempts" as permission to resend after a timeout.
+fn described_scenario(run: &RunSpec) -> Scenario {
+    let mut scenario = run.with_circumstances_inlined().base_scenario().clone();
+    if sends_once(run) {
+        scenario.strategy.max_attempts = Attempts::new(1);
+    }
+    scenario
+}
+
+fn sends_once(run: &RunSpec) -> bool {
+    run.key_source().pin_options().is_some_and(PinOptions::sends_once)
 }
 
 /// The index of the answer for a pinned or a hashed key. `None` for any other key or question.
@@ -88,6 +115,10 @@ fn with_patches(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json::Err
         if let Some(key) = answer.client_key() {
             remove_previous_key_settings(&mut document, key);
         }
+        if sends_once(run) && answer.allows_several_attempts() {
+            // This user's client does resend, so it must not pass as one that sends once.
+            merge(&mut document, &json!({ "strategy": { "keyLifetime": null } }));
+        }
         merge(&mut document, &answer.set);
     }
 
@@ -96,7 +127,7 @@ fn with_patches(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json::Err
 }
 
 fn remove_previous_key_settings(document: &mut Value, new_key: &str) {
-    // The answer `hashed` comes with a drift that stands for a reworded retry: the description changes on attempt 2.
+    // In a `Scenario`, the answer `hashed` comes with a drift that stands for a reworded retry.
     // Remove that drift along with the previous key. Any other drift is the user's own, and stays.
     if document["strategy"]["drift"] == json!(rewording::drift_of_hashed_answer()) {
         merge(document, &json!({ "strategy": { "drift": null } }));

@@ -193,9 +193,8 @@ fn tool_and_contract(advice: &SpecAdvice) -> String {
 
 /// Each relevant question that `advise` asks, with the answer that describes the user's scenario.
 fn answers(spec: &RunSpec) -> Vec<(String, String)> {
-    let scenario = spec.settings();
-    let effect = scenario.task.effect();
-    let relevant = all_questions().into_iter().filter(|question| is_relevant(question, scenario));
+    let effect = spec.settings().task.effect();
+    let relevant = all_questions().into_iter().filter(|question| is_relevant(question, spec));
     relevant.map(|question| (effect.substitute_nouns(&question.ask), answer_text_in(&question, spec))).collect()
 }
 

@@ -90,6 +90,8 @@ pub struct AdviceState {
     /// The user can preview the fix by applying it to their answers. During that preview, this is the advice on the
     /// original answers. Otherwise it is `None`.
     advice_before_fix: Option<SpecAdvice>,
+    /// Whether the latest change to an answer has ended that preview.
+    has_left_preview: bool,
 
     // ── Released API: these public fields cannot be renamed, so `released` gives them clearer getters ──
     /// The background search, which finds the advice and a run to draw. The app reads it through `search()`.
@@ -115,10 +117,7 @@ impl AdviceState {
         let with_circumstances = run.settings();
         let without_circumstances = run.base_scenario();
         Self {
-            questions: all_questions()
-                .into_iter()
-                .filter(|question| is_relevant(question, with_circumstances))
-                .collect(),
+            questions: all_questions().into_iter().filter(|question| is_relevant(question, run)).collect(),
             cursor: 0,
             page: Page::Questions,
             run_expected_on_return: without_fault_or_expectations(run),
@@ -135,6 +134,7 @@ impl AdviceState {
 
             simulated_runs: Arc::default(),
             advice_before_fix: None,
+            has_left_preview: false,
 
             told: BackgroundTask::default(),
             mended: false,

@@ -67,6 +67,11 @@ fn draw_when_ready(
     write_paragraph(frame, skip_rows(area, 1), &status);
 }
 
+/// The changes that the user's own client needs, even if `advice` is about the answers with the fix.
+fn fix_for_real_client(state: &AdviceState, advice: &SpecAdvice) -> Vec<AdviceLine> {
+    state.advice_for_real_client().as_ref().unwrap_or(advice).fix_outline()
+}
+
 /// Wraps and styles one sentence of a fix. Only a `Step`, which is one change, gets a bullet, so that a heading such as
 /// "2 changes" has exactly two bullets below it.
 fn wrap_sentence(appearance: Appearance, sentence: &AdviceLine, columns: usize) -> Vec<Line<'static>> {

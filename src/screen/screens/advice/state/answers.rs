@@ -24,6 +24,10 @@ impl AdviceState {
 
     /// Selects an answer to the current question, unless it contradicts the others.
     pub(crate) fn choose_answer(&mut self, index: usize) {
+        let is_checked = answer_index_in(self.question(), &self.run_from_answers) == Some(index);
+        if is_checked && self.answers_include_fix() {
+            return;
+        }
         self.choose_first_valid([index]);
     }
 
@@ -33,7 +37,7 @@ impl AdviceState {
         let question = self.question();
         let mut refusal_message = None;
         for answer in indices.into_iter().filter_map(|index| question.answers.get(index)) {
-            let Ok(new_run) = spec_with_answers(&self.run_from_answers, &[answer]) else {
+            let Ok(new_run) = spec_with_answers(self.own_answers(), &[answer]) else {
                 // An answer's text says "charge". If the task sends an e-mail, the message must say "e-mail".
                 let answer_text = self.run_from_answers.settings().task.effect().substitute_nouns(&answer.say);
                 refusal_message
@@ -57,7 +61,7 @@ impl AdviceState {
 
         // A circumstance such as `key-expires` would override the new contract. So turn it into a setting of the old
         // contract first, which is then replaced.
-        let new_run = self.run_from_answers.with_circumstances_inlined().edited(|parts| {
+        let new_run = self.own_answers().with_circumstances_inlined().edited(|parts| {
             parts.base_scenario.contract.clone_from(next);
             if self.may_replace_task() {
                 parts.base_scenario.task = default_task(next);
@@ -75,12 +79,12 @@ impl AdviceState {
     fn may_replace_task(&self) -> bool {
         // A circumstance, or a pinned or hashed key, may depend on the task's arguments. For example, a pinned key can
         // list `amountCents` as material, and launching a server has no such argument.
-        let may_depend_on_arguments = !self.run_from_answers.is_bare_scenario();
+        let may_depend_on_arguments = !self.own_answers().is_bare_scenario();
         if may_depend_on_arguments {
             return false;
         }
         // Replace only the old contract's default task. Any other task is the user's own.
-        self.run_from_answers.settings().task == default_task(&self.selected_contract)
+        self.own_answers().settings().task == default_task(&self.selected_contract)
     }
 
     /// Replaces the answers. This returns to the questions, and discards the advice and any typed text.
@@ -96,7 +100,7 @@ impl AdviceState {
         // The current question stays in the list, even if its own answer has made it irrelevant.
         let current_id = self.question().id.clone();
         let mut questions = all_questions();
-        questions.retain(|question| question.id == current_id || is_relevant(question, new_run.settings()));
+        questions.retain(|question| question.id == current_id || is_relevant(question, &new_run));
 
         *self = Self {
             cursor: questions.iter().position(|question| question.id == current_id).unwrap_or(0),
@@ -105,6 +109,7 @@ impl AdviceState {
             selected_contract: self.selected_contract.clone(),
             retention_status: self.retention_status,
             has_described_client: self.has_described_client,
+            has_left_preview: self.answers_include_fix(),
             ..Self::prefilled_from(&new_run)
         };
     }

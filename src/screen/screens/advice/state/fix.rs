@@ -5,7 +5,7 @@
 //! checklist, or preview it by applying it to their answers.
 
 use retryscope_core::internal::advise::SpecAdvice;
-use retryscope_core::internal::circumstance::CircumstanceKind;
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 
 use super::{AdviceState, Page};
 
@@ -27,25 +27,36 @@ impl AdviceState {
     /// Applies the recommended policy to the answers.
     pub fn apply_fix(&mut self) {
         let Some(advice) = self.advice_for_real_client() else { return };
-        if advice.results().is_safe() {
-            return;
-        }
+        let Some(changes) = advice.changes() else { return };
 
-        let answers_have_rewording = self.run_from_answers.rewording().is_some();
-        // The recommended run includes test conditions that the search added: a reworded retry, and a processing time
-        // in the contract. They are not the user's answers, so take them out again.
-        let fixed_run = advice.recommended_spec().edited(|parts| {
-            parts.base_scenario.contract.clone_from(&self.run_from_answers.base_scenario().contract);
-            if !answers_have_rewording {
-                parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
-            }
-        });
+        // Unlike the recommended run, this keeps the user's own fault, and has none of the search's test conditions.
+        let fixed_run = changes.spec_with_client_changes();
         self.set_answers(&fixed_run);
         self.advice_before_fix = Some(advice);
     }
 
     pub(crate) const fn answers_include_fix(&self) -> bool {
         self.advice_before_fix.is_some()
+    }
+
+    /// Says whose client the verdict is about, during the preview of a fix and just after it.
+    pub(crate) const fn preview_notice(&self) -> Option<&'static str> {
+        if self.answers_include_fix() {
+            Some("These answers include the fix.")
+        } else if self.has_left_preview {
+            Some("These answers no longer include the fix.")
+        } else {
+            None
+        }
+    }
+
+    /// The user's answers without the fix. Every change to an answer starts from these, and so ends the preview.
+    /// Otherwise the fixed client would pass for the user's own, and the advice would be "No changes are needed."
+    pub(super) fn own_answers(&self) -> &RunSpec {
+        match &self.advice_before_fix {
+            Some(advice) => advice.spec(),
+            None => &self.run_from_answers,
+        }
     }
 
     /// The advice for the checklist, once the search has found it.

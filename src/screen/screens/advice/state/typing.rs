@@ -51,7 +51,7 @@ impl AdviceState {
     /// Takes the typed duration as the answer. Invalid text stays for correction.
     pub(crate) fn apply_typed(&mut self) {
         let answer = self.typed_retention().and_then(|typed| retention_answer(typed).ok());
-        let changed_run = answer.and_then(|answer| spec_with_answers(&self.run_from_answers, &[&answer]).ok());
+        let changed_run = answer.and_then(|answer| spec_with_answers(self.own_answers(), &[&answer]).ok());
         match changed_run {
             // This also closes the text field.
             Some(changed) => self.set_answers(&changed),

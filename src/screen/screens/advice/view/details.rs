@@ -19,7 +19,7 @@ use ratatui::text::Line;
 use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::recipe::fix::AdviceLine;
 
-use super::{COLUMNS_MAX, draw_prompt, wrap_sentence};
+use super::{COLUMNS_MAX, draw_prompt, fix_for_real_client, wrap_sentence};
 use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::input::ViewInput;
 use crate::screens::advice::state::{AdviceState, Page};
@@ -30,7 +30,7 @@ use crate::widgets::lines::{width_inside_margins, write_paragraph};
 const FRAME_ROWS: u16 = 2;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState, advice: &SpecAdvice) {
-    let sentences = sentences(advice);
+    let sentences = sentences(state, advice);
     let shown = visible_sentences(state, &sentences, area);
     // A terminal user presses Enter. A player in a browser taps the button "next page".
     let control = input.control_name("Enter", "next page");
@@ -54,13 +54,17 @@ pub(in crate::screens::advice) fn first_sentence_of_next_screenful(state: &Advic
     if state.page() != Page::Details {
         return None;
     }
-    let sentences = sentences(&state.completed_spec_advice()?);
+    let sentences = sentences(state, &state.completed_spec_advice()?);
     let body = Rect::new(0, 0, screen.width.min(COLUMNS_MAX), screen.height.saturating_sub(FRAME_ROWS));
     let end = visible_sentences(state, &sentences, body).end;
     (end < sentences.len()).then_some(end)
 }
 
-fn sentences(advice: &SpecAdvice) -> Vec<AdviceLine> {
+fn sentences(state: &AdviceState, advice: &SpecAdvice) -> Vec<AdviceLine> {
+    if state.answers_include_fix() {
+        // The outline also says what the changes achieve, and what was not tested.
+        return fix_for_real_client(state, advice);
+    }
     if advice.results().is_safe() {
         // The first line is the verdict itself, which the previous page has shown. The others state its limits.
         let limits = advice.verdict_lines().into_iter().skip(1).map(AdviceLine::Remark);

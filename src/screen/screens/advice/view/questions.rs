@@ -139,16 +139,20 @@ fn choices(input: &ViewInput<'_>, question: &Question, state: &AdviceState, colu
     };
     let typed = if question.id == RETENTION { state.typed_retention() } else { None };
 
-    let texts = question.answers.iter().map(|answer| in_words_of_task(state, &answer.say));
-    let mut choices: Vec<_> =
-        texts.map(|text| if text == current && typed.is_none() { checked(&text) } else { unchecked(&text) }).collect();
+    // The checked choice may say more than its listed text, such as the lifetime of a pinned key.
+    let current_index = answer_index_in(question, state.spec());
+    let mut choices = Vec::new();
+    for (index, answer) in question.answers.iter().enumerate() {
+        let is_checked = current_index == Some(index) && typed.is_none();
+        choices.push(if is_checked { checked(&current) } else { unchecked(&in_words_of_task(state, &answer.say)) });
+    }
     if question.id != RETENTION {
         return choices;
     }
 
     // The question on key retention has one more choice, for a typed time. Tab starts the typing. A seat does not
     // mention Tab, because a phone has no such key.
-    let has_unlisted_time = answer_index_in(question, state.spec()).is_none();
+    let has_unlisted_time = current_index.is_none();
     if let Some(typed) = typed {
         choices.push(checked(&format!("a time such as 5m: {typed}_")));
     } else if has_unlisted_time {
@@ -190,11 +194,13 @@ fn verdict_or_notice(input: &ViewInput<'_>, state: &AdviceState, columns: usize)
     let verdict_lines = state.spec_advice(&assessment.advice).verdict_lines();
     let first_line_role = if assessment.advice.is_safe() { StyleRole::Good } else { StyleRole::Bad };
     let lines = [first_line_role, StyleRole::Text].into_iter().zip(verdict_lines);
-    let mut text: Vec<_> = lines.flat_map(|(role, line)| wrapped(role, &line)).collect();
-    // The *fix* is the set of recommended changes. The user can preview it by applying it to their answers.
-    if state.answers_include_fix() {
-        let saving = if input.is_seat() { "" } else { " Ctrl-S saves its steps." };
-        text.extend(wrapped(StyleRole::Text, &format!("These answers include the fix.{saving}")));
+
+    // The notice comes first, so that a small screen never shows the fix's verdict without it.
+    let mut text = Vec::new();
+    if let Some(notice) = state.preview_notice() {
+        let saving = if state.answers_include_fix() && !input.is_seat() { " Ctrl-S saves its steps." } else { "" };
+        text = wrapped(StyleRole::HIGHLIGHT, &format!("{notice}{saving}"));
     }
+    text.extend(lines.flat_map(|(role, line)| wrapped(role, &line)));
     text
 }

@@ -17,7 +17,7 @@ use retryscope_core::internal::assumption::if_clause_suffix;
 use retryscope_core::internal::recipe::fix::AdviceLine;
 use retryscope_core::model::number::counted;
 
-use super::{draw_prompt, wrap_sentence};
+use super::{draw_prompt, fix_for_real_client, wrap_sentence};
 use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
@@ -44,9 +44,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let columns = width_inside_margins(area);
     let is_phone = area.width < DESKTOP_COLUMNS_MIN;
     let (headline, reasons) = verdict(advice, is_phone);
+    let headline = if state.answers_include_fix() { format!("With the fix: {headline}") } else { headline };
     let reasons = wrap_all(appearance, &reasons, columns);
     let fix: Vec<AdviceLine> =
-        advice.fix_outline().into_iter().filter(|line| !matches!(line, AdviceLine::Remark(_))).collect();
+        fix_for_real_client(state, advice).into_iter().filter(|line| !matches!(line, AdviceLine::Remark(_))).collect();
     let rows_with_steps =
         |count| PICTURE_ROWS + wrap_all(appearance, first_steps(&fix, count), columns).len() + PROMPT_ROWS;
 

@@ -1,0 +1,166 @@
+//! What a player takes home after "apply the fix": the rows on the screen, and the copied text.
+
+use proptest::prelude::RngExt as _;
+use proptest::test_runner::{RngAlgorithm, TestRng};
+use retryscope::search::fix::NEVER;
+use retryscope::tui::challenges::Challenges;
+use retryscope_core::internal::advise::{SpecAdvice, all_questions, spec_with_answers};
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_screen::internal::SeatTemplate;
+use serde_json::json;
+
+use super::{PHONES, Phone};
+use crate::support::effort;
+use crate::tui::paint::words;
+
+/// No row is cut at this size.
+const LAPTOP: (u16, u16) = (120, 40);
+
+impl Phone {
+    fn in_advice(size: (u16, u16)) -> Self {
+        let mut phone = Self::new(&SeatTemplate::new(&Challenges::default()), size);
+        phone.keys("Esc y");
+        phone
+    }
+
+    /// The answer in the row with this label.
+    fn row(&mut self, label: &str) -> Option<String> {
+        let text = self.text();
+        let (_, answer) = text.lines().find_map(|line| line.split_once(&format!("{label}  ")))?;
+        Some(answer.trim().to_owned())
+    }
+
+    fn answer(&mut self, label: &str, choice: &str) {
+        self.tap(&format!("{label}  "));
+        self.tap(&format!(") {choice}"));
+    }
+
+    /// Opens the advice, and returns the text behind "Copy the advice".
+    fn get_advice(&mut self) -> String {
+        self.keys("=");
+        if self.text().contains("A key only protects") {
+            self.keys("=");
+        }
+        self.search();
+        self.seat.advice_text().expect("the search has ended")
+    }
+
+    fn apply_fix(&mut self) {
+        self.press("=");
+        self.search();
+    }
+}
+
+/// The client and the service that a reader would build from nothing but the rows.
+fn rebuilt_from_rows(phone: &mut Phone) -> RunSpec {
+    let mut strategy = json!({ "key": "none" });
+    let questions = all_questions();
+    let mut listed = Vec::new();
+    for question in &questions {
+        let Some(row) = phone.row(&question.label) else { continue };
+        if let Some(answer) = question.answers.iter().find(|answer| answer.say.as_str() == row) {
+            listed.push(answer);
+        } else if let Some(timeout) = row.strip_suffix(", no SDK retries") {
+            strategy["timeout"] = json!(duration(timeout));
+        } else if row == "after a crash at 3 s, with only its key" {
+            strategy["crash"] = json!({ "at": "3s", "resumeAfter": "30s", "key": "kept", "progress": "lost" });
+        } else {
+            let lifetime =
+                if row.ends_with(", sent once") { Some("0 s") } else { row.strip_prefix("pinned, lifetime ") };
+            strategy["key"] = json!("pinned");
+            strategy["keyLifetime"] = json!(duration(lifetime.unwrap_or_else(|| panic!("an unclear row: {row}"))));
+        }
+    }
+    let unlisted = RunSpec::from_json(&json!({ "strategy": strategy, "fault": "none" }).to_string()).unwrap();
+    spec_with_answers(&unlisted, &listed).unwrap()
+}
+
+fn duration(displayed: &str) -> String {
+    displayed.replace([' ', ','], "").replace("min", "m")
+}
+
+#[test]
+fn a_policy_that_is_built_again_from_the_rows_gets_the_displayed_verdict() {
+    for seed in 0..effort::count(120_u8) {
+        let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
+        let mut phone = Phone::in_advice(LAPTOP);
+        // The last question comes first, so that answers about the service can hide rows that were already answered.
+        for question in all_questions().iter().rev() {
+            phone.answer(&question.label, &question.answers[random.random_range(0..question.answers.len())].say);
+        }
+        let own_advice = phone.get_advice();
+        assert!(!own_advice.contains("file"), "{own_advice}");
+        if own_advice.starts_with("Safe") {
+            phone.keys("Esc");
+        } else {
+            phone.apply_fix();
+        }
+
+        let rebuilt = SpecAdvice::judge(&rebuilt_from_rows(&mut phone), &NEVER);
+
+        let shown = phone.text();
+        let verdict_and_example =
+            rebuilt.verdict_lines().into_iter().take(if rebuilt.results().is_safe() { 1 } else { 2 });
+        for line in verdict_and_example {
+            assert!(words(&shown).contains(&line), "seed {seed}: {line}\n{shown}");
+        }
+        assert_eq!(phone.get_advice(), own_advice, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_client_that_sends_once_has_one_attempt_and_shows_its_record() {
+    let mut phone = Phone::in_advice(PHONES[0]);
+    phone.answer("Key support", "no");
+    phone.get_advice();
+
+    phone.apply_fix();
+
+    assert_eq!(phone.row("Attempts").unwrap(), "1, then ask a person");
+    assert_eq!(phone.row("Client key").unwrap(), "a saved call, sent once");
+}
+
+#[test]
+fn the_pages_after_the_fix_still_list_its_changes() {
+    let mut phone = Phone::in_advice(PHONES[0]);
+    phone.get_advice();
+    phone.apply_fix();
+
+    phone.get_advice();
+
+    let verdict = words(&phone.text());
+    assert!(verdict.contains("With the fix: Safe") && verdict.contains("Pin the key"), "{verdict}");
+    phone.press("Enter");
+    let details = words(&phone.text());
+    assert!(details.contains("Pin the key") && !details.contains("No changes"), "{details}");
+}
+
+#[test]
+fn an_answer_that_changes_after_the_fix_applies_to_the_players_own_client() {
+    let mut phone = Phone::in_advice(LAPTOP);
+    phone.get_advice();
+    phone.apply_fix();
+    phone.answer("Client key", "a pinned key");
+    assert!(phone.text().contains("These answers include the fix."), "a tap on the checked answer changes nothing");
+
+    phone.answer("Key retention", "30 days");
+    phone.search();
+
+    assert!(phone.text().contains("no longer include the fix"), "{}", phone.text());
+    let copied = phone.get_advice();
+    assert!(copied.starts_with("Not safe") && copied.contains("- Pin the key"), "{copied}");
+    assert!(copied.contains("30 days"), "{copied}");
+}
+
+#[test]
+fn the_example_of_a_hashed_key_shows_the_rewording() {
+    let mut phone = Phone::in_advice(LAPTOP);
+    phone.answer("Client key", "a hash");
+
+    phone.get_advice();
+
+    let shown = words(&phone.text());
+    for part in ["the model rewords its retry", "March invoice", "Bill for March"] {
+        assert!(shown.contains(part), "{part}\n{shown}");
+    }
+}
