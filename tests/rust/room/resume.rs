@@ -27,10 +27,7 @@ const QUIZ_AFTER: &str = "m\x1b[H\x1b[B\x1b[B\x1b[B\r";
 /// Each turns the page, and then presses an unbound key, so that the next turn does not count as a held key.
 const FORWARD: &str = "\x1b[C\x1b[3~";
 const BACK: &str = "\x1b[D\x1b[3~";
-/// Turns the page, and finishes its run with F5.
-const NEXT_PAGE: &str = "\x1b[C\x1b[15~";
-/// The page turns from the second quiz's results to the comparison that follows its six answers.
-const PAST_LAST_ANSWER: usize = 7;
+const END: &str = "\x1b[F";
 const OWN_LESSON: &[&str] = &["--lesson", "../lesson.json"];
 
 /// The program with its own current folder and state folder. Its lesson is short, because a room exports it at the
@@ -105,12 +102,6 @@ impl Host {
         }
         self.press(FORWARD);
         self.wait_for("The room got");
-    }
-
-    /// Turns to the next answer of the second quiz, which must have this number.
-    fn turn_to_answer(&mut self, number: usize) {
-        self.press(NEXT_PAGE);
-        self.wait_for(&if number == PAST_LAST_ANSWER { "Results".to_owned() } else { format!("Answer {number}/6") });
     }
 
     /// The ID is that of a lesson without questions. If it changes, the workshops of earlier releases do not resume.
@@ -254,9 +245,10 @@ fn the_page_the_scores_and_the_solved_levels_outlast_a_closed_terminal_and_a_shu
     host.session.send(CTRL_S);
     host.wait_for("are saved.");
     host.press("\x1b[3~");
-    for answer in 1..=PAST_LAST_ANSWER {
-        host.turn_to_answer(answer);
-    }
+    host.press(FORWARD);
+    host.wait_for("Answer 1/6");
+    host.press(END);
+    host.wait_for("right before, and");
     host.press("qq");
     host.session.assert_exit(0);
     assert!(!host.state_file().exists() && host.home.join("work/quiz-after.json").exists());

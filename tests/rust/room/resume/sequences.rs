@@ -8,7 +8,7 @@ use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 use rustix::process::Signal;
 
-use super::{FORWARD, Host, PAST_LAST_ANSWER, Phone, QUIZ_AFTER, QUIZ_BEFORE, round_of, state};
+use super::{FORWARD, Host, Phone, QUIZ_AFTER, QUIZ_BEFORE, round_of, state};
 use crate::support::{data, effort};
 use crate::terminal::session::{CTRL_C, CTRL_S, assert_exits, wait_for};
 
@@ -158,14 +158,14 @@ fn a_workshop_ends_only_if_the_host_quits_after_its_last_answer() {
         host.session.send(CTRL_S);
         host.wait_for("Saved");
 
-        for page in 1..=PAST_LAST_ANSWER {
+        for next_page in (1..=6).map(|number| format!("Answer {number}/6")).chain(["right before,".to_owned()]) {
             let quit = if random.random() { last_quit } else { Quit::random(&mut random) };
             restart(&mut host, quit, COMMANDS[0]);
             host.wait_for("has resumed. the second quiz,");
-            host.press(FORWARD);
-            host.turn_to_answer(page);
+            // The first press closes the join screen.
+            host.press(&FORWARD.repeat(2));
+            host.wait_for(&next_page);
         }
-        host.wait_for("right before,");
         restart(&mut host, last_quit, COMMANDS[0]);
 
         if matches!(last_quit, Quit::Key | Quit::CtrlC) {

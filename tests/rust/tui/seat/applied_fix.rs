@@ -2,9 +2,12 @@
 
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
+use retryscope::advise::{Question, default_scenario};
+use retryscope::model::{Contract, Fault};
 use retryscope::search::fix::NEVER;
 use retryscope::tui::challenges::Challenges;
-use retryscope_core::internal::advise::{SpecAdvice, all_questions, spec_with_answers};
+use retryscope_core::internal::advise::{SpecAdvice, all_questions, answer_text_in, is_relevant, spec_with_answers};
+use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::internal::SeatTemplate;
 use serde_json::json;
@@ -52,12 +55,12 @@ impl Phone {
 }
 
 /// The client and the service that a reader would build from nothing but the rows.
-fn rebuilt_from_rows(phone: &mut Phone) -> RunSpec {
+fn rebuilt_from_rows(mut row_of: impl FnMut(&Question) -> Option<String>) -> RunSpec {
     let mut strategy = json!({ "key": "none" });
     let questions = all_questions();
     let mut listed = Vec::new();
     for question in &questions {
-        let Some(row) = phone.row(&question.label) else { continue };
+        let Some(row) = row_of(question) else { continue };
         if let Some(answer) = question.answers.iter().find(|answer| answer.say.as_str() == row) {
             listed.push(answer);
         } else if let Some(timeout) = row.strip_suffix(", no SDK retries") {
@@ -81,7 +84,7 @@ fn duration(displayed: &str) -> String {
 
 #[test]
 fn a_policy_that_is_built_again_from_the_rows_gets_the_displayed_verdict() {
-    for seed in 0..effort::count(120_u8) {
+    for seed in 0..effort::count(12_u8) {
         let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
         let mut phone = Phone::in_advice(LAPTOP);
         // The last question comes first, so that answers about the service can hide rows that were already answered.
@@ -96,7 +99,7 @@ fn a_policy_that_is_built_again_from_the_rows_gets_the_displayed_verdict() {
             phone.apply_fix();
         }
 
-        let rebuilt = SpecAdvice::judge(&rebuilt_from_rows(&mut phone), &NEVER);
+        let rebuilt = SpecAdvice::judge(&rebuilt_from_rows(|question| phone.row(&question.label)), &NEVER);
 
         let shown = phone.text();
         let verdict_and_example =
@@ -105,6 +108,30 @@ fn a_policy_that_is_built_again_from_the_rows_gets_the_displayed_verdict() {
             assert!(words(&shown).contains(&line), "seed {seed}: {line}\n{shown}");
         }
         assert_eq!(phone.get_advice(), own_advice, "seed {seed}");
+    }
+}
+
+/// This needs no search, so it can try many more answers.
+#[test]
+fn the_rows_of_a_fixed_client_give_its_charges_and_its_outcome_under_each_preset_fault() {
+    let questions = all_questions();
+    let start = RunSpec::from_scenario(default_scenario(Contract::default()));
+    let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[0; 32]);
+    let valid_runs = std::iter::repeat_with(|| {
+        let answers = questions.iter().map(|asked| &asked.answers[random.random_range(0..asked.answers.len())]);
+        spec_with_answers(&start, &answers.collect::<Vec<_>>()).ok()
+    });
+
+    for own in valid_runs.flatten().take(effort::count(200)) {
+        let fixed = Changes::to_pass_safety_check(&own).spec_with_client_changes();
+
+        let rebuilt = rebuilt_from_rows(|asked| is_relevant(asked, &fixed).then(|| answer_text_in(asked, &fixed)));
+
+        for fault in Fault::presets() {
+            let [checked, built] = [&fixed, &rebuilt].map(|spec| spec.with_fault(fault.clone()).simulate().unwrap());
+            assert_eq!(built.ledger().len(), checked.ledger().len(), "{}: {}", fault.name, json!(fixed));
+            assert_eq!(built.worst(), checked.worst(), "{}: {}", fault.name, json!(fixed));
+        }
     }
 }
 
@@ -129,7 +156,7 @@ fn the_pages_after_the_fix_still_list_its_changes() {
     phone.get_advice();
 
     let verdict = words(&phone.text());
-    assert!(verdict.contains("With the fix: Safe") && verdict.contains("Pin the key"), "{verdict}");
+    assert!(verdict.contains("Fix applied. Safe") && verdict.contains("Pin the key"), "{verdict}");
     phone.press("Enter");
     let details = words(&phone.text());
     assert!(details.contains("Pin the key") && !details.contains("No changes"), "{details}");

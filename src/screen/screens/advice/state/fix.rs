@@ -40,13 +40,14 @@ impl AdviceState {
     }
 
     /// Says whose client the verdict is about, during the preview of a fix and just after it.
-    pub(crate) const fn preview_notice(&self) -> Option<&'static str> {
-        if self.answers_include_fix() {
+    pub(crate) fn preview_notice(&self) -> Option<&'static str> {
+        let Some(advice) = &self.advice_before_fix else {
+            return self.has_left_preview.then_some("These answers no longer include the fix.");
+        };
+        if advice.results().is_recommendation_safe() {
             Some("These answers include the fix.")
-        } else if self.has_left_preview {
-            Some("These answers no longer include the fix.")
         } else {
-            None
+            Some("These answers include the fix for the client.")
         }
     }
 

@@ -44,7 +44,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let columns = width_inside_margins(area);
     let is_phone = area.width < DESKTOP_COLUMNS_MIN;
     let (headline, reasons) = verdict(advice, is_phone);
-    let headline = if state.answers_include_fix() { format!("With the fix: {headline}") } else { headline };
+    let headline = if state.answers_include_fix() { format!("Fix applied. {headline}") } else { headline };
     let reasons = wrap_all(appearance, &reasons, columns);
     let fix: Vec<AdviceLine> =
         fix_for_real_client(state, advice).into_iter().filter(|line| !matches!(line, AdviceLine::Remark(_))).collect();
