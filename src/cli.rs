@@ -1,6 +1,16 @@
-//! The command line: `subcommand` lists the commands, and each larger one has a module with its options.
+//! The command line. Start reading at `program`, which parses the arguments and dispatches.
 //!
-//! The small ones share `commands`. `progress` draws a progress bar, and `challenge_progress` saves solved levels.
+//! `subcommand` lists the commands, and each larger one has a module with its options. The small ones share `commands`,
+//! and `screen` runs if there is no subcommand.
+//!
+//! | Shared modules | Job |
+//! |---|---|
+//! | `parse`, `values`, `presets` | Read the arguments |
+//! | `help`, `examples`, `pages` | Write the help, the man page and the completions |
+//! | `input`, `output`, `output_file` | Read files, print, and write files |
+//! | `progress`, `interrupt` | Draw a progress bar, and stop at Ctrl-C |
+//! | `terminal`, `room` | Open the TUI, and the server for phones |
+//! | `quick_save`, `quiz_results`, `challenge_progress` | Save files for the TUI |
 
 pub mod advise;
 pub mod challenge;

@@ -1,13 +1,15 @@
 //! The room: a small web server on which an audience follows a talk, votes and plays the challenges.
 //!
-//! - `server` accepts requests, `gate` identifies devices and limits their rate, and `routes` answers them.
+//! - `server` accepts requests, `gate` identifies devices and limits their rate, and `routes` answers them. Start
+//!   reading at `routes`.
 //! - `ballot` keeps the votes.
 //! - `workshop` adds pictures of the lesson's pages, and `seats` gives each player their own instance of the game.
 //! - `handout` offers the whole lesson as a download, once the talk has reached its summary.
 //! - `autosave` saves a workshop to disk, and resumes it after a restart.
 //!
-//! A device is identified by a random session cookie. The audience may vote twice on a question, and each time is a
-//! *round*. A device has one vote per round, which it can change until the round closes.
+//! A *device* is one browser, identified by a random session cookie. The audience may vote twice on a question, and
+//! each time is a *round* with its own number. A device has one vote per round, which it can change until the round
+//! closes.
 //!
 //! Storage is bounded, new voters are rate-limited per IP address, and forwarding headers are ignored.
 

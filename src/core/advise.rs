@@ -3,6 +3,9 @@
 //! The user answers ten [`questions`], such as "How long does the service keep a key?", and the answers make up a
 //! scenario. [`judge`] simulates that scenario under many combinations of faults. The policy is *safe* if no run ends
 //! in a duplicate or a false report. If it is not, [`advise()`] also applies the recipe, and checks the result.
+//!
+//! Start reading at `spec`, which runs both checks. `questionnaire` turns answers into its input, and `advice` defines
+//! its result. `text`, `checklist` and `ci` then write the verdict, the precautions and the commands for CI.
 
 mod advice;
 mod changes;

@@ -1,7 +1,4 @@
-//! Vote storage, and the limits on voters.
-//!
-//! A *device* is one browser, identified by its cookie. The audience may vote twice on a question, and each time is a
-//! *round* with its own number. A device has one vote in each round, which it can change while the round is open.
+//! Stores the vote of each [device in each round](super), and limits the voters.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;

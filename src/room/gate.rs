@@ -1,6 +1,6 @@
 //! The two checks on every request to the audience's web server: a rate limit, and the signature of the device's ID.
 //!
-//! A *device* is one browser, which keeps its ID in a cookie. The ID is signed, so that the server can recognise the
+//! A [device](super) keeps its ID in a cookie. The ID is signed, so that the server can recognise the
 //! IDs that it has issued without storing them.
 
 use std::collections::HashMap;

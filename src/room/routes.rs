@@ -3,13 +3,11 @@
 //! | Route | Purpose |
 //! |---|---|
 //! | `GET /question` | The open question, a slide or an answer. Phones poll this once a second |
-//! | `POST /vote` | Casts or changes a vote |
+//! | `POST /vote` | Casts or changes a vote in the open [round](super) |
 //! | `GET /page` | The *still*: a picture of the lesson page that is on the projector |
 //! | `GET /room` | What the host is doing (`talk`, `vote`, `review` or `levels`), so that phones can follow |
 //! | `POST /seat` | Plays the game |
 //! | `GET /lesson.html` | The *handout*: the whole lesson as a download |
-//!
-//! The audience may vote twice on a question, and each time is a *round*.
 
 use std::net::IpAddr;
 use std::sync::LazyLock;

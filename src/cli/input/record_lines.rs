@@ -1,4 +1,4 @@
-//! Reads a *record* line by line. A record is a saved run, such as the file that `lab --out run.jsonl` writes.
+//! Reads a [record](super), such as the file that `lab --out run.jsonl` writes, line by line.
 
 use std::fmt;
 use std::io::{self, BufRead, Read as _};

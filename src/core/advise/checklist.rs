@@ -1,9 +1,8 @@
-//! The checklist of `retryscope advise`: the steps of the fix, then the precautions for the recommended policy.
+//! The checklist of `retryscope advise`: the steps of the fix, then the precautions for the
+//! [recommended](Advice::recommended) policy.
 //!
 //! A precaution is listed only if it concerns this client and service. For example, "Treat a 409 for a repeated key as
 //! 'already done'" needs a service that responds in that way, and a client that can send one key twice.
-//!
-//! The *recommended* policy is the user's own if that is safe, and otherwise the policy after the fix.
 
 use super::Advice;
 use super::spec::SpecAdvice;

@@ -3,27 +3,23 @@
 //! For example, [`SpecAdvice::judge`] runs the safety check, and finds that a naive retry charges twice after a lost
 //! response. [`SpecAdvice::with_fix`] then pins the client's key, and runs the check again.
 //!
-//! The check works on the *searched* spec, which is a copy of the user's run with two changes:
-//!
-//! - It has no fault or expected outcome, because the check injects faults of its own.
-//! - If the service does not lock its keys and has no processing time, it gets 2 s, so that two requests can overlap.
-
-mod runs;
-mod stated_fault;
+//! The check works on the [searched](super::searched) copy of the user's run. The verdict comes with two runs: an
+//! example to watch, and the [recommended](super::advice) policy to save for CI.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use super::searched::searched_spec;
 pub use super::searched::without_fault_or_expectations;
-use super::{Advice, bounds, recipe};
-use crate::model::spec::{HasSpec, RunSpec};
+use super::{Advice, bounds, recipe, released};
+use crate::model::spec::{HasSpec, HasSpec as _, RunSpec};
+use crate::model::{Fault, Scenario, Text};
 use crate::recipe::fix::Changes;
 use crate::search::Bounds;
-use crate::search::fix::SweepResult;
+use crate::search::extra::priority::needs_service_change;
+use crate::search::fix::{SweepResult, is_duplicate_or_false_report};
 use crate::search::safety::assumed::{Assumptions, DUPLICATE_OR_FALSE_REPORT};
 use crate::search::safety::{ExtraRuns, Failure, sweep};
-use stated_fault::add_failure_under_stated_fault;
 
 /// The verdict on a run's client and service, and how to fix them.
 #[derive(Clone, Debug)]
@@ -137,6 +133,66 @@ impl SpecAdvice {
     pub(super) fn extra_runs(&self) -> &ExtraRuns {
         self.extra_runs.get_or_init(|| ExtraRuns::of_spec(&self.searched_spec(), &self.bounds()))
     }
+
+    /// The run that shows the verdict best. For a safe policy, that is the lost response which it survives.
+    pub fn example_run(&self) -> RunSpec {
+        let faultless = without_fault_or_expectations(&self.spec);
+        if self.results.is_safe() {
+            return faultless.with_fault(lost_response());
+        }
+        // Show the harm. A policy that merely never completes the task has no counterexample, so show it without
+        // faults.
+        self.counterexample().unwrap_or(faultless)
+    }
+
+    /// A run in which the current policy causes a duplicate or a false report, if one was found. The run is named after
+    /// its strategy and its service.
+    pub fn counterexample(&self) -> Option<RunSpec> {
+        let Scenario { strategy, contract, .. } = self.spec.base_scenario();
+        let name = Text::new(&format!("{} under {}", strategy.name, contract.name));
+        Some(self.simulate_example_failure()?.spec().edited(|parts| parts.base_scenario.name = name))
+    }
+
+    /// The run to save for CI. It has the fixed client if the advice proposes changes, and otherwise the current one.
+    ///
+    /// | That client | The saved fault |
+    /// |---|---|
+    /// | Is safe | None |
+    /// | Is unsafe, but survives a lost response | The lost response |
+    /// | Does not survive a lost response | None |
+    ///
+    /// The service is saved as the safety check simulated it, which may add 2 s of processing time.
+    pub fn recommended_spec(&self) -> RunSpec {
+        // Start from the run that the safety check was given. It has neither the user's fault nor any expectations.
+        let faultless = if self.results.proposes_changes() {
+            recipe::spec_with_fixed_client(&self.spec)
+        } else {
+            self.searched_spec()
+        };
+        if self.results.is_recommendation_safe() {
+            // A safe policy needs no saved fault, because CI injects the faults with `retryscope explore`.
+            return faultless;
+        }
+
+        // Suppose that the service ignores keys, so the fixed client sends once. A redelivery still charges twice, but
+        // a lost response does not. Save the lost response as a regression test, which fails if someone adds a retry.
+        let with_lost_response = faultless.with_fault(lost_response());
+        // This run has only the default expectation, which is exactly one effect.
+        let takes_effect_once = with_lost_response.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
+        if takes_effect_once { with_lost_response } else { faultless }
+    }
+
+    /// [`Self::recommended_spec`] without its fault, for a caller that needs a plain `Scenario`.
+    pub fn recommended_scenario(&self) -> Scenario {
+        let recommended = without_fault_or_expectations(&self.recommended_spec());
+        // A fixed client pins its key, which a `Scenario` cannot express. `closest_scenario` imitates pinning by giving
+        // every retry the first arguments.
+        if self.results.proposes_changes() {
+            released::closest_scenario(&recommended)
+        } else {
+            recommended.to_scenario()
+        }
+    }
 }
 
 impl From<&Advice> for SpecAdvice {
@@ -149,4 +205,49 @@ impl HasSpec for SpecAdvice {
     fn spec(&self) -> &RunSpec {
         &self.spec
     }
+}
+
+fn lost_response() -> Fault {
+    Fault::preset("lost-ack").expect("a preset")
+}
+
+/// Adds the run under the stated fault to the safety check's `results`, if that run fails. If the run has too many
+/// events to simulate, marks the results as inconclusive.
+///
+/// The *stated fault* is the one in the user's file, which the check replaces with its own. A file may lose three
+/// responses while the check loses at most two, and a policy that fails in its own file must not be called safe.
+///
+/// The user sees one failure as the example. It is the first of these that exists:
+///
+/// 1. A failure from the check that the client can prevent, such as a duplicate after a lost response. In this
+///    case, the stated fault is not simulated.
+/// 2. This run, because the user asked about its fault.
+/// 3. A failure from the check that only the service can prevent.
+fn add_failure_under_stated_fault(results: &mut SweepResult, stated_run: &RunSpec) {
+    let stated_plan = &stated_run.base_scenario().fault.plan;
+    if stated_plan.is_empty() {
+        return;
+    }
+    let client_can_prevent_example =
+        results.example_failure().is_some_and(|(plan, _)| !needs_service_change(stated_run.settings(), plan));
+    if client_can_prevent_example {
+        return;
+    }
+
+    let Ok(trace) = stated_run.simulate() else {
+        results.mark_inconclusive();
+        return;
+    };
+    let outcome = trace.worst();
+    if !is_duplicate_or_false_report(outcome) {
+        return;
+    }
+
+    // Add the plan to the totals only if it is certainly new. A check that found failures may have counted it already.
+    let check_found_no_failure = results.example_failure().is_none();
+    if check_found_no_failure {
+        results.plans += 1;
+        results.count_failing_plan();
+    }
+    results.set_example_failure(stated_plan, outcome);
 }

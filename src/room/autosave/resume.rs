@@ -9,9 +9,9 @@
 //! | from another lesson | It is kept, and resumes when the host starts that lesson again |
 //! | too old, damaged, or at odds with its own lesson | It is *set aside*: renamed, so that later starts ignore it |
 //!
-//! The host may have edited the lesson meanwhile, and moved a question to another beat. Votes are saved by *round* (one
-//! vote of the audience on one question), and a round's number is derived from the question's beat. So the rounds of a
-//! moved question are renumbered.
+//! The host may have edited the lesson meanwhile, and moved a question to another beat. Votes are saved by
+//! [round](crate::room), whose number is derived from the question's beat. So the rounds of a moved question are
+//! renumbered.
 
 use std::net::IpAddr;
 use std::time::{Duration, Instant};

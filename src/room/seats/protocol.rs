@@ -1,8 +1,14 @@
-//! The body of `POST /seat`, called a *turn*, and its response. A *frame* is one drawing of the seat's screen.
+//! The body of a [turn](super), and its response.
 //!
-//! A seat counts the turns whose inputs it has applied. A turn states the count that the browser knows, and its inputs
-//! apply only if that is still the seat's count. For example, a browser at count 4 sends "deliver", and the response
-//! is lost. The browser sends the turn again, finds the seat at count 5, and only gets the frame.
+//! A *frame* is one drawing of the seat's screen, as a list of shapes. Normally, only the shapes that changed are sent.
+//!
+//! Each reply has a `frame` number, and a `count` of the turns whose inputs were applied. A turn without inputs does
+//! not count. The next turn repeats both numbers, which makes a retry safe:
+//!
+//! | The browser sends | The seat has | Result |
+//! |---|---|---|
+//! | Count 4, frame 9, a key press | Count 4, frame 9 | The key press applies. The reply (count 5, frame 10) is lost. |
+//! | The same turn again | Count 5, frame 10 | The key press is ignored. Frame 11 is sent in full. |
 
 use std::ops::RangeInclusive;
 use std::time::Duration;

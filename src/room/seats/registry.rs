@@ -1,7 +1,6 @@
-//! Tracks which device has which seat, and enforces the limits on seats and their turns.
+//! Tracks which device has which seat, and enforces the limits on seats and their [turns](super).
 //!
-//! A *turn* is one request from a seat's page. A player's *standing* is their open challenge and their *marks*:
-//! which challenges they solved, and whether at par.
+//! A player's *standing* is their open challenge and their *marks*: which challenges they solved, and whether at par.
 //!
 //! For each turn, the server calls [`Registry::admit`] and gets a [`TurnTicket`]. A worker thread, which owns the
 //! seat's instance, plays the turn, and then calls [`Registry::finish_turn`]. A seat has only one turn at a time.

@@ -1,17 +1,7 @@
 //! A thread that owns some of the players' seats. A seat cannot move between threads, so it stays with one worker.
 //!
-//! A browser sends requests, called *turns*. The worker applies a turn's inputs, and replies with a drawing of the
-//! screen. Slow work, such as grading a player's fix, runs on other threads as a *search*.
-//!
-//! Each drawing is a *frame*, which is a list of shapes. Normally, only the shapes that changed are sent.
-//!
-//! Each reply has a `frame` number, and a `count` of the turns whose inputs were applied. A turn without inputs does
-//! not count. The next turn repeats both numbers, which makes a retry safe:
-//!
-//! | The browser sends | The seat has | Result |
-//! |---|---|---|
-//! | Count 4, frame 9, a key press | Count 4, frame 9 | The key press applies. The reply (count 5, frame 10) is lost. |
-//! | The same turn again | Count 5, frame 10 | The key press is ignored. Frame 11 is sent in full. |
+//! The worker applies the inputs of a [turn](super) at most once, and replies with a [frame](super::protocol). Slow
+//! work, such as grading a player's fix, runs on other threads as a [search](super::searches).
 
 use std::collections::HashMap;
 use std::io;

@@ -1,6 +1,4 @@
-//! Actions on the Advice screen: a questionnaire about the user's client and service, followed by pages of advice.
-//!
-//! The user picks each answer from a list. Only the *retention*, how long the service keeps a key, can also be typed.
+//! Actions on the [Advice screen](super::state). The user picks each answer from a list, and can also type a retention.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::layout::Size;

@@ -1,7 +1,8 @@
 //! The state of the Advice screen: a questionnaire about the user's client and service, followed by advice on them.
 //!
 //! The answers are stored as a `RunSpec`. For example, the answer "24 hours" sets the *retention* of that run's
-//! service: how long the service keeps a key.
+//! service: how long the service keeps a key. A background search looks for a *counterexample*: faults under which the
+//! user's client goes wrong. The *fix* is the set of changes that make that client safe, such as sending a key.
 //!
 //! The user can leave the screen and come back. The answers are kept unless the user has switched to another run in the
 //! meantime. Choosing another fault does not count as a switch.
@@ -17,17 +18,12 @@
 //! | Module | Job |
 //! |---|---|
 //! | [`pages`] | Moves through the questions and the pages of advice |
-//! | [`answers`], [`typing`] | Changes an answer |
-//! | [`search`] | Looks for a *counterexample*: faults under which the user's client goes wrong |
-//! | [`fix`] | Requests, previews and saves the changes that make the client safe |
-//! | [`released`] | Keeps the released API |
+//! | [`answers`] | Changes an answer |
+//! | [`search`] | Runs the search, and previews or saves its fix |
 
 mod answers;
-mod fix;
 mod pages;
-mod released;
 mod search;
-mod typing;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -93,7 +89,7 @@ pub struct AdviceState {
     /// Whether the latest change to an answer has ended that preview.
     has_left_preview: bool,
 
-    // ── Released API: these public fields cannot be renamed, so `released` gives them clearer getters ──
+    // ── Released API: these public fields cannot be renamed, so they have clearer getters ──
     /// The background search, which finds the advice and a run to draw. The app reads it through `search()`.
     pub told: BackgroundTask<Assessment>,
     /// Whether the user asked for a fix. The app reads it through `is_fix_requested()`.
@@ -184,5 +180,75 @@ impl AdviceState {
     fn asks_about_client(&self) -> bool {
         let is_about_service = self.question().answers.iter().any(Answer::is_of_service);
         !is_about_service
+    }
+}
+
+// The released API. `Scenario` and `Advice` cannot hold circumstances, or a pinned or hashed key, so these methods
+// convert from and to the types that the app uses.
+impl AdviceState {
+    /// Prefills the answers from a scenario.
+    pub fn new(scenario: Scenario) -> Self {
+        Self::prefilled_from(&RunSpec::from_scenario(scenario))
+    }
+
+    /// The client and the service that the answers describe.
+    pub const fn scenario(&self) -> &Scenario {
+        &self.scenario
+    }
+
+    /// The advice to save as a checklist. `None` until the search for a fix has ended.
+    pub fn advice_to_save(&self) -> Option<&Advice> {
+        // The user can preview the fix, which changes the answers to those of a fixed client. Their real client still
+        // needs the fix, so save the advice from before the preview.
+        if let Some(original_advice) = &self.advice_before_fix {
+            return Some(original_advice.results());
+        }
+        self.completed_advice()
+    }
+
+    /// Whether the answers should be kept if the user reopens the screen while watching `run`. They are kept if `run`
+    /// is the latest result of [`Self::open`] or, before that, the run given to [`Self::new`]. The comparison ignores
+    /// faults.
+    pub fn is_about(&self, run: &Scenario) -> bool {
+        self.keeps_answers_for(&RunSpec::from_scenario(run.clone()))
+    }
+
+    /// Returns an example run for the user to watch. The answers are kept when the user comes back from watching it.
+    ///
+    /// | The search has found | The example is |
+    /// |---|---|
+    /// | A failing run | That run |
+    /// | That the client is safe | A lost response, which the client survives |
+    /// | Neither | A run without a fault |
+    pub fn open(&mut self) -> Scenario {
+        self.leave_for_example_run().to_scenario()
+    }
+}
+
+// Clearer names for public fields that cannot be renamed.
+impl AdviceState {
+    /// The background search. Its result, an `Assessment`, holds the advice and the example run.
+    pub(crate) const fn search(&self) -> &BackgroundTask<Assessment> {
+        &self.told
+    }
+
+    pub(crate) const fn search_mut(&mut self) -> &mut BackgroundTask<Assessment> {
+        &mut self.told
+    }
+
+    pub(crate) const fn is_fix_requested(&self) -> bool {
+        self.mended
+    }
+
+    const fn mark_fix_requested(&mut self) {
+        self.mended = true;
+    }
+
+    pub(crate) const fn is_save_requested(&self) -> bool {
+        self.saves
+    }
+
+    const fn is_save_requested_mut(&mut self) -> &mut bool {
+        &mut self.saves
     }
 }

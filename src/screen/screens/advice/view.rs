@@ -1,7 +1,4 @@
-//! The advice screen. It has four pages: the questions, the advice, its details, and the recipe as code.
-//!
-//! The user answers questions about their client and service. A background search then checks that client, and looks
-//! for a *fix*: the changes that make it safe.
+//! Draws the four pages of the [Advice screen](super::state): the questions, the advice, its details, and the recipe.
 
 mod details;
 mod questions;

@@ -5,7 +5,7 @@
 
 use super::Prevention;
 use crate::advise::searched::with_time_for_requests_to_overlap;
-use crate::advise::text::harm::reproduce_and_describe_harm;
+use crate::advise::text::reproduce_and_describe_harm;
 use crate::advise::{Answer, changes as describe_policy_changes};
 use crate::model::number::thousands;
 use crate::model::spec::RunSpec;
