@@ -25,8 +25,8 @@ use crate::tui::lesson::LessonState;
 const TEMPLATE: &str = include_str!("../../assets/level-starter.json");
 
 const NO_BEST_MARK: &str = "nobody can earn the best mark, because every solution needs a fault in rules.bestWithout";
-const NO_FIX: &str = "no standard policy is correct in every run; submit a fix in the challenge to see a run that breaks \
-                      it, and list faults that no client survives in rules.without";
+const NO_FIX: &str = "no standard policy is correct in every run; submit a fix in the challenge to see a run that \
+                      breaks it, and list faults that no client survives in rules.without";
 
 #[derive(Debug, Default, Args)]
 #[command(args_conflicts_with_subcommands = true)]

@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use super::searched::searched_spec;
 pub use super::searched::without_fault_or_expectations;
 use super::{Advice, bounds, recipe, released};
-use crate::model::spec::{HasSpec, HasSpec as _, RunSpec};
+use crate::model::spec::{HasSpec, RunSpec};
 use crate::model::{Fault, Scenario, Text};
 use crate::recipe::fix::Changes;
 use crate::search::Bounds;

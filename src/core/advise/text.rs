@@ -56,9 +56,9 @@ impl SpecAdvice {
     /// | Not safe | "Not safe: it can …", "Example: …", the assumptions that failed, and a hint or "Searched …" |
     /// | Unknown | "Unknown: some runs have too many events to simulate." |
     ///
-    /// The verdict rests on every combination of faults within *bounds*, such as two faults in three calls, and on a few
-    /// *extra runs*, such as an agent crash. An *assumption* is a condition that the policy relies on, such as that the
-    /// service still has the key. Each one becomes a clause of "Safe, if …".
+    /// The verdict rests on every combination of faults within *bounds*, such as two faults in three calls, and on a
+    /// few *extra runs*, such as an agent crash. An *assumption* is a condition that the policy relies on, such as that
+    /// the service still has the key. Each one becomes a clause of "Safe, if …".
     pub fn verdict_lines(&self) -> Vec<String> {
         if self.current_policy_results().passes() { self.lines_if_safe() } else { self.lines_if_unsafe_or_unknown() }
     }

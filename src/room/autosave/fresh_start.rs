@@ -1,6 +1,6 @@
 //! Remembers when a room last started afresh, so that no restart brings an earlier group's quiz back.
 //!
-//! A workshop without a first quiz compares its second with a recent `quiz-before*.json`. Suppose that a rehearsal saves
+//! A workshop without a first quiz compares its second with a recent `quiz-before*.json`. Say that a rehearsal saves
 //! that file at 8:00, and the host starts afresh at 9:00. The *cutoff* is then 9:00, and no room uses a file that was
 //! saved until then. The end of a workshop moves the cutoff too. All ports and lessons share it, because the host may
 //! restart with other options.

@@ -52,6 +52,7 @@ pub(crate) enum Page {
 }
 
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent, and two are released fields")]
 pub struct AdviceState {
     // ── Navigation ──
     /// The questions that the answers so far have left relevant.

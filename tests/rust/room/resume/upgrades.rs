@@ -1,8 +1,8 @@
 //! A workshop resumes although the program or the lesson's file has changed.
 //!
 //! In both workshops that 6a7b9910 saved, three phones have voted on the first question of the first quiz, and on every
-//! question of the lesson up to the open one. In that of 8bba9724, they have voted on the whole first quiz, the lesson's
-//! first question and half of the second quiz. Ctrl-C then saved the two files of results.
+//! question of the lesson up to the open one. In that of 8bba9724, they have voted on the whole first quiz, the
+//! lesson's first question and half of the second quiz. Ctrl-C then saved the two files of results.
 
 use std::fs;
 
