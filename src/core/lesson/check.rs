@@ -262,9 +262,9 @@ impl Resolver {
 
     /// Validates *marks*: the cells that a beat highlights in the summary.
     ///
-    /// The summary shows the four standard strategies and faults, and those of the beat's run. A mark that names another
-    /// preset, such as the fault `outage`, highlights nothing. It is *ineffective*, but the lesson still opens. An
-    /// unknown name, such as `lost-akc`, is an error.
+    /// The summary shows the four standard strategies and faults, and those of the beat's run. A mark that names
+    /// another preset, such as the fault `outage`, highlights nothing. It is *ineffective*, but the lesson still opens.
+    /// An unknown name, such as `lost-akc`, is an error.
     fn check_marks(&mut self, path: &str, marks: &[MarkedRun], screen: ScreenName, run: RunIndex) {
         if marks.is_empty() {
             return;

@@ -6,7 +6,7 @@ use retryscope::tui::grid::Cell;
 use retryscope::tui::theme::Appearance;
 use serde_json::json;
 
-use super::{forward, lesson, page, present};
+use super::{forward, lesson, page, play_out, present};
 use crate::tui::paint::{SIZE, opened, paint, press, press_in_vain, press_unchecked, screen, text};
 use crate::tui::sample::staggered;
 
@@ -145,6 +145,7 @@ fn every_question_from_the_audience_is_listed_and_leads_back_with_one_key() {
             assert!(is_on_last_page(&app), "{key}");
         }
         press(&mut app, &keys);
+        play_out(&mut app);
         while app.lesson_state().beat().title == question.title {
             forward(&mut app);
         }
