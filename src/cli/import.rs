@@ -41,7 +41,7 @@ Formats:
 Exit status:
   0  The files were read
   1  With --check: a duplicate or possible duplicate was found
-  2  A file could not be read; with --check, also a part of one
+  2  A file could not be read; with --check, also an incomplete check
 
 Examples:
   retryscope import ~/.claude/projects
@@ -143,8 +143,11 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
         return Ok(EXIT_FAILED);
     }
     if args.check && analysis.summary.is_incomplete() {
-        let problem =
-            "the check is incomplete, because the parts that are missing or were skipped could hide a duplicate";
+        let problem = if retryscope_outside::internal::import_has_doubts(&analysis) {
+            "the check is incomplete, because only the service can show whether a suspected repeat is a duplicate"
+        } else {
+            "the check is incomplete, because the parts that are missing or were skipped could hide a duplicate"
+        };
         return Ok(Failure::from(problem.to_owned()).print_and_return_status());
     }
     Ok(screen_status)

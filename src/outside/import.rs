@@ -3,7 +3,8 @@
 //! 1. `input` finds the JSON entries in a file.
 //! 2. `readers`, `spans` and `transcript` turn those entries into calls.
 //! 3. `crate::evidence::history` groups the calls into tasks.
-//! 4. `count` counts each task's effects, and a task that needs attention becomes a [`Finding`].
+//! 4. `count` counts each task's effects, and a task that needs attention becomes a [`Finding`]. Two writes
+//!    that may be one operation, but give no finding, become a `doubt`.
 //! 5. `run` turns a task into a run for the screen, and `propose` finds a scenario that explains it.
 //!
 //! Files are streamed, and each task is judged on its own evidence. What a log does not show is reported as unknown.
@@ -13,6 +14,7 @@ mod access;
 mod analysis;
 mod count;
 mod deprecated;
+mod doubt;
 mod downstream;
 mod error;
 mod failure;

@@ -14,6 +14,16 @@ pub fn mask_secrets(text: &str) -> String {
     crate::evidence::secrets::mask_text(text)
 }
 
+/// Whether an import has two writes that may be one operation, although they give no finding.
+pub const fn import_has_doubts(analysis: &crate::import::Analysis) -> bool {
+    analysis.summary.doubts > 0
+}
+
+/// The field `doubts` of `retryscope import --format json`.
+pub fn import_doubts_json(analysis: &crate::import::Analysis) -> serde_json::Value {
+    analysis.doubts_as_json()
+}
+
 /// Writes the output of `retryscope run --format json` piece by piece, and flushes `out`.
 pub fn write_run_json(run: &retryscope_core::trace::Trace, out: impl std::io::Write) -> std::io::Result<()> {
     crate::report::json::write_run(run, out)

@@ -26,6 +26,7 @@ mod shell;
 mod spellings;
 mod transcript_formats;
 mod transcripts;
+mod unrecognised;
 
 mod harness;
 mod spans;

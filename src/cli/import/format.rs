@@ -51,6 +51,7 @@ struct ImportJson<'a> {
     timed: Option<bool>,
     summary: &'a Summary,
     findings: &'a [Finding],
+    doubts: serde_json::Value,
     #[serde(rename = "ignored")]
     warnings: &'a [Text],
     errors: &'a [FileError],
@@ -62,6 +63,7 @@ pub(super) fn json_report(analysis: &Analysis, errors: &[FileError], explanation
         timed: run.map(|run| run.is_timed),
         summary: &analysis.summary,
         findings: &analysis.findings,
+        doubts: retryscope_outside::internal::import_doubts_json(analysis),
         warnings: &analysis.warnings,
         errors,
     };

@@ -57,7 +57,7 @@ pub fn is_volatile(name: &str) -> bool {
 
 /// Whether a field of a response usually identifies the request or its trace, rather than a stored object. Examples are
 /// `reqId` and `"request": {"id": 1}`.
-pub(super) fn is_for_tracing(name: &str) -> bool {
+pub(crate) fn is_for_tracing(name: &str) -> bool {
     let letters = normalized(name);
     let subject = letters.strip_suffix("id").unwrap_or(&letters);
     // `x_request_id` is the header `X-Request-Id`, copied into the body.
@@ -151,3 +151,6 @@ pub fn marks_replay(name: &str, value: &str) -> bool {
     retryscope_core::model::key::names_replay(name)
         && ["true", "1", "yes", "?1"].contains(&value.trim().to_lowercase().as_str())
 }
+
+/// The sentence with which the guard marks a replay in a tool's result, and by which `import` recognises one.
+pub(crate) const GUARD_REPLAY_NOTE: &str = "The tool ran once, and this is a replay of its result.";

@@ -6,7 +6,6 @@
 mod body;
 mod comparison;
 mod effect_range;
-mod id_list;
 mod ids;
 mod replay_values;
 
@@ -15,7 +14,7 @@ use serde_json::Value;
 use self::body::BodyFingerprints;
 pub(super) use self::comparison::IdChange;
 pub use self::effect_range::{EffectRange, estimate};
-pub(super) use self::ids::is_object_id_field;
+pub(crate) use self::ids::is_object_id_field;
 pub use self::ids::object_id;
 pub(crate) use self::replay_values::ReplayValues;
 use super::fields;
@@ -115,6 +114,15 @@ impl Response {
     /// Adds the object id and fingerprint of a body. The outcome does not change.
     pub fn with_body(self, body: &Value) -> Self {
         Self { primary_id: object_id(body).map(Fingerprint::of), body: Some(BodyFingerprints::of(body)), ..self }
+    }
+
+    pub(crate) const fn primary_id(&self) -> Option<Fingerprint> {
+        self.primary_id
+    }
+
+    /// Replaces the guess at the returned object's id.
+    pub(crate) const fn with_primary_id(self, id: Fingerprint) -> Self {
+        Self { primary_id: Some(id), ..self }
     }
 
     /// Marks this as the result of a tool that is assumed to execute every call. The lab's ledger then counts each

@@ -127,7 +127,7 @@ impl ReplyComposer<'_> {
             return Reply::new(self.error(&text));
         }
 
-        let note = format!("{PREFIX} {opening} The tool ran once, and this is a replay of its result.");
+        let note = format!("{PREFIX} {opening} {}", crate::evidence::fields::GUARD_REPLAY_NOTE);
         let marked = mark_replay(response, &note);
         Reply::new(self.with_request_id(marked.as_ref().unwrap_or(response)))
     }

@@ -10,6 +10,7 @@ use retryscope_core::model::number::thousands;
 use retryscope_core::trace::Trace;
 use serde::Serialize;
 
+use super::doubt::{Doubt, DoubtList};
 use super::finding::{Finding, FindingKind};
 use super::limit::{self, Limit, LimitHit};
 use super::options::Options;
@@ -53,14 +54,16 @@ pub struct Summary {
     pub damaged_lines: usize,
     /// How often a call reached a limit, and was not examined in full.
     pub(super) limits_reached: usize,
+    /// Pairs of writes that may be one operation, although they give no finding.
+    pub(crate) doubts: usize,
     /// Files in a directory that are empty or not logs.
     pub skipped_files: usize,
 }
 
 impl Summary {
-    /// Whether a part of a log that may hold a call was skipped.
+    /// Whether a part of a log that may hold a call was skipped, or a write may be a retry that was not recognised.
     pub const fn is_incomplete(&self) -> bool {
-        self.unread_tool_calls + self.damaged_lines + self.limits_reached > 0
+        self.unread_tool_calls + self.damaged_lines + self.limits_reached + self.doubts > 0
     }
 
     fn add_calls(&mut self, calls: &[Call]) {
@@ -88,6 +91,7 @@ pub struct Analysis {
     pub summary: Summary,
     /// Parts of the logs that were ignored. Safe to print.
     pub warnings: Vec<Text>,
+    pub(super) doubts: Vec<Doubt>,
     /// The task of each finding, in the same order.
     finding_tasks: Vec<Task>,
     /// The task with the highest [`notability`]. It is kept only if there are no findings.
@@ -141,6 +145,10 @@ impl Analysis {
         }
     }
 
+    pub(crate) fn doubts_as_json(&self) -> serde_json::Value {
+        serde_json::json!(self.doubts)
+    }
+
     /// Whether any task is a duplicate or a possible duplicate.
     pub const fn has_duplicates(&self) -> bool {
         self.summary.duplicates + self.summary.possible_duplicates > 0
@@ -153,6 +161,7 @@ pub(super) struct AnalysisBuilder {
     pub summary: Summary,
     pub warnings: Vec<String>,
     pub limit_hits: Vec<LimitHit>,
+    pub doubts: DoubtList,
     /// The tasks that become findings.
     flagged_tasks: Vec<(FindingKind, Task)>,
     /// The task to show if there is no finding.
@@ -214,6 +223,9 @@ impl AnalysisBuilder {
         self.warnings.extend(limit::warnings(&self.limit_hits, &files));
         if !options.show_secrets {
             finding_tasks.iter_mut().chain(&mut fallback_task).for_each(secrets::mask_task);
+            for pair in &mut self.doubts.listed {
+                secrets::mask_together(&mut pair.writes);
+            }
             for warning in &mut self.warnings {
                 *warning = secrets::mask_text(warning);
             }
@@ -228,9 +240,11 @@ impl AnalysisBuilder {
             .map(|(kind, task)| Finding::new(kind, task, &files[task.file_index].name));
         let findings = findings.collect();
         let warnings = self.warnings.iter().map(|warning| Text::new(warning)).collect();
+        let doubts = self.doubts.listed.iter().map(|pair| Doubt::new(pair, &files[pair.writes[0].file_index].name));
         Analysis {
             findings,
-            summary: Summary { files: files.len(), ..self.summary },
+            doubts: doubts.collect(),
+            summary: Summary { files: files.len(), doubts: self.doubts.count, ..self.summary },
             warnings,
             finding_tasks,
             fallback_task: fallback_task.map(Box::new),

@@ -13,7 +13,7 @@ mod writes;
 
 pub(super) use self::repeated_errors::mark_repeated_errors_ambiguous;
 use super::access::Access;
-use super::task::{Delivery, EffectVisibility, Task};
+use super::task::{Delivery, EffectVisibility, LoggedResponse, Task};
 use crate::evidence::Source;
 
 /// What is known about the completeness of a task's log.
@@ -42,6 +42,7 @@ pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: LogCover
         return false;
     }
 
+    align_object_ids(task);
     let has_service_side = task.deliveries().next().is_some();
     if coverage.shows_every_effect {
         // The deliveries already hold all the effects, so nothing needs to be inferred.
@@ -59,6 +60,18 @@ pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: LogCover
     reworded::doubt_effects_of_reworded_retries(task);
     task.effect_visibility = effect_visibility(task);
     true
+}
+
+/// Gives two responses in a row the same primary id, if they may describe one object.
+fn align_object_ids(task: &mut Task) {
+    let mut previous: Option<&LoggedResponse> = None;
+    let responses = task.calls.iter_mut().filter_map(|call| call.response.as_deref_mut());
+    for response in responses.filter(|response| response.evidence.primary_id().is_some()) {
+        if let Some(previous) = previous {
+            response.evidence = response.evidence_after(previous);
+        }
+        previous = Some(response);
+    }
 }
 
 /// How much the finished count says about the task.

@@ -25,7 +25,7 @@ use crate::evidence::{Outcome, Source};
 
 /// How many calls, changed arguments and lookups a finding lists.
 pub(super) const ITEMS_PER_FINDING_MAX: usize = 20;
-const TOOL_NAME_WIDTH_MAX: usize = 200;
+pub(super) const TOOL_NAME_WIDTH_MAX: usize = 200;
 
 /// The least severe first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display)]
@@ -188,12 +188,12 @@ fn suggests_unwanted_repeat(call: &Call) -> bool {
 /// For example, `{"authorId": 7, "commentId": 1}` is followed by `{"authorId": 7, "commentId": 2}`. The importer cannot
 /// be sure which id names the created object, so this suggests two comments without proving them.
 fn responses_suggest_two_objects(task: &Task) -> bool {
-    let successes: Vec<_> =
-        task.calls.iter().map(Call::client_view).filter(|view| view.outcome == Outcome::Success).collect();
+    let responses = task.calls.iter().filter_map(|call| call.response.as_deref());
+    let successes: Vec<_> = responses.filter(|response| response.evidence.outcome == Outcome::Success).collect();
     successes.windows(2).any(|pair| {
-        let (earlier, later) = (&pair[0], &pair[1]);
+        let (earlier, later) = (pair[0], pair[1]);
         // A change from `paymentId: null` to `paymentId: 5` does not count, because it only updates the same object.
-        earlier.suggests_second_object(later) && !earlier.has_only_null_ids_changed_by(later)
+        earlier.evidence.suggests_second_object(&later.evidence) && !earlier.is_only_filled_in_by(later)
     })
 }
 
@@ -269,7 +269,7 @@ fn distinct_lookups(task: &Task) -> Vec<Text> {
 }
 
 impl FindingCall {
-    fn new(call: &Call, task: &Task) -> Self {
+    pub(super) fn new(call: &Call, task: &Task) -> Self {
         // The import makes up a status for a tool's result, such as 200 for a success. Such a status is not shown.
         let is_status_real = task.has_logged_statuses();
         let outcome = match call.outcome() {

@@ -24,6 +24,8 @@ pub(super) const TEXT_BYTES_MAX: usize = 512 << 20;
 const TEXT_BYTES_PER_WEIGHT: usize = 512;
 /// The base weight of a span, event or call already covers this many bytes of its ids, path and key.
 const INCLUDED_NAME_BYTES: usize = 160;
+/// The base weight of a tool call already covers this many bytes in each of its lists of hashes.
+const INCLUDED_HASH_BYTES: usize = 128;
 /// The base weight of a tool call or a HAR entry.
 pub(super) const CALL_WEIGHT: usize = 2;
 /// The base weight of a conversation, without its calls.
@@ -61,6 +63,7 @@ impl MemoryUsage {
         for write in writes {
             self.text_bytes += bytes_for_long_names([&write.tool_name, write.payload.key.text().unwrap_or_default()]);
             self.text_bytes += write.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
+            self.text_bytes += bytes_for_many_hashes(write.outline.values.stored_bytes());
         }
     }
 
@@ -79,6 +82,11 @@ impl MemoryUsage {
 /// The bytes by which one record's ids, path and key exceed [`INCLUDED_NAME_BYTES`]. Only those count as text.
 pub(super) fn bytes_for_long_names<'a>(names: impl IntoIterator<Item = &'a str>) -> usize {
     names.into_iter().map(str::len).sum::<usize>().saturating_sub(INCLUDED_NAME_BYTES)
+}
+
+/// The bytes by which the hashes of a payload's values, or of a result's ids, exceed [`INCLUDED_HASH_BYTES`].
+pub(super) const fn bytes_for_many_hashes(bytes: usize) -> usize {
+    bytes.saturating_sub(INCLUDED_HASH_BYTES)
 }
 
 /// How many of these tasks can be listed as findings. The first task that exceeds the budget is still included.

@@ -1,4 +1,4 @@
-//! The text output of `retryscope import`: a summary, the warnings and the numbered findings.
+//! The text output of `retryscope import`: a summary, the warnings, the numbered findings and the doubts.
 //!
 //! A *finding* is a task that went wrong or may have, such as a duplicate. It is printed as a headline, followed by
 //! labelled [details](Detail) such as "Where", "Evidence" and "Call 1".
@@ -11,6 +11,7 @@ use retryscope_core::model::text::{fit, width, wrap};
 use serde_json::Value;
 
 use super::analysis::{Analysis, Summary};
+use super::doubt::Doubt;
 use super::finding::{ChangedArgument, Finding, FindingCall, FindingKind};
 
 /// How many findings are printed in full. The rest take one line each.
@@ -40,8 +41,7 @@ impl Finding {
     /// The file, line and trace: `spans.json:12, trace 4bf92f35`.
     pub fn location(&self) -> String {
         let line = self.line.map(|line| format!(":{line}")).unwrap_or_default();
-        let trace = self.trace.as_ref().map(|trace| format!(", trace {}", fit(trace, 80, "..."))).unwrap_or_default();
-        format!("{}{line}{trace}", self.file)
+        format!("{}{line}{}", self.file, trace_suffix(self.trace.as_ref()))
     }
 
     /// The evidence, the calls, and what the client did about them.
@@ -100,6 +100,37 @@ impl Finding {
     }
 }
 
+impl Doubt {
+    /// `possible retry: log.jsonl, lines 3 and 5, trace 7f3a91c2`.
+    fn headline(&self) -> String {
+        let lines = match self.calls.each_ref().map(|doubted| doubted.call.line) {
+            [Some(first), Some(second)] if first == second => format!(", line {first}"),
+            [Some(first), Some(second)] => format!(", lines {first} and {second}"),
+            _ => String::new(),
+        };
+        format!("{}: {}{lines}{}", self.kind, self.file, trace_suffix(self.trace.as_ref()))
+    }
+
+    fn details(&self) -> Vec<Detail> {
+        let mut details = Vec::new();
+        let mut add = |label: &str, text: String| details.push(Detail { label: label.to_owned(), text });
+
+        add("Evidence", self.evidence.to_owned());
+        for (index, doubted) in self.calls.iter().enumerate() {
+            add(&format!("Call {}", index + 1), format!("{}, {}", doubted.tool, doubted.call));
+            if !doubted.call.arguments.is_null() {
+                add("", arguments_text(&doubted.call.arguments));
+            }
+        }
+        add("Next", self.remedy.to_owned());
+        details
+    }
+}
+
+fn trace_suffix(trace: Option<&Text>) -> String {
+    trace.map(|trace| format!(", trace {}", fit(trace, 80, "..."))).unwrap_or_default()
+}
+
 /// Shows a command line as text, and other arguments as JSON: `{"command": "git push"}` becomes `git push`.
 ///
 /// A single word does not count as a command line, so `{"command": "create", "path": "a.txt"}` keeps its path.
@@ -147,13 +178,21 @@ impl Display for Summary {
             return f.write_str("No duplicates found");
         }
 
-        let problems: Vec<String> =
+        let mut problems: Vec<String> =
             [(self.duplicates, FindingKind::Duplicate), (self.possible_duplicates, FindingKind::PossibleDuplicate)]
                 .iter()
                 .filter(|(count, _)| *count > 0)
                 .map(|(count, kind)| counted(*count, &kind.to_string()))
                 .collect();
-        let headline = if problems.is_empty() { "No duplicates found".to_owned() } else { problems.join(" and ") };
+        if self.doubts > 0 {
+            problems.push(counted(self.doubts, "suspected repeat"));
+        }
+        let headline = match problems.as_slice() {
+            [] => "No duplicates found".to_owned(),
+            [only] if self.doubts > 0 => format!("Incomplete check: {only}"),
+            [only] => only.clone(),
+            [earlier @ .., last] => format!("{} and {last}", earlier.join(", ")),
+        };
         write!(f, "{headline} in {}", counted(self.tasks, "task"))?;
         if self.files > 1 {
             write!(f, " from {}", counted(self.files, "file"))?;
@@ -227,7 +266,22 @@ impl Display for Analysis {
             }
         }
 
-        if self.is_masked && !self.findings.is_empty() {
+        for (index, doubt) in self.doubts.iter().enumerate() {
+            if index <= DETAILED_MAX {
+                writeln!(f)?;
+            }
+            write_wrapped(f, "?  ", &doubt.headline(), columns_or_unlimited)?;
+            if index < DETAILED_MAX {
+                for detail in doubt.details() {
+                    write_detail(f, &detail, columns)?;
+                }
+            }
+        }
+        if self.summary.doubts > self.doubts.len() {
+            writeln!(f, "   and {} more", thousands((self.summary.doubts - self.doubts.len()) as u64))?;
+        }
+
+        if self.is_masked && self.findings.len() + self.doubts.len() > 0 {
             writeln!(f)?;
             write_wrapped(f, "", MASKING_NOTE, columns)?;
         }

@@ -29,6 +29,11 @@ pub(super) fn mask_task(task: &mut Task) {
     Masker::default().mask(|pass| visit_task(pass, task));
 }
 
+/// Masks tasks that are shown together, so that one secret gets one number.
+pub(super) fn mask_together(tasks: &mut [Task]) {
+    Masker::default().mask(|pass| tasks.iter_mut().for_each(|task| visit_task(pass, task)));
+}
+
 /// Writes a run as JSON Lines, masks it and reads it back. `None` if the masked run is no longer valid.
 pub(super) fn mask_saved_run(trace: &Trace) -> Option<Trace> {
     let mut lines: Vec<String> = record::to_text(trace).lines().map(str::to_owned).collect();

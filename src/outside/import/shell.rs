@@ -28,6 +28,7 @@ use serde_json::Value;
 
 use self::arguments::ComparedArguments;
 pub(super) use self::code::string_literals;
+pub(super) use self::http::parse_body;
 pub(super) use self::preconditions::Preconditions;
 use self::syntax::Parser;
 pub(super) use self::visibility::OutputVisibility;
@@ -49,6 +50,8 @@ pub(super) enum SourceText {
 pub(super) struct CommandWrite {
     /// The program or script.
     pub program: String,
+    /// Such as `issue create` or `POST`. Empty if the program has only one operation.
+    pub subcommand: String,
     /// The program with its subcommand, or with the method and URL of its request.
     pub operation: String,
     pub tool_kind: ToolKind,
@@ -64,6 +67,13 @@ pub(super) struct CommandWrite {
     pub credential_headers: BTreeMap<String, String>,
     /// The place of the write in its command line, which decides whether an error of the line belongs to this write.
     pub place_in_command: PlaceInCommand,
+}
+
+impl CommandWrite {
+    /// The compared arguments, without the member that names the host and the subcommand.
+    pub(super) fn fields(&self) -> &Value {
+        self.compared_arguments.as_object().and_then(|members| members.values().next()).unwrap_or(&Value::Null)
+    }
 }
 
 /// Decides how a program's errors are read.
@@ -106,7 +116,8 @@ impl SourceText {
     /// arguments to compare, because `--write-tool` may declare it a write.
     pub(super) fn as_one_read(&self) -> CommandWrite {
         let words: Vec<String> = self.text().split_whitespace().map(str::to_owned).collect();
-        let ComparedArguments { fields, key, key_name, credential_headers } = ComparedArguments::of_arguments(&words);
+        let ComparedArguments { fields, key, key_name, credential_headers, .. } =
+            ComparedArguments::of_arguments(&words);
 
         // The line is parsed to find the program, because its first word may be a secret: `TOKEN="a b" deploy`.
         let mut parser = Parser::with_budget_for(self.text());
@@ -119,10 +130,11 @@ impl SourceText {
 
         CommandWrite {
             program: program.unwrap_or("command").to_owned(),
+            subcommand: String::new(),
             operation: String::new(),
             tool_kind: ToolKind::Command,
             access: Access::Read,
-            compared_arguments: fields.into(),
+            compared_arguments: write_list::json_for_comparison("", "", &fields),
             key,
             key_name,
             credential_headers,

@@ -13,6 +13,7 @@ mod classify;
 mod gateway;
 mod input;
 mod key;
+mod outline;
 mod result;
 mod runner;
 
@@ -27,7 +28,9 @@ use self::input::has_unparsed_json;
 pub(super) use self::input::parse_named_arguments;
 pub(super) use self::key::Payload;
 use self::key::take_key;
-pub(super) use self::result::response_with_object_id;
+pub(super) use self::outline::WriteOutline;
+pub(super) use self::result::{Receipt, response_with_object_id};
+pub(super) use self::runner::is_same_command;
 use super::access::{self, Access};
 use super::failure::command::PlaceInCommand;
 use super::limit::Limit;
@@ -38,6 +41,9 @@ use super::tool_kind::ToolKind;
 use crate::evidence::arguments::Arguments;
 use crate::evidence::json_size;
 
+/// The arguments in which a general HTTP tool takes its body.
+const BODY_FIELDS: [&str; 3] = ["body", "json", "data"];
+
 /// One use of a tool, or one write in the source that it runs.
 #[derive(Debug)]
 pub(super) struct ToolUse {
@@ -47,6 +53,9 @@ pub(super) struct ToolUse {
     /// Whether it reads or writes.
     pub access: Access,
     pub payload: Payload,
+    pub outline: WriteOutline,
+    /// Whether the tool or its action has a name such as `update_stock`.
+    pub is_named_as_write: bool,
     /// Its place in the command line, which decides whether this write caused the line's error. `None` unless the tool
     /// runs a command or code.
     pub place_in_command: Option<PlaceInCommand>,
@@ -129,6 +138,8 @@ impl ToolUse {
             .with_compared_payload(&command.operation, &command.compared_arguments);
         Self {
             tool_name: format!("{tool}: {}", command.program),
+            outline: WriteOutline::of_command(&command, options),
+            is_named_as_write: false,
             kind: command.tool_kind,
             access: command.access,
             payload: Payload { key, arguments: Some(Arc::new(arguments)), task_field_hash: None },
@@ -141,6 +152,8 @@ impl ToolUse {
         let (access, kind) = classify_tool(tool, &input);
         Self {
             tool_name: tool.to_owned(),
+            outline: WriteOutline::of_tool(tool, kind, &input, options),
+            is_named_as_write: access::tool_name_writes(tool),
             kind,
             access,
             payload: Payload::new(access::base_name(tool), input, options),
@@ -157,9 +170,16 @@ impl ToolUse {
         let inner = inner.map(|(name, value)| (name.clone(), value.clone())).collect();
         // With a prefix, an action such as `write` is not taken for one of the agent's own file tools.
         let (access, kind) = classify_tool(&format!("{tool}__{action}"), &inner);
+
+        let tool_name = format!("{tool}: {action}");
+        let mut arguments = input.clone();
+        arguments.retain(|_, value| value.as_str() != Some(action));
+        let outline = WriteOutline::of_tool(&tool_name, kind, &arguments, options);
         let payload = Payload::new(action, input, options);
         Self {
-            tool_name: format!("{tool}: {action}"),
+            tool_name,
+            outline,
+            is_named_as_write: access::tool_name_writes(action),
             kind,
             access,
             payload,

@@ -42,6 +42,7 @@ pub(super) use self::orphans::ConversationCountsByCall;
 use self::runs::TracedSteps;
 pub(super) use self::sessions::join_retries;
 use self::unread::UnreadCalls;
+use super::doubt::DoubtList;
 use super::input::sink::RecordLocation;
 use super::limit::LimitHit;
 use super::memory::MemoryUsage;
@@ -60,6 +61,7 @@ pub(super) struct Transcripts {
     /// Whether the agent has replaced earlier messages with a summary, and has made no call since. A result may then
     /// belong to a call that the summary replaced.
     follows_summary: bool,
+    codex: codex::CodexReader,
     traced_steps: TracedSteps,
     /// Counts the tool calls that no reader understood, so that the import can warn about them.
     unread: UnreadCalls,
@@ -75,7 +77,9 @@ impl Transcripts {
         options: &TrackedOptions,
     ) -> MemoryUsage {
         let record = messages::unwrap_subagent_line(Value::Object(record));
-        let parsed = codex::parse(&record)
+        let parsed = self
+            .codex
+            .parse(&record)
             .or_else(|| copilot::parse(&record))
             .or_else(|| responses::parse(&record))
             .or_else(|| messages::parse(&record));
@@ -149,6 +153,7 @@ impl Transcripts {
         owners: &CallOwners,
         options: &TrackedOptions,
         limit_hits: &mut Vec<LimitHit>,
+        doubts: &mut DoubtList,
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut conversations = self.conversations.all;
@@ -164,7 +169,8 @@ impl Transcripts {
             if options.selects_trace(&conversation.session_name) {
                 let reached = conversation.limits_reached.iter();
                 limit_hits.extend(reached.map(|&(limit, line)| LimitHit { limit, file_index, line }));
-                tool_calls += conversation.emit_tasks(ConversationId { file_index, position }, owners, emit);
+                tool_calls +=
+                    conversation.emit_tasks(ConversationId { file_index, position }, owners, limit_hits, doubts, emit);
             }
         }
         tool_calls

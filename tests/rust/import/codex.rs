@@ -126,3 +126,40 @@ fn a_call_in_an_unknown_kind_of_item_makes_the_check_incomplete() {
         assert_eq!(analyze(&log).summary.unread_tool_calls, expected, "{item}");
     }
 }
+
+/// The stream of one run of `codex exec --json`, with one event for each item.
+fn process(event: &str, items: &[Value]) -> Vec<Value> {
+    let mut lines = vec![json!({"type": "thread.started", "thread_id": "t1"}), json!({"type": "turn.started"})];
+    for (number, item) in items.iter().enumerate() {
+        lines.push(json!({"type": event, "item": with(item, &json!({"id": format!("item_{number}")}))}));
+    }
+    lines
+}
+
+#[test]
+fn a_resumed_process_numbers_its_items_from_zero() {
+    let crashed = process("item.started", &[refund("mcp_tool_call", &json!({}))]);
+    let resumed = process("item.completed", &[refund("mcp_tool_call", &json!({"result": CREATED}))]);
+
+    assert_eq!(judge(&[crashed, resumed]), "1 possible");
+}
+
+#[test]
+fn an_edit_in_the_stream_explains_a_rerun() {
+    let run = json!({"type": "command_execution", "command": "npx tsx send-reminders.ts"});
+    let failed = with(&run, &json!({"exit_code": 1, "aggregated_output": "TypeError: x is undefined"}));
+    let edit = json!({"type": "file_change", "status": "completed"});
+    let rerun = with(&run, &json!({"exit_code": 0, "aggregated_output": "sent"}));
+
+    assert_eq!(judge(&[process("item.completed", &[failed, edit, rerun])]), "1 unknown");
+}
+
+#[test]
+fn a_namespace_is_part_of_the_name_of_a_tool() {
+    let refund_in = |namespace: &str, id: &str| {
+        vec![completed(id, &refund("DynamicToolCall", &json!({"namespace": namespace, "result": {"id": id}})))]
+    };
+
+    assert_eq!(judge(&[refund_in("shop", "1"), refund_in("shop", "2")]), "1 duplicate");
+    assert_eq!(judge(&[refund_in("shop", "1"), refund_in("bank", "2")]), "2 unknown");
+}

@@ -29,8 +29,10 @@ use crate::evidence::fields;
 pub(super) fn may_be_rewording(first: &Map<String, Value>, second: &Map<String, Value>) -> bool {
     let mut comparison = RewordingComparison::default();
     comparison.compare_objects(first, second);
+    // "Order 18" instead of "Order 17" means another task, unless a title identifies the object.
+    let has_conflict = comparison.has_conflict || (comparison.has_replaced_number && !comparison.has_equal_title);
     // Payloads that look equal do not count. They may have been shortened, and differ in the part that was cut.
-    comparison.has_change && comparison.has_match && !comparison.has_conflict
+    comparison.has_change && comparison.has_match && !has_conflict
 }
 
 #[derive(Default)]
@@ -39,9 +41,9 @@ struct RewordingComparison {
     has_match: bool,
     has_change: bool,
     has_conflict: bool,
-    /// Whether both payloads have had the same `title` in an object visited so far. From then on, a changed number in a
-    /// text is no conflict, even outside that object.
-    has_seen_equal_title: bool,
+    has_replaced_number: bool,
+    /// Whether both payloads have the same `title`, at any depth.
+    has_equal_title: bool,
 }
 
 impl RewordingComparison {
@@ -49,7 +51,7 @@ impl RewordingComparison {
         let added_values: HashSet<&Value> =
             second.iter().filter(|(name, _)| !first.contains_key(*name)).map(|(_, value)| value).collect();
         self.has_change |= !added_values.is_empty();
-        self.has_seen_equal_title |= first.get("title").is_some_and(|title| second.get("title") == Some(title));
+        self.has_equal_title |= first.get("title").is_some_and(|title| second.get("title") == Some(title));
 
         for (name, value) in first {
             let Some(other) = second.get(name) else {
@@ -95,9 +97,8 @@ impl RewordingComparison {
         if texts.are_different_single_words() {
             // A single word is probably an id, a name or an amount.
             self.has_conflict = true;
-        } else if !self.has_seen_equal_title {
-            // "Order 18" instead of "Order 17" means another task, unless a title has already identified the object.
-            self.has_conflict |= texts.have_replaced_number();
+        } else {
+            self.has_replaced_number |= texts.have_replaced_number();
         }
     }
 }

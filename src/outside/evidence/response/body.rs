@@ -9,7 +9,6 @@
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
-use super::id_list::IdList;
 use super::ids::candidate_ids;
 use crate::evidence::{Fingerprint, fields, outline};
 
@@ -25,7 +24,7 @@ pub(super) struct BodyFingerprints {
     pub has_several_ids: bool,
     /// The candidates without *tracing* ids such as `reqId`, which probably identify only the request. `None` if fewer
     /// than two remain, because the `Response` already compares a single id.
-    pub non_tracing_ids: Option<IdList>,
+    pub non_tracing_ids: Option<Fingerprint>,
     /// The names of the top-level fields. `None` unless the body is an object with at least one field.
     pub field_names: Option<Fingerprint>,
 }
@@ -40,7 +39,7 @@ impl BodyFingerprints {
             wording: Fingerprint::of(()),
             candidate_ids: Fingerprint::of(&ids),
             has_several_ids: ids.len() > 1,
-            non_tracing_ids: (non_tracing_ids.len() > 1).then(|| IdList::of(&non_tracing_ids)),
+            non_tracing_ids: (non_tracing_ids.len() > 1).then(|| Fingerprint::of(&non_tracing_ids)),
             field_names: outline::field_names_fingerprint(value),
         };
         body.hash_words(value);

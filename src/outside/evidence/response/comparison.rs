@@ -104,12 +104,6 @@ impl Response {
     pub(crate) fn suggests_second_object(&self, other: &Self) -> bool {
         self.id_change(other) == IdChange::Secondary
     }
-
-    /// Whether `later` changes only ids that were null, as when an order's `paymentId` has been set since.
-    pub(crate) fn has_only_null_ids_changed_by(&self, later: &Self) -> bool {
-        let ids = |response: &Self| response.body?.non_tracing_ids;
-        ids(self).zip(ids(later)).is_some_and(|(ids, later_ids)| ids.non_null_ids_are_kept_in(&later_ids))
-    }
 }
 
 #[cfg(test)]

@@ -50,7 +50,7 @@ fn is_id_list(name: &str, field: &Value) -> bool {
 
 /// Whether a field holds the id of the returned object, as `orderId` does. `request_id` changes although the object is
 /// the same, and `customer_id` is the same for different objects, so neither counts.
-pub(in crate::evidence) fn is_object_id_field(name: &str) -> bool {
+pub(crate) fn is_object_id_field(name: &str) -> bool {
     let other_subjects = ["request", "trace", "correlation", "span", "user", "customer", "account", "tenant"];
     let is_id = name == "id" || ["Id", "ID", "_id", "uid"].iter().any(|ending| name.ends_with(ending));
     if !is_id {

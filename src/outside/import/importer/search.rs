@@ -160,8 +160,14 @@ impl<'a> TaskSearch<'a> {
         // These commands, such as `make`, timed out and ran again, but are not recognised as writes.
         let rerun_commands = transcripts.rerun_command_count(self.options);
         let mut collect = |task| self.waiting_transcript_tasks.push(Task { file_index, ..task });
-        let tool_call_count =
-            transcripts.analyze(file_index, &self.owners, self.options, &mut self.limit_hits, &mut collect);
+        let tool_call_count = transcripts.analyze(
+            file_index,
+            &self.owners,
+            self.options,
+            &mut self.limit_hits,
+            &mut self.builder.doubts,
+            &mut collect,
+        );
 
         let summary = &mut self.builder.summary;
         summary.transcripts += usize::from(is_transcript);

@@ -10,6 +10,7 @@ use crate::import::input::item::{Attributes, JsonObject, invalid_member, missing
 use crate::import::input::time::{self, TIMESTAMP_EXAMPLE};
 use crate::import::spans::record::{SpanId, SpanKind, SpanRecord};
 use crate::import::spans::request::{payload_from_form, payload_from_pairs};
+use crate::import::task::LoggedResponse;
 
 /// Converts one entry. `number` becomes the span's id, so it must be unique in the file and not 0.
 pub(in crate::import) fn parse_entry(members: Map<String, Value>, number: usize) -> Result<SpanRecord, Error> {
@@ -121,7 +122,7 @@ fn single_field(body: Value) -> Map<String, Value> {
 }
 
 /// What a response shows about the call's effect: its outcome, and which object it describes.
-fn response_evidence(status: u16, headers: &Attributes, response: &mut JsonObject) -> evidence::Response {
+fn response_evidence(status: u16, headers: &Attributes, response: &mut JsonObject) -> LoggedResponse {
     let content = response.take("content").unwrap_or_default();
     let text = content["text"].as_str().unwrap_or_default();
     let decoded = if content["encoding"] == "base64" { STANDARD.decode(text).ok() } else { None };
@@ -131,12 +132,11 @@ fn response_evidence(status: u16, headers: &Attributes, response: &mut JsonObjec
 
     // Two different bodies show two objects only if they have ids, such as `{"id": 17}` and `{"id": 18}`. A body
     // without an id is therefore left out of the evidence, and only decides the outcome.
-    let has_id = payload::parse(body).is_some_and(|body| evidence::object_id(&body).is_some());
     let with_body = evidence::Response::http(status, headers(), Some(body));
-    if has_id {
-        return with_body;
+    if let Some(response) = payload::parse(body).and_then(|body| LoggedResponse::naming_object(with_body, &body)) {
+        return response;
     }
     let mut without_body = evidence::Response::http(status, headers(), Some(b""));
     without_body.outcome = with_body.outcome;
-    without_body
+    LoggedResponse::without_object(without_body)
 }

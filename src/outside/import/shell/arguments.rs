@@ -31,6 +31,8 @@ pub(super) struct ComparedArguments {
     /// The headers that are named like credentials, in lower case. They are not compared, but are kept in case the user
     /// names one as the key, as with `--key-attribute X-Api-Key`.
     pub credential_headers: BTreeMap<String, String>,
+    /// How often each name has been repeated.
+    pub repeat_counts: BTreeMap<String, usize>,
 }
 
 impl ComparedArguments {
@@ -71,14 +73,16 @@ impl ComparedArguments {
         }
     }
 
-    /// Adds a field, or sets the idempotency key. A repeated name is made unique by the number of fields so far:
-    /// `--to ann a.txt b.txt` gives `to`, `operand` and `operand 2`.
+    /// Adds a field, or sets the idempotency key. A repeated name is numbered:
+    /// `--to ann a.txt b.txt` gives `to`, `operand` and `operand 1`.
     pub(super) fn add(&mut self, name: &str, value: Value) {
         if fields::is_key(name) {
             self.key = Some(retryscope_core::model::json::unquoted_text(&value));
             self.key_name = Some(name.to_owned());
         } else if self.fields.contains_key(name) {
-            self.fields.insert(format!("{name} {}", self.fields.len()), value);
+            let count = self.repeat_counts.entry(name.to_owned()).or_default();
+            *count += 1;
+            self.fields.insert(format!("{name} {count}"), value);
         } else {
             self.fields.insert(name.to_owned(), value);
         }

@@ -52,6 +52,9 @@ fn end_of_entry(text: &str) -> Option<usize> {
 /// An expression such as `[guid]::NewGuid()` is put in `$(...)`, which is how a shell marks a computed value.
 /// Otherwise, two calls with that expression would seem to send the same idempotency key.
 fn value_text(value: &str) -> String {
+    if let Some(literal @ ("true" | "false" | "null")) = value.to_lowercase().strip_prefix('$') {
+        return literal.to_owned();
+    }
     let unquoted = value.trim_matches(QUOTES);
     let is_one_string = value.starts_with(QUOTES) && !unquoted.contains(QUOTES);
     let is_number = value.parse::<u64>().is_ok();

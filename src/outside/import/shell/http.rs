@@ -113,12 +113,8 @@ impl HttpRequest {
                     self.body.insert(name.to_owned(), value.into());
                 }
             }
-            RequestPart::Body => match json_or_text(value) {
+            RequestPart::Body => match parse_body(value) {
                 Value::Object(members) => self.body.extend(members),
-                Value::String(_) if is_form(value) => {
-                    let pairs = form_urlencoded::parse(value.as_bytes());
-                    self.body.extend(pairs.map(|(name, value)| (name.into_owned(), value.into())));
-                }
                 other => _ = self.body.insert(query::RAW_BODY_MEMBER.to_owned(), other),
             },
             RequestPart::Field => {
@@ -176,6 +172,14 @@ impl HttpRequest {
             tool_kind: ToolKind::Http,
             ..ProgramWrite::new(program, Access::MayWrite, compared)
         })
+    }
+}
+
+/// Parses JSON or a form. Any other body stays a string.
+pub(in crate::import) fn parse_body(text: &str) -> Value {
+    match json_or_text(text) {
+        Value::String(_) if is_form(text) => form_urlencoded::parse(text.as_bytes()).into_owned().collect(),
+        other => other,
     }
 }
 

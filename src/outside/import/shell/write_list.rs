@@ -28,7 +28,7 @@ impl WriteList {
     /// the command line names none.
     pub(super) fn add(&mut self, write: ProgramWrite, target: &str, place_in_command: PlaceInCommand) {
         let ProgramWrite { program, tool_kind, subcommand, access, .. } = write;
-        let ComparedArguments { fields, key, key_name, credential_headers } = write.compared_arguments;
+        let ComparedArguments { fields, key, key_name, credential_headers, .. } = write.compared_arguments;
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
         // For example, `gh issue create` or `curl POST shop.test/orders`.
         let operation = format!("{program} {subcommand} {}", url.unwrap_or_default());
@@ -49,6 +49,7 @@ impl WriteList {
         } else if self.writes.len() < WRITES_MAX {
             self.writes.push(CommandWrite {
                 program,
+                subcommand,
                 operation,
                 tool_kind,
                 access,
@@ -83,6 +84,6 @@ impl WriteList {
 ///
 /// A reworded retry is recognised by counting the JSON values that two calls share. Even unrelated issues share `db1`
 /// and `issue create`, so those words go into the member's name, which is not counted.
-fn json_for_comparison(target: &str, subcommand: &str, fields: &Map<String, Value>) -> Value {
+pub(super) fn json_for_comparison(target: &str, subcommand: &str, fields: &Map<String, Value>) -> Value {
     Value::Object(Map::from_iter([(format!("$ {target} {subcommand}"), json!(fields))]))
 }

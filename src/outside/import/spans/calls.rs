@@ -57,6 +57,8 @@ pub(super) struct CallNode {
     pub call: Call,
     /// Identifies what was called, such as the method, path and query. A retry has the route of its first attempt.
     pub grouping_route: Fingerprint,
+    /// Replaces `grouping_route` if the call has an operation ID, which outranks a guess from the shape of the trace.
+    pub declared_task_route: Fingerprint,
     /// Whether it is presumed to read or to write. A presumed read is dropped later, unless the log shows its writes.
     pub access: Access,
     pub task_field_hash: Option<Fingerprint>,
@@ -92,6 +94,7 @@ impl CallNode {
             outermost_span: index,
             call,
             grouping_route: request.route,
+            declared_task_route: request.route,
             access: request.access,
             task_field_hash: request.task_field_hash,
             server_span: None,

@@ -10,7 +10,7 @@ use crate::evidence::{self, fields};
 use crate::import::failure;
 use crate::import::input::item::{Attributes, invalid_member, number_text, trim_punctuation};
 use crate::import::input::time::SECOND_NS;
-use crate::import::task::{CallOutcome, is_success};
+use crate::import::task::{CallOutcome, LoggedResponse, is_success};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::import) enum SpanKind {
@@ -68,7 +68,7 @@ pub(in crate::import) struct SpanRecord {
     pub status_message: String,
     /// The request body, if it was logged.
     pub body: Option<Map<String, Value>>,
-    pub response: Option<evidence::Response>,
+    pub response: Option<LoggedResponse>,
 }
 
 /// A scalar as text. A list gives its first item, because headers are recorded as lists.

@@ -13,12 +13,12 @@ use std::sync::Arc;
 pub(in crate::import) use self::form::{payload_from_form, payload_from_pairs};
 use super::record::{SpanKind, SpanRecord};
 use super::span::Interner;
+use crate::evidence::Fingerprint;
 use crate::evidence::arguments::Arguments;
-use crate::evidence::{self, Fingerprint};
 use crate::import::access::Access;
 use crate::import::limit::Limit;
 use crate::import::options::TrackedOptions;
-use crate::import::task::{CallOutcome, LoggedKey, excerpt};
+use crate::import::task::{CallOutcome, LoggedKey, LoggedResponse, excerpt};
 use crate::import::tool::{Payload, ToolUses, response_with_object_id};
 use crate::import::tool_kind::ToolKind;
 
@@ -74,7 +74,7 @@ pub(super) struct Request {
     // How it ended.
     /// How it ended for the client. For a server span, this is the status that the server sent.
     pub outcome: Option<CallOutcome>,
-    pub response: Option<Box<evidence::Response>>,
+    pub response: Option<Box<LoggedResponse>>,
     /// The start of the error message, or else of the tool's result.
     pub result_excerpt: Option<Box<str>>,
     /// Whether the response says that the service recognised a repeat.
@@ -261,7 +261,7 @@ impl CallDetails {
 /// How a call ended.
 struct Ending {
     outcome: Option<CallOutcome>,
-    response: Option<Box<evidence::Response>>,
+    response: Option<Box<LoggedResponse>>,
     /// The start of the error, or else of the tool's result.
     excerpt: Option<Box<str>>,
     /// Whether the tool's result was nested too deeply to be read.
@@ -283,7 +283,7 @@ impl Ending {
             // not kept.
             Some(result) if has_succeeded => response_with_object_id(&result.text),
             // Otherwise use the HTTP response, if the log recorded one.
-            _ => record.response.map(Box::new),
+            _ => record.response.clone().map(Box::new),
         };
         let error = if has_succeeded { None } else { excerpt(&record.error_message()) };
         Self {

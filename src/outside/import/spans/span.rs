@@ -142,7 +142,8 @@ impl Span {
         let name_bytes = memory::bytes_for_long_names(request_names.into_iter().chain(span_names));
         let argument_bytes = request.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         let result_bytes = request.result_excerpt.as_deref().map_or(0, str::len);
-        MemoryUsage { base_weight, text_bytes: name_bytes + argument_bytes + result_bytes }
+        let id_bytes = request.response.as_ref().map_or(0, |response| response.counted_bytes());
+        MemoryUsage { base_weight, text_bytes: name_bytes + argument_bytes + result_bytes + id_bytes }
     }
 
     pub(super) fn request(&self) -> Option<&Request> {

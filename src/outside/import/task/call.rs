@@ -17,6 +17,7 @@ use serde_json::{Map, Value};
 use super::delivery::Delivery;
 use super::key::LoggedKey;
 use super::outcome::{CallOutcome, TimedOutcome, is_success_or_redirect};
+use super::response::LoggedResponse;
 use crate::evidence::arguments::Arguments;
 use crate::evidence::history::{LinkReason, LoggedCall, RetryLocation, TaskMembership};
 use crate::evidence::payload::Fingerprints;
@@ -44,7 +45,7 @@ pub(in crate::import) struct Call {
 
     // The result.
     /// The response, if its body was logged.
-    pub response: Option<Box<evidence::Response>>,
+    pub response: Option<Box<LoggedResponse>>,
     /// The start of the result or error message.
     pub result_excerpt: Option<Box<str>>,
 
@@ -121,7 +122,7 @@ impl Call {
     /// What the client learned about the call's effect. If the log has no outcome, the view is `Ambiguous`.
     pub(in crate::import) fn client_view(&self) -> evidence::Response {
         if let Some(response) = &self.response {
-            return **response;
+            return response.evidence;
         }
         evidence::Response::new(self.outcome().map_or(evidence::Outcome::Ambiguous, CallOutcome::conclusion))
     }

@@ -5,7 +5,7 @@
 
 use serde_json::{Map, Value};
 
-use super::{first_text, parse_named_arguments};
+use super::{BODY_FIELDS, first_text, parse_named_arguments};
 use crate::evidence::words;
 use crate::import::access::{self, Access};
 use crate::import::query;
@@ -97,7 +97,7 @@ fn http_request_access(name_words: &[String], input: &Map<String, Value>) -> Opt
         return None;
     }
 
-    let body = ["body", "json", "data"].iter().find_map(|name| input.get(*name)).cloned().unwrap_or_default();
+    let body = BODY_FIELDS.iter().find_map(|name| input.get(*name)).cloned().unwrap_or_default();
     let parsed_body = Value::Object(parse_named_arguments(body));
     Some(query::request_access(method, url.unwrap_or_default(), &parsed_body))
 }

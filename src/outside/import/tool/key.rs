@@ -97,7 +97,7 @@ fn key_in_credential_header(write: &shell::CommandWrite, name: &str) -> Option<S
 }
 
 /// Removes a field at any depth. A dotted path such as `meta.ref` removes every `ref`, even outside `meta`.
-fn remove_field(fields: &mut Map<String, Value>, name: &str) {
+pub(super) fn remove_field(fields: &mut Map<String, Value>, name: &str) {
     let last = name.rsplit('.').next().unwrap_or(name);
     fields.retain(|field, _| !field.eq_ignore_ascii_case(name) && !field.eq_ignore_ascii_case(last));
     fields.values_mut().filter_map(Value::as_object_mut).for_each(|inner| remove_field(inner, name));

@@ -5,33 +5,90 @@
 
 use serde_json::Value;
 
-use crate::evidence::{self, payload};
+use crate::evidence::{self, Fingerprint, fields, payload};
+use crate::import::task::LoggedResponse;
+
+/// A longer text is content, in which a word with a digit may be anything.
+const CONFIRMATION_BYTES_MAX: usize = 200;
 
 /// Reads a successful result as a response. `None` unless it has the id of an object, as `{"id": "ch_1"}` does.
-pub(in crate::import) fn response_with_object_id(result: &str) -> Option<Box<evidence::Response>> {
-    let body = payload::parse(result.as_bytes()).filter(Value::is_object).or_else(|| body_from_ids_in_text(result));
-    let body = body.filter(|body| evidence::object_id(body).is_some())?;
+pub(in crate::import) fn response_with_object_id(result: &str) -> Option<Box<LoggedResponse>> {
+    let body = payload::parse(result.as_bytes()).filter(Value::is_object).or_else(|| body_from_ids_in_text(result))?;
+    let outcome = if has_replay_field(&body) { evidence::Outcome::Replay } else { evidence::Outcome::Success };
+    LoggedResponse::naming_object(evidence::Response::new(outcome).with_body(&body), &body).map(Box::new)
+}
 
-    // A tool may mark a replay with a field such as `"replayed": true`.
-    let is_replay =
-        body.as_object()?.iter().any(|(name, value)| name.to_lowercase().contains("replay") && *value == true);
-    let outcome = if is_replay { evidence::Outcome::Replay } else { evidence::Outcome::Success };
-    Some(Box::new(evidence::Response::new(outcome).with_body(&body)))
+/// A tool may mark a replay with a field such as `"replayed": true`.
+fn has_replay_field(body: &Value) -> bool {
+    body.as_object().into_iter().flatten().any(|(name, value)| name.to_lowercase().contains("replay") && *value == true)
 }
 
 /// Makes up a body for a short confirmation: `Created ticket T-102` gives `{"id": ["T-102"]}`.
 fn body_from_ids_in_text(result: &str) -> Option<Value> {
-    const CONFIRMATION_BYTES_MAX: usize = 200;
-    if result.len() > CONFIRMATION_BYTES_MAX {
-        return None;
-    }
-    let words = result.split_whitespace().map(|word| word.trim_matches(|letter: char| ".,;()\"'".contains(letter)));
-    let ids: Vec<&str> = words.filter(|word| looks_like_id(word)).collect();
+    let ids = ids_in_text(result);
     if ids.is_empty() { None } else { Some(serde_json::json!({ "id": ids })) }
 }
 
-/// Accepts `T-102` and `#7`, but not a bare number, which may be a count or an amount.
+fn ids_in_text(result: &str) -> Vec<&str> {
+    if result.len() > CONFIRMATION_BYTES_MAX {
+        return Vec::new();
+    }
+    let words = result.split_whitespace().map(|word| word.trim_matches(|letter: char| ".,;()\"'".contains(letter)));
+    words.filter(|word| looks_like_id(word)).collect()
+}
+
+/// Accepts `T-102` and `#7`. A bare number may be a count or an amount, and `zsh:1:` is the position of an error.
 fn looks_like_id(word: &str) -> bool {
     let has_prefix = word.starts_with(|letter: char| letter.is_alphabetic() || letter == '#');
-    has_prefix && word.contains(|letter: char| letter.is_ascii_digit())
+    let is_position = word.strip_suffix(':').is_some_and(|position| position.contains(':'));
+    has_prefix && !is_position && word.contains(|letter: char| letter.is_ascii_digit())
+}
+
+/// What a successful result shows if the same write succeeds again.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::import) struct Receipt {
+    /// Equal for equal results. The order and spacing of JSON fields do not matter.
+    pub content: Fingerprint,
+    pub names_object: bool,
+    pub is_replay: bool,
+}
+
+impl Receipt {
+    /// `is_echo` says whether an id in plain text only repeats the request, as in `Reviewed pull request #8`.
+    pub(in crate::import) fn of(result: &str, is_echo: impl Fn(&str) -> bool) -> Self {
+        let mut headers = result.lines().filter_map(|line| line.trim_start_matches("< ").split_once(':'));
+        let is_marked_in_text = result.contains(fields::GUARD_REPLAY_NOTE)
+            || headers.any(|(name, value)| !name.contains([' ', '"']) && fields::marks_replay(name, value));
+
+        if let Some(body) = payload::parse(result.as_bytes()).filter(|body| body.is_object() || body.is_array()) {
+            return Self {
+                content: Fingerprint::of(&body),
+                names_object: evidence::object_id(&body).is_some(),
+                is_replay: is_marked_in_text || has_replay_field(&body),
+            };
+        }
+
+        let body = embedded_object(result).unwrap_or_default();
+        let has_id_in_text = ids_in_text(result).into_iter().any(|id| is_clear_id(id) && !is_echo(id));
+        Self {
+            content: Fingerprint::of(result.trim()),
+            names_object: has_id_in_text || evidence::object_id(&body).is_some(),
+            is_replay: is_marked_in_text || has_replay_field(&body),
+        }
+    }
+}
+
+/// A command may print JSON between other text, such as headers and a status.
+fn embedded_object(text: &str) -> Option<Value> {
+    payload::parse(text.get(text.find('{')?..=text.rfind('}')?)?.as_bytes())
+}
+
+/// An id can excuse a repeat, so words such as `python3`, `HTTP/1.1`, `exit=0` and `http://localhost:3000` must not count.
+fn is_clear_id(word: &str) -> bool {
+    if let Some((_, address)) = word.split_once("://") {
+        let last_segment = address.rsplit_once('/').map_or("", |(_, segment)| segment);
+        return last_segment.contains(|letter: char| letter.is_ascii_digit());
+    }
+    let separators = ['#', '-', '_'];
+    word.contains(separators) && word.chars().all(|letter| letter.is_alphanumeric() || separators.contains(&letter))
 }

@@ -8,10 +8,13 @@
 
 mod name;
 
+use std::collections::HashSet;
+
 use serde_json::{Map, Value};
 
 use self::name::RunnerName;
 use super::{first_text, is_upper_case};
+use crate::evidence::fields;
 use crate::import::shell::SourceText;
 
 /// The command or code that a tool runs. `None` for any other tool.
@@ -83,4 +86,29 @@ fn starts_like_command(script: &str) -> bool {
     let is_call_or_assignment = first.contains(['(', '=']);
     let starts_with_shell = first.ends_with("sh");
     starts_with_shell || (!is_call_or_assignment && words.take(3).any(|word| word.starts_with('-')))
+}
+
+/// Whether two inputs of a runner, whose writes have equal arguments, are the same command.
+///
+/// A write also depends on its surroundings: `TO=ann ./send.sh` and `TO=bob ./send.sh` differ. So the second input may
+/// add words or drop them, as with `--max-time 30`, but must not replace any. Flags and the filters of the output, such
+/// as `| jq .id`, may change freely.
+pub(in crate::import) fn is_same_command(first: &Map<String, Value>, second: &Map<String, Value>) -> bool {
+    let [first, second] = [first, second].map(significant_words);
+    first.is_subset(&second) || second.is_subset(&first)
+}
+
+fn significant_words(input: &Map<String, Value>) -> HashSet<&str> {
+    let arguments = input.iter().filter(|(name, _)| !fields::is_free_text(name)).map(|(_, value)| value);
+    let texts = arguments.flat_map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice));
+    let lines = texts.filter_map(Value::as_str).map(without_output_filters);
+    let words = lines.flat_map(|line| line.split(|letter: char| letter.is_whitespace() || "'\";".contains(letter)));
+    words.filter(|word| !word.is_empty() && (!word.starts_with('-') || word.contains('='))).collect()
+}
+
+/// Cuts a line at the first pipe or redirection of its last statement.
+fn without_output_filters(line: &str) -> &str {
+    let last_statement = line.rfind([';', '\n']).max(line.rfind("&&")).unwrap_or(0);
+    let filter = [" | ", " >", " 2>"].iter().filter_map(|operator| line[last_statement..].find(operator)).min();
+    filter.map_or(line, |start| &line[..last_statement + start])
 }

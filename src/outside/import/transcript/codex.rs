@@ -13,7 +13,31 @@ use super::{Entry, LoggedAs, ParsedRecord, ToolCall, ToolResult, content, messag
 use crate::import::format::LogFormat;
 use crate::import::input::time::SECOND_NS;
 
-pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
+#[derive(Debug, Default)]
+pub(super) struct CodexReader {
+    /// How many runs of `codex exec` the stream has shown so far.
+    process_count: usize,
+}
+
+impl CodexReader {
+    /// Each process numbers its items from `item_0`, also if it resumes a thread. So an id gets the process's number.
+    pub(super) fn parse(&mut self, line: &Value) -> Option<ParsedRecord> {
+        if line["type"] == "thread.started" {
+            self.process_count += 1;
+        }
+
+        let mut parsed = parse_line(line)?;
+        let is_stream_item = line.get("item").is_some();
+        for entry in &mut parsed.entries {
+            if is_stream_item && let Entry::Call(ToolCall { id, .. }) | Entry::Result(ToolResult { id, .. }) = entry {
+                *id = format!("{id}/{}", self.process_count);
+            }
+        }
+        Some(parsed)
+    }
+}
+
+fn parse_line(line: &Value) -> Option<ParsedRecord> {
     let payload = &line["payload"];
     let entries = match line["type"].as_str()? {
         "response_item" if is_injected_prompt(payload) => vec![Entry::UserMessage],
@@ -96,9 +120,11 @@ fn item_call(item: &Value) -> Option<Entry> {
         "CommandExecution" if is_poll(item) => return None,
         "CommandExecution" => call_entry(id, "exec_command", &json!({ "command": item["command"] })),
         "McpToolCall" | "mcp_tool_call" => mcp_call(id, item),
-        "DynamicToolCall" => call_entry(id, &content::identifier(&item["tool"]), &item["arguments"]),
+        "DynamicToolCall" => {
+            call_entry(id, &responses::qualified_name(&item["namespace"], &item["tool"]), &item["arguments"])
+        }
         "CollabAgentToolCall" | "collab_tool_call" => call_entry(id, "agent", &Value::Null),
-        "FileChange" => call_entry(id, "apply_patch", &Value::Null),
+        "FileChange" | "file_change" => call_entry(id, "apply_patch", &Value::Null),
         // An unknown type that looks like a call gets an empty name, so that the import counts it as unread.
         _ if item.get("arguments").is_some() || item.get("command").is_some() => call_entry(id, "", &Value::Null),
         _ => return None,

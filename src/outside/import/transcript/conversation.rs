@@ -28,6 +28,7 @@ mod scripts;
 mod tasks;
 mod unconfirmed;
 mod undos;
+mod unrecognised;
 mod writes;
 
 use std::collections::{HashMap, HashSet};

@@ -2,14 +2,15 @@
 
 use serde_json::Value;
 
-use super::{Entry, ParsedRecord};
+use super::{Entry, ParsedRecord, content};
 use crate::import::format::LogFormat;
 
 pub(super) fn parse(item: &Value) -> Option<ParsedRecord> {
     let id = item.get("call_id").unwrap_or(&item["id"]);
+    let name = || qualified_name(&item["namespace"], &item["name"]).into();
     let entries = match item["type"].as_str()? {
-        "function_call" => vec![Entry::call(id, &item["name"], &item["arguments"])],
-        "custom_tool_call" => vec![Entry::call(id, &item["name"], &item["input"])],
+        "function_call" => vec![Entry::call(id, &name(), &item["arguments"])],
+        "custom_tool_call" => vec![Entry::call(id, &name(), &item["input"])],
         "local_shell_call" => vec![Entry::call(id, &"local_shell".into(), &item["action"])],
         "shell_call" => vec![Entry::call(id, &"shell".into(), &item["action"])],
         // The API runs these itself, and reports only their status.
@@ -34,4 +35,15 @@ pub(super) fn parse(item: &Value) -> Option<ParsedRecord> {
         _ => return None,
     };
     Some(ParsedRecord { format: Some(LogFormat::OpenAiResponses), entries })
+}
+
+/// Two namespaces may each have a `create_issue`, so a tool is named like an MCP tool: `linear__create_issue`.
+pub(super) fn qualified_name(namespace: &Value, tool: &Value) -> String {
+    let tool = content::identifier(tool);
+    match namespace.as_str().unwrap_or_default().trim_end_matches('_') {
+        // `functions` is the default namespace, which has the agent's own tools.
+        "" | "functions" => tool,
+        _ if tool.is_empty() => tool,
+        namespace => format!("{namespace}__{tool}"),
+    }
 }

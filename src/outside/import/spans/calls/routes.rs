@@ -23,7 +23,11 @@ impl LoggedRouteInTrace {
     }
 }
 
-type GroupingRoute = Fingerprint;
+#[derive(Clone, Copy)]
+struct Routes {
+    grouping: Fingerprint,
+    declared_task: Fingerprint,
+}
 
 impl CallsBuilder<'_> {
     pub(super) fn adjust_routes_in_wrappers(&mut self) {
@@ -45,7 +49,7 @@ impl CallsBuilder<'_> {
     ///
     /// Returns the grouping route of the first request that each tool or SDK sent in each trace. Here, it maps `pay` to
     /// `(pay, POST /charges, 0)`.
-    fn separate_requests_of_different_tasks(&mut self) -> HashMap<LoggedRouteInTrace, GroupingRoute> {
+    fn separate_requests_of_different_tasks(&mut self) -> HashMap<LoggedRouteInTrace, Routes> {
         let spans = &self.tree.spans;
         // The number of successful requests so far, by wrapper and logged route. Each run of `pay` counts from 0.
         let mut success_counts: HashMap<(SpanIndex, Fingerprint), usize> = HashMap::new();
@@ -70,8 +74,16 @@ impl CallsBuilder<'_> {
                 *earlier_successes += 1;
             }
 
+            // If the user has named the task, neither a success nor an SDK's span starts another one. The exception is
+            // an API that has all its operations on `/`, as AWS does, because only the SDK's span says which one it is.
+            let is_root_path = spans[call_span].request().is_some_and(|request| request.operation.ends_with(" /"));
+            if spans[wrapper].is_tool() || is_root_path {
+                node.declared_task_route = Fingerprint::of((wrapper_route, logged_route));
+            }
+
+            let routes = Routes { grouping: node.grouping_route, declared_task: node.declared_task_route };
             let wrapper_route_in_trace = LoggedRouteInTrace::of(&spans[wrapper]);
-            first_request_by_wrapper_route.entry(wrapper_route_in_trace).or_insert(node.grouping_route);
+            first_request_by_wrapper_route.entry(wrapper_route_in_trace).or_insert(routes);
         }
         first_request_by_wrapper_route
     }
@@ -97,16 +109,15 @@ impl CallsBuilder<'_> {
     /// ```
     ///
     /// The second case has known limits. It also joins the `POST /orders` of other tools in that trace. It misses an
-    /// SDK that runs outside any tool, or whose span has a name such as `orders.create`.
-    fn join_calls_named_like_wrapper(
-        &mut self,
-        first_request_by_wrapper_route: &HashMap<LoggedRouteInTrace, GroupingRoute>,
-    ) {
+    /// SDK that runs outside any tool, or whose span has a name such as `orders.create`, unless the user passes
+    /// `--task-field`.
+    fn join_calls_named_like_wrapper(&mut self, first_request_by_wrapper_route: &HashMap<LoggedRouteInTrace, Routes>) {
         for node in self.calls.nodes.iter_mut().filter(|node| node.is_tool_or_inside_tool) {
             // The map's keys are the routes of wrappers, so a call finds an entry only if it is named like a wrapper.
             let call_route = LoggedRouteInTrace::of(&self.tree.spans[node.span]);
-            if let Some(&route_of_first_request) = first_request_by_wrapper_route.get(&call_route) {
-                node.grouping_route = route_of_first_request;
+            if let Some(first_request) = first_request_by_wrapper_route.get(&call_route) {
+                node.grouping_route = first_request.grouping;
+                node.declared_task_route = first_request.declared_task;
             }
         }
     }

@@ -52,8 +52,9 @@ impl TaskBuilder<'_> {
     fn facts_in_tree<'n>(&self, node: &'n CallNode) -> LoggedCall<'n> {
         // `grouping_route` is a hash of what was called, such as "`POST /charges` inside the tool `pay`". A retry has
         // the same hash as its first attempt.
-        let mut facts = node.call.grouping_facts(node.grouping_route);
-        facts.operation_id = self.declared_operation_id(node);
+        let operation_id = self.declared_operation_id(node);
+        let route = if operation_id.is_some() { node.declared_task_route } else { node.grouping_route };
+        let mut facts = LoggedCall { operation_id, ..node.call.grouping_facts(route) };
         self.set_endpoints(&mut facts, node);
         self.set_where_to_seek_retry(&mut facts, node);
         self.set_where_to_seek_repeat(&mut facts, node);

@@ -6,14 +6,18 @@
 //! A resumed session starts with copies of earlier tool calls, so one tool call may be in several conversations. The
 //! longest of those conversations *owns* the tool call, and is the only one to count it.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use super::clock::Clock;
 use super::overlaps::{self, TaskOrigin};
+use super::unrecognised::{self, SearchResult, Suspects};
 use super::{Conversation, ToolCallIndex, Write, grouping, repeats};
 use crate::evidence::Fingerprint;
 use crate::import::count::{self, LogCoverage};
+use crate::import::doubt::{DoubtList, DoubtedPair};
+use crate::import::finding::FindingKind;
+use crate::import::limit::{Limit, LimitHit};
 use crate::import::task::Task;
 use crate::import::transcript::copies::{CallOwners, ConversationId};
 
@@ -24,6 +28,8 @@ impl Conversation {
         mut self,
         conversation_id: ConversationId,
         owners: &CallOwners,
+        limit_hits: &mut Vec<LimitHit>,
+        doubts: &mut DoubtList,
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
@@ -34,7 +40,20 @@ impl Conversation {
 
         // This gives the conversation that owns a tool call, or `None` if this conversation owns it.
         let other_owner = |index: ToolCallIndex| owners.other_owner(self.call_identities[index], conversation_id);
-        writes_by_task.retain(|writes| !is_copied_task(writes, other_owner));
+
+        let file_index = conversation_id.file_index;
+        let SearchResult { mut suspects, uncompared } = unrecognised::search(&writes_by_task, &self.changes);
+        suspects.retain(|pair| !is_copy([pair.first.write, pair.second.write], other_owner));
+        self.add_doubts(&suspects, &writes_by_task, file_index, doubts);
+        // If the grouping has reached its own limit for a write, that is already reported.
+        let uncompared = uncompared.iter().filter(|write| !write.call.may_have_unfound_retry);
+        limit_hits.extend(uncompared.map(|write| LimitHit {
+            limit: Limit::Comparisons,
+            file_index,
+            line: write.call.line,
+        }));
+
+        writes_by_task.retain(|writes| !is_copy(writes, other_owner));
         mark_writes_counted_elsewhere(&mut writes_by_task, other_owner);
 
         let tasks = writes_by_task.into_iter().map(|writes| {
@@ -48,19 +67,55 @@ impl Conversation {
         (0..self.tool_call_count()).filter(|&index| other_owner(index).is_none()).count()
     }
 
+    /// Adds a doubt for each pair, unless a finding already shows both writes.
+    fn add_doubts(
+        &self,
+        suspects: &[Suspects<'_>],
+        writes_by_task: &[Vec<Write>],
+        file_index: usize,
+        doubts: &mut DoubtList,
+    ) {
+        let mut has_finding = HashMap::new();
+        for Suspects { kind, first, second } in suspects {
+            let is_reported = first.task == second.task
+                && *has_finding.entry(first.task).or_insert_with(|| self.has_finding(&writes_by_task[first.task]));
+            if !is_reported {
+                let writes = [first.write, second.write].map(|write| Task {
+                    file_index,
+                    calls: vec![write.call.clone()],
+                    ..self.task_without_calls(write)
+                });
+                doubts.add(DoubtedPair { kind: *kind, writes });
+            }
+        }
+    }
+
+    fn has_finding(&self, writes: &[Write]) -> bool {
+        let calls = writes.iter().map(|write| write.call.clone()).collect();
+        let mut task = Task { calls, ..self.task_without_calls(&writes[0]) };
+        count::count_effects_unless_read_only(&mut task, LogCoverage::TRANSCRIPT);
+        FindingKind::of(&task).is_some()
+    }
+
+    fn task_without_calls(&self, first: &Write) -> Task {
+        Task {
+            // `session_name` is the session's ID, or else the conversation's position in the file, such as `[3]`.
+            trace_or_session_id: (!self.session_name.is_empty()).then(|| Arc::clone(&self.session_name)),
+            access: first.access,
+            is_tool: true,
+            tool_kind: first.tool_kind,
+            ..Task::new(first.format, Arc::clone(&first.tool_name), Vec::new())
+        }
+    }
+
     fn build_task(&self, writes: Vec<Write>, conversation_id: ConversationId) -> Task {
         let first = &writes[0];
         let last = &writes[writes.len() - 1];
         let mut task = Task {
-            // `session_name` is the session's ID, or else the conversation's position in the file, such as `[3]`.
-            trace_or_session_id: (!self.session_name.is_empty()).then(|| Arc::clone(&self.session_name)),
             // An agent and its subagent may log under one session ID. This tells their conversations apart.
             conversation: self.has_session_id.then(|| Fingerprint::of(conversation_id)),
-            access: first.access,
             last_message: self.last_messages.get(&last.turn).cloned(),
-            is_tool: true,
-            tool_kind: first.tool_kind,
-            ..Task::new(first.format, Arc::clone(&first.tool_name), Vec::new())
+            ..self.task_without_calls(first)
         };
 
         let reads = self.reads_between(first, last);
@@ -76,11 +131,15 @@ impl Conversation {
     }
 }
 
-/// Whether a single other conversation owns every tool call of the task, and so reports the task itself.
-fn is_copied_task(writes: &[Write], other_owner: impl Fn(ToolCallIndex) -> Option<ConversationId>) -> bool {
-    let Some(first_owner) = other_owner(writes[0].tool_call_index) else { return false };
+/// Whether a single other conversation owns the tool calls of all these writes, and so reports them itself.
+fn is_copy<'a>(
+    writes: impl IntoIterator<Item = &'a Write>,
+    other_owner: impl Fn(ToolCallIndex) -> Option<ConversationId>,
+) -> bool {
+    let mut owners = writes.into_iter().map(|write| other_owner(write.tool_call_index));
+    let Some(first_owner) = owners.next().flatten() else { return false };
     // If a tool call and its retry have different owners, perhaps neither has the whole task, so it is kept here.
-    writes.iter().all(|write| other_owner(write.tool_call_index) == Some(first_owner))
+    owners.all(|owner| owner == Some(first_owner))
 }
 
 /// Marks the writes that must not add to the summary's "6 may write". Either another conversation owns their tool call,

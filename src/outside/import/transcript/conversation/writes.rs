@@ -8,6 +8,8 @@
 
 use std::sync::Arc;
 
+use serde_json::Value;
+
 use super::{Conversation, ToolCallIndex, WriteRange};
 use crate::evidence::Fingerprint;
 use crate::import::access::Access;
@@ -15,7 +17,7 @@ use crate::import::failure::{ResultConfirmation, command};
 use crate::import::format::LogFormat;
 use crate::import::limit::Limit;
 use crate::import::task::{Call, TimedOutcome, excerpt};
-use crate::import::tool::{ToolUse, response_with_object_id};
+use crate::import::tool::{Receipt, ToolUse, WriteOutline, response_with_object_id};
 use crate::import::tool_kind::ToolKind;
 use crate::import::transcript::{EntryOrigin, ToolResult};
 
@@ -39,6 +41,11 @@ pub(super) struct Write {
     pub confirmation: Option<ResultConfirmation>,
     /// A hash of the argument that identifies the task, such as an order id. The user names it with `--task-field`.
     pub task_field_hash: Option<Fingerprint>,
+    pub outline: WriteOutline,
+    /// Whether the tool's name, its HTTP request or the user says that it writes.
+    pub is_known_write: bool,
+    /// `None` until the write succeeds.
+    pub receipt: Option<Receipt>,
     pub format: LogFormat,
     /// How often the user had spoken.
     pub turn: usize,
@@ -102,6 +109,11 @@ impl Conversation {
             },
             tool_kind: parsed.kind,
             place_in_command: parsed.place_in_command,
+            outline: parsed.outline,
+            is_known_write: parsed.is_named_as_write
+                || parsed.is_declared_read_or_write
+                || parsed.kind == ToolKind::Http,
+            receipt: None,
             confirmation: None,
             parent_script: None,
             is_superseded_guess: false,
@@ -137,12 +149,20 @@ impl Conversation {
             let response = response_with_object_id(&result.text);
             let has_object_id = response.is_some();
             write.call.response = if is_only_write { response } else { None };
+            self.memory_usage.text_bytes += write.call.response.as_ref().map_or(0, |response| response.counted_bytes());
 
             // Note whether the result confirms the work, which an empty one does not. The header that a harness puts
             // before a command's output is no confirmation, so it is left out.
             let output =
                 if write.is_shell_or_code() { result.as_command_output().printed_text() } else { &result.text };
             write.confirmation = Some(ResultConfirmation::of(output, has_object_id));
+            let receipt = Receipt::of(output, |id| write.has_in_command(id));
+            // An id or a mark in shared output may belong to another write, so it excuses none.
+            write.receipt = Some(if is_only_write {
+                receipt
+            } else {
+                Receipt { names_object: false, is_replay: false, ..receipt }
+            });
 
             // Skip a write that was only guessed from a script's source code, if the log also has the calls that the
             // script really made. Those calls record their own changes.
@@ -160,6 +180,18 @@ impl Conversation {
 impl Write {
     pub(super) const fn is_shell_or_code(&self) -> bool {
         self.place_in_command.is_some()
+    }
+
+    /// Whether an id is a word of this write's command, as `#8` is in `gh pr review 8`.
+    fn has_in_command(&self, id: &str) -> bool {
+        if !self.is_shell_or_code() {
+            return false;
+        }
+        let input = Value::from(self.call.argument_map()).to_string();
+        match id.strip_prefix('#') {
+            Some(number) => input.split(|letter: char| !letter.is_alphanumeric()).any(|word| word == number),
+            None => input.contains(id),
+        }
     }
 
     fn set_timestamps(&mut self, ended_at: Option<u64>, duration_ns: Option<u64>) {

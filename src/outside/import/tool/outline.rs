@@ -1,0 +1,97 @@
+//! Separates what a write sends from the way in which it is sent, so that a retry by another way can be noticed.
+//!
+//! | Call | Tool | [Payload](crate::evidence::values) |
+//! |---|---|---|
+//! | `create_order {"item": "tea"}` | `create_order` | `tea` |
+//! | `http_request {"method": "POST", "url": "/orders", "body": "item=tea"}` | `http_request` | `tea` |
+//! | `curl -H 'X-Debug: 1' -d item=tea shop.test/orders` | `curl POST` | `tea` |
+//! | `ssh db1 gh issue create --title Crash` | `gh issue create` | `Crash` |
+
+use serde_json::{Map, Value};
+
+use super::key::remove_field;
+use super::{BODY_FIELDS, first_text};
+use crate::evidence::route_objects::{RouteObjects, path_and_query};
+use crate::evidence::values::PayloadValues;
+use crate::evidence::{Fingerprint, payload, spelling};
+use crate::import::options::TrackedOptions;
+use crate::import::shell::{self, CommandWrite};
+use crate::import::tool_kind::ToolKind;
+use crate::import::unmatched::OptionValue;
+
+/// The arguments in which a general HTTP tool takes its route.
+const ROUTE_FIELDS: [&str; 3] = ["url", "path", "endpoint"];
+
+#[derive(Debug, PartialEq, Eq)]
+pub(in crate::import) struct WriteOutline {
+    /// The tool, or a command's program and subcommand.
+    pub tool: Fingerprint,
+    pub values: PayloadValues,
+    /// The path and query of an HTTP request. It is the same for all other writes.
+    pub path: Fingerprint,
+    pub objects: RouteObjects,
+    /// The value of `--task-field`, which may also be an option or a header of a command.
+    pub task_field: Option<Fingerprint>,
+}
+
+impl WriteOutline {
+    pub(super) fn of_tool(name: &str, kind: ToolKind, input: &Map<String, Value>, options: &TrackedOptions) -> Self {
+        let body = BODY_FIELDS.iter().find_map(|name| input.get(*name));
+        let is_request = kind == ToolKind::Http || (input.contains_key("url") && body.is_some());
+        let mut fields = input.clone();
+        if let Some(name) = options.key_field_name() {
+            remove_field(&mut fields, name);
+        }
+        if is_request {
+            parse_bodies(&mut fields);
+        }
+
+        let mut payload = Value::Object(fields);
+        let task_field = task_field(&payload, options);
+        let mut route = "";
+        if is_request && let Value::Object(fields) = &mut payload {
+            route = first_text(input, &ROUTE_FIELDS).unwrap_or_default();
+            fields.retain(|name, _| name != "method" && !ROUTE_FIELDS.contains(&name.as_str()));
+            remove_field(fields, "headers");
+        }
+        Self::new(Fingerprint::of(name), route, &payload, task_field)
+    }
+
+    /// The command's idempotency key must already have been taken out.
+    pub(super) fn of_command(command: &CommandWrite, options: &TrackedOptions) -> Self {
+        let fields = command.fields();
+        let (route, payload) = match command.tool_kind {
+            ToolKind::Http => (fields["url"].as_str().unwrap_or_default(), &fields["body"]),
+            _ => ("", fields),
+        };
+        let tool = Fingerprint::of((&command.program, &command.subcommand));
+        Self::new(tool, route, payload, task_field(fields, options))
+    }
+
+    fn new(tool: Fingerprint, route: &str, payload: &Value, task_field: Option<Fingerprint>) -> Self {
+        Self {
+            tool,
+            values: PayloadValues::of(payload),
+            path: Fingerprint::of(path_and_query(route)),
+            objects: RouteObjects::of(route),
+            task_field,
+        }
+    }
+}
+
+/// A body may be JSON or a form inside a string.
+fn parse_bodies(fields: &mut Map<String, Value>) {
+    for name in BODY_FIELDS {
+        if let Some(body) = fields.get_mut(name)
+            && let Some(text) = body.as_str()
+        {
+            *body = shell::parse_body(text);
+        }
+    }
+}
+
+fn task_field(fields: &Value, options: &TrackedOptions) -> Option<Fingerprint> {
+    let value = payload::find_field(fields, options.given.task_field.as_ref()?)?;
+    options.matched.add(OptionValue::TaskField);
+    Some(Fingerprint::of(spelling::normalized_text(&value)))
+}
