@@ -9,6 +9,8 @@
 //! A link is called *certain* if it is reliable enough to treat both calls as one operation, even if it was inferred.
 //! Calls with such links form a *part* of the task. Here calls 0 and 1 are one part, and call 2 is another.
 //!
+//! A *scope* is a conversation, or else an OpenTelemetry trace. A retry is first sought in the scope of its call.
+//!
 //! The time needed is linear in the number of calls.
 
 mod across_scopes;
@@ -61,8 +63,7 @@ impl LinkReason {
 
 /// Assigns each call to a task. `calls` must be in sending order.
 ///
-/// The most reliable passes come first, so that a weak rule cannot take a call that has a better match. A *scope* is a
-/// conversation, or else an OpenTelemetry trace.
+/// The most reliable passes come first, so that a weak rule cannot take a call that has a better match.
 pub(crate) fn group_into_tasks(calls: &[LoggedCall<'_>]) -> Vec<TaskMembership> {
     let mut history = History {
         calls,

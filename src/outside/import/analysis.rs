@@ -1,7 +1,4 @@
-//! The result of an import: the findings, a count of all tasks, and the runs that can be opened.
-//!
-//! A *finding* is a task that needs attention: a duplicate, a possible duplicate or a reported success without an
-//! effect.
+//! The result of an import: the [findings](Finding), a count of all tasks, and the runs that can be opened.
 
 use std::cmp::Reverse;
 

@@ -6,15 +6,15 @@
 //! have been deduplicated.
 
 mod client;
-mod repeated_errors;
-mod reworded;
 mod service;
 mod writes;
 
-pub(super) use self::repeated_errors::mark_repeated_errors_ambiguous;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, HashMap, HashSet};
+
 use super::access::Access;
-use super::task::{Delivery, EffectVisibility, LoggedResponse, Task};
-use crate::evidence::Source;
+use super::task::{Call, CallOutcome, Delivery, EffectVisibility, LoggedResponse, Task};
+use crate::evidence::{Fingerprint, Source};
 
 /// What is known about the completeness of a task's log.
 #[derive(Clone, Copy, Debug)]
@@ -57,7 +57,7 @@ pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: LogCover
         // `effect_source` stays `None`, unless the responses prove a duplicate, as by naming two different charges.
         client::count_from_client(task);
     }
-    reworded::doubt_effects_of_reworded_retries(task);
+    doubt_effects_of_reworded_retries(task);
     task.effect_visibility = effect_visibility(task);
     true
 }
@@ -105,4 +105,68 @@ fn is_graphql_query(task: &Task) -> bool {
     task.operation.ends_with("graphql")
         && task.deliveries().next().is_some()
         && task.deliveries().all(|delivery| delivery.has_database_reads && !delivery.is_inferred_from_downstream_call())
+}
+
+/// A call and its exact retries share a `certain_part_id`, and a reworded retry starts a new part. Only the part
+/// with the most effects is counted.
+///
+/// If `pay("March invoice")` and `pay("Invoice for March")` each had an effect, the first effect is counted. The second
+/// becomes *uncertain*: possible, but not proven.
+fn doubt_effects_of_reworded_retries(task: &mut Task) {
+    if task.calls.iter().all(|call| call.certain_part_id == task.calls[0].certain_part_id) {
+        return;
+    }
+
+    let mut effects_by_part: BTreeMap<usize, usize> = BTreeMap::new();
+    for call in &task.calls {
+        *effects_by_part.entry(call.certain_part_id).or_default() += call.effect_count();
+    }
+    // In a tie, the earliest part is counted.
+    let counted_part =
+        effects_by_part.into_iter().max_by_key(|&(part, effects)| (effects, Reverse(part))).map(|(part, _)| part);
+
+    let other_calls = task.calls.iter_mut().filter(|call| Some(call.certain_part_id) != counted_part);
+    for delivery in other_calls.flat_map(|call| &mut call.deliveries) {
+        let doubted_effects = std::mem::take(&mut delivery.effect_times).len();
+        delivery.uncertain_effects += doubted_effects;
+        // The task's total has already been summed, so it must be kept in step.
+        task.uncertain_effects += doubted_effects;
+    }
+}
+
+/// Changes the outcome of such calls to `AmbiguousError`. Logs of an agent's chat messages have their own version of
+/// this rule.
+///
+/// An ordinary error message counts as no effect, because a client usually corrects its call and goes on. But suppose
+/// that `pay` returns "something went wrong", and the client sends the same call again. That error may have come after
+/// the payment was made.
+pub(super) fn mark_repeated_errors_ambiguous(calls: &mut [Call]) {
+    // A client may make up a new ID for each attempt. The request is still the same.
+    let payload_without_ids = |call: &Call| call.payload_ignoring_caller_ids().map(|payload| payload.stable);
+    // Calls without logged arguments share the entry `None`, and so count as the same request.
+    let mut times_sent: HashMap<Option<Fingerprint>, usize> = HashMap::new();
+    for call in &*calls {
+        *times_sent.entry(payload_without_ids(call)).or_default() += 1;
+    }
+
+    // Going backwards, this holds the payloads that succeeded after the current call.
+    let mut accepted_later = HashSet::new();
+    for call in calls.iter_mut().rev() {
+        let payload_with_ids = call.stable_payload_hash();
+        let is_repeated = times_sent[&payload_without_ids(call)] > 1;
+        let Some(end) = &mut call.end else { continue };
+        let is_suspect = match end.outcome {
+            // The error is like "something went wrong", and the same request was also sent before or after it.
+            CallOutcome::UnexplainedError => is_repeated,
+            // An error such as "template not found" blames the arguments, yet the same arguments later succeeded. Here
+            // the IDs must be equal too, because a new ID could be what made the call succeed.
+            CallOutcome::ApparentRejection => payload_with_ids.is_some() && accepted_later.contains(&payload_with_ids),
+            _ => false,
+        };
+        if is_suspect {
+            end.outcome = CallOutcome::AmbiguousError;
+        } else if end.outcome.is_success() {
+            accepted_later.insert(payload_with_ids);
+        }
+    }
 }

@@ -4,7 +4,6 @@
 
 mod batches;
 mod search;
-mod warnings;
 
 use std::io::Read;
 

@@ -1,7 +1,6 @@
 //! The text output of `retryscope import`: a summary, the warnings, the numbered findings and the doubts.
 //!
-//! A *finding* is a task that went wrong or may have, such as a duplicate. It is printed as a headline, followed by
-//! labelled [details](Detail) such as "Where", "Evidence" and "Call 1".
+//! A [`Finding`] is printed as a headline, followed by labelled [details](Detail) such as "Where" and "Call 1".
 
 use std::fmt::{self, Display};
 

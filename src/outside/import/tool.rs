@@ -10,7 +10,6 @@
 //! write: `Bash` with `curl -d a=1 URL; curl -d b=2 URL` gives two uses, which are both named `Bash: curl`.
 
 mod classify;
-mod gateway;
 mod input;
 mod key;
 mod outline;
@@ -23,7 +22,6 @@ use std::sync::Arc;
 use serde_json::{Map, Value};
 
 use self::classify::classify_tool;
-use self::gateway::gateway_action;
 use self::input::has_unparsed_json;
 pub(super) use self::input::parse_named_arguments;
 pub(super) use self::key::Payload;
@@ -39,10 +37,14 @@ use super::shell::{self, SourceText, WriteList};
 use super::task::LoggedKey;
 use super::tool_kind::ToolKind;
 use crate::evidence::arguments::Arguments;
-use crate::evidence::json_size;
+use crate::evidence::{json_size, words};
 
 /// The arguments in which a general HTTP tool takes its body.
 const BODY_FIELDS: [&str; 3] = ["body", "json", "data"];
+
+/// A gateway's name ends with one of these verbs and any number of `GATEWAY_NOUNS`, as `execute_action` does.
+const GATEWAY_VERBS: &str = "execute exec run call invoke use dispatch perform gateway";
+const GATEWAY_NOUNS: &str = "action tool operation function method mcp api";
 
 /// One use of a tool, or one write in the source that it runs.
 #[derive(Debug)]
@@ -210,4 +212,37 @@ fn first_text<'a>(input: &'a Map<String, Value>, fields: &[&str]) -> Option<&'a 
 
 fn is_upper_case(word: &str) -> bool {
     word.chars().all(|letter| letter.is_ascii_uppercase())
+}
+
+/// The tool that a gateway is asked to call. `None` if `tool` is not a gateway.
+///
+/// For example, `execute_action` with `{"action": "pay", "params": {"amount": 5}}` has the action `pay`.
+fn gateway_action(tool: &str, input: &Map<String, Value>) -> Option<String> {
+    let name = words::split(tool);
+    // The verb is the last word that is not one of the nouns, such as `call` in `call_mcp_tool`.
+    let verb_index = name.iter().rposition(|word| !words::list_contains(GATEWAY_NOUNS, word))?;
+    // A name that itself says whether the tool reads or writes, such as `create_run`, is not a gateway's.
+    if !words::list_contains(GATEWAY_VERBS, &name[verb_index]) || Access::of_name(tool).is_some() {
+        return None;
+    }
+
+    let mut actions = input.iter().filter(|(field, _)| names_action(field)).filter_map(|(_, value)| value.as_str());
+    let action = actions.next()?;
+    // If two arguments could name the action, choosing the wrong one could make a write look like a read.
+    if actions.next().is_some() {
+        return None;
+    }
+
+    let is_identifier = action.chars().all(|letter| letter.is_alphanumeric() || "_-./:".contains(letter));
+    // An HTTP method such as `POST` is judged with its URL instead.
+    if is_identifier && !is_upper_case(action) { Some(action.to_owned()) } else { None }
+}
+
+/// Whether a gateway's argument is named like `action`, `name` or `tool_slug`.
+fn names_action(field: &str) -> bool {
+    match words::split(field).as_slice() {
+        [word] => word == "name" || words::list_contains(GATEWAY_NOUNS, word),
+        [noun, word] => words::list_contains(GATEWAY_NOUNS, noun) && words::list_contains("name slug id", word),
+        _ => false,
+    }
 }

@@ -4,7 +4,8 @@
 //! turns it into [`Entry`] values, and a [`Conversation`] turns those into tasks. For example, the record
 //! `{"role": "tool", "tool_call_id": "a", "content": "OK"}` becomes an `Entry::Result`, which ends the call `a`.
 //!
-//! A *conversation* is one agent's messages in one chat or session. A file may hold many conversations.
+//! A *session* is a whole chat with the user, identified by an ID in the log. A *conversation* is one agent's part of a
+//! chat in one file. A file may hold many conversations.
 //!
 //! The platforms Langfuse and `LangSmith` export each action of an agent as a *traced step*. An export may show one
 //! tool call twice: as a traced step, and in the model's messages. The import then ignores the messages, unless they
@@ -21,7 +22,6 @@ mod conversation_list;
 mod copies;
 mod copilot;
 mod entry;
-mod gaps;
 mod messages;
 mod orphans;
 mod responses;
@@ -194,6 +194,54 @@ impl Transcripts {
     fn insert_line(&mut self, record: &Value) -> bool {
         let Some(uuid) = record["uuid"].as_str() else { return true };
         self.seen_lines.insert(Fingerprint::of((uuid, &record["message"])))
+    }
+
+    /// How many calls the file mentions without the import being able to read them.
+    pub(super) fn unread_call_count(&self) -> usize {
+        // For example, the model asks for `pay`, but no traced step ran that tool.
+        let untraced_calls = self.traced_steps.untraced_call_count();
+        let messages_are_copy_of_steps = self.traced_steps.has_tools();
+        if messages_are_copy_of_steps {
+            return untraced_calls;
+        }
+
+        // For example, a message has `{"type": "tool_use", "id": "a"}`, which names no tool.
+        let nameless_calls = self.conversations.all.iter().map(|conversation| conversation.nameless_call_count).sum();
+        // For example, a message has `{"tool": "pay", "args": {}}`, which looks like a call.
+        let calls_in_unknown_format = self.unread.count();
+        // The three counts may include the same calls, so they are not added up.
+        untraced_calls.max(nameless_calls).max(calls_in_unknown_format)
+    }
+
+    /// The line numbers of the orphans to warn about. An *orphan* is a result whose call is not in its conversation.
+    /// A session can continue in another file, so the call is first looked up in `calls`, which covers all files.
+    pub(super) fn orphan_result_lines(&self, calls: &ConversationCountsByCall, options: &TrackedOptions) -> Vec<usize> {
+        let mut lines = self.traced_steps.orphan_result_lines(options);
+        for conversation in self.conversations_except_trace_copies() {
+            // With `--trace ID`, the user can restrict the import to one session.
+            if options.selects_trace(&conversation.session_name) {
+                let orphans = conversation.orphans_to_report();
+                let without_call = orphans.filter(|orphan| !calls.has_call_elsewhere(conversation, orphan));
+                lines.extend(without_call.map(|orphan| orphan.line));
+            }
+        }
+        lines
+    }
+
+    /// How many results lack their call in the conversations that have no session id. No other file can continue such
+    /// a conversation, so the call cannot be elsewhere. [`Self::orphan_result_lines`] may list the same results.
+    pub(super) fn sessionless_results_without_call(&self) -> usize {
+        let sessionless = self.conversations.all.iter().filter(|conversation| !conversation.has_session_id);
+        sessionless.map(|conversation| conversation.orphans_to_report().count()).sum()
+    }
+
+    /// How many commands, such as `make`, timed out and ran again. The import sees no write in these commands, but
+    /// there may be one.
+    pub(super) fn rerun_command_count(&self, options: &TrackedOptions) -> usize {
+        // Traced steps have no count of reruns. So every conversation is used here, even a copy of the steps.
+        let selected =
+            self.conversations.all.iter().filter(|conversation| options.selects_trace(&conversation.session_name));
+        selected.map(|conversation| conversation.rerun_command_count).sum()
     }
 }
 

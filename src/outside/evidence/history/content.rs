@@ -1,8 +1,7 @@
 //! Links the calls of a log that have the same route, client and *content*. The content is the payload without fields
 //! such as `timestamp` and `note`. If the log has no payload, it is attributes such as `order.id=7`.
 //!
-//! For example, an order for a book times out. Three passes look for its retry. A *scope* is one conversation, or else
-//! one OpenTelemetry trace.
+//! For example, an order for a book times out. Three passes look for its retry, in its [scope](super) and beyond.
 //!
 //! | Pass | The later order has | In the same scope | In another scope |
 //! |---|---|---|---|

@@ -1,6 +1,5 @@
 //! `retryscope import` has found a failed call in a log, but no key or payload has led to its retry. The retry may be
-//! reworded, or the log may have no payloads. This file goes by the order of the calls in the same *scope*, which is
-//! one conversation or one OpenTelemetry trace.
+//! reworded, or the log may have no payloads. This file goes by the order of the calls in the same [scope](super).
 //!
 //! For example, `send_email` times out. It waits in a queue of failed calls until another `send_email` in that
 //! conversation fits it. The two calls are then *linked* as attempts at one task.

@@ -7,20 +7,17 @@
 //! In `curl -H "Authorization: Bearer abc" /orders`, the word `Authorization` names a secret, its value is
 //! `Bearer abc`, and the credential in that value is `abc`.
 //!
+//! In an address such as `https://ann:abc@host` or `ann:abc@host`, the whole login `ann:abc` is secret.
+//!
 //! Throughout, `before` and `after` are the whole text on each side of the current word.
 
-mod logins;
-mod paths;
 mod values;
 
-use self::logins::{login_in_url, login_without_scheme, may_be_user_name};
-use self::paths::{is_path_token, is_telegram_bot, opens_access_path};
 use self::values::{leading_quotation, leading_value, leading_word, take_until, value_after_name};
 use super::names::{self, Secrecy};
 use super::options::{CommandOptions, takes_login};
-use super::shapes;
-use super::{MASK_START, is_redacted};
-use crate::evidence::words;
+use super::{MASK_START, is_redacted, shapes};
+use crate::evidence::{fields, words};
 
 const QUOTES: [char; 3] = ['"', '\'', '`'];
 /// The words before the credential in an `Authorization` header.
@@ -29,6 +26,10 @@ const SCHEMES: &str = "bearer basic token digest negotiate apikey bot key oauth"
 const TOKEN_PREFIXES: &str = "sk- sk_ rk_ whsec_ ghp_ gho_ ghs_ ghu_ ghr_ github_pat_ glpat- xox xapp- AKIA ASIA AIza ya29. \
     eyJ npm_ pypi- hf_ SG. shpat_ ntn_ secret_ sbp_";
 const TOKEN_BYTES_MIN: usize = 16;
+
+/// The words of a path after which a token lets anyone in, as in `/reset-password/TOKEN`.
+const ACCESS_WORDS: &str = "reset password invite invites invitation invitations magic verify confirm activate \
+    unsubscribe token tokens key secret upload uploads resumable";
 
 /// The secrets, as slices of `text` in order.
 pub(super) fn find_secrets(text: &str) -> Vec<&str> {
@@ -230,4 +231,84 @@ fn until_token_limit(text: &str) -> &str {
     const TOKEN_BYTES_MAX: usize = 512;
     let end = (0..=TOKEN_BYTES_MAX.min(text.len())).rev().find(|at| text.is_char_boundary(*at));
     &text[..end.unwrap_or_default()]
+}
+
+/// The `user:password` of a URL, given the text after `://`. A user alone may be a token.
+///
+/// | `address` | Login |
+/// |---|---|
+/// | `ann:abc@host/orders` | `ann:abc` |
+/// | `abc@host` | `abc` |
+/// | `host/users/@ann`, `host:8080/users/@ann` | `None` |
+/// | `ann:pass/word@host` | `ann:pass/word` |
+/// | `ann:passw...` | `ann:passw` |
+fn login_in_url(address: &str) -> Option<&str> {
+    const ADDRESS_BYTES_MAX: usize = 1_000;
+    let length =
+        address.bytes().take(ADDRESS_BYTES_MAX).position(|byte| byte.is_ascii_whitespace() || b"\"'".contains(&byte));
+    let address = address.get(..length.unwrap_or(address.len().min(ADDRESS_BYTES_MAX)))?;
+    let authority = take_until(address, |letter| "/?#".contains(letter));
+    if let Some((login, _host)) = authority.rsplit_once('@') {
+        return Some(login);
+    }
+
+    // Without an `@`, the text after a colon should be a port. If it is not, it is the start of a password.
+    let (_, after_colon) = authority.split_once(':')?;
+    if after_colon.parse::<u16>().is_ok() {
+        return None;
+    }
+    match address.rsplit_once('@') {
+        // The password has an unescaped `/`, `?` or `#`, as in `ann:pass/word@host`.
+        Some((login, _host)) => Some(login),
+        // The text may have been cut off before the `@`, as in `ann:passw...`.
+        None => address.strip_suffix("..."),
+    }
+}
+
+/// Whether the word between the texts `before` and `after` may begin `user:password@host`.
+/// In `Idempotency-Key: refund:ann@shop.test` it does not.
+fn may_be_user_name(before: &str, after: &str) -> bool {
+    after.starts_with(':') && !before.ends_with([':', '/']) && !ends_with_idempotency_key_name(before)
+}
+
+/// As in `Idempotency-Key: ` and `"clientToken":"`.
+fn ends_with_idempotency_key_name(before: &str) -> bool {
+    before.rsplit(|letter| !is_word_char(letter)).find(|word| !word.is_empty()).is_some_and(fields::is_key)
+}
+
+/// The `user:password` of a text that starts with `user:password@host`. `None` for `mailto:ann@shop.test`.
+fn login_without_scheme<'a>(user: &str, text: &'a str) -> Option<&'a str> {
+    let login = take_until(text, |letter| letter.is_whitespace() || QUOTES.contains(&letter) || "@/,".contains(letter));
+    (text[login.len()..].starts_with('@') && !words::list_contains("mailto to from cc bcc email", user))
+        .then_some(login)
+}
+
+/// Whether the path segment before a slash announces a credential, as `invite` does in `/invite/TOKEN`.
+///
+/// Anyone who has the link `/reset-password/TOKEN` can use it. A segment such as `reset-password` opens an *access
+/// path*, in which each later segment that looks like a token is a secret.
+fn opens_access_path(before_slash: &str, after_slash: &str) -> bool {
+    let word = before_slash.rsplit(|letter| !is_word_char(letter)).next().unwrap_or_default();
+    is_slack_webhook(word, after_slash)
+        || words::split(word).iter().any(|word| word.contains("hook") || words::list_contains(ACCESS_WORDS, word))
+}
+
+/// Without its host, Slack's webhook is known only by the ids of its team and its bot: `/services/T01/B02/TOKEN`.
+fn is_slack_webhook(segment: &str, after_slash: &str) -> bool {
+    // The ids have no lower-case letters, so `/B` must come before the first such letter.
+    segment == "services" && after_slash.starts_with('T') && take_until(after_slash, char::is_lowercase).contains("/B")
+}
+
+/// Whether a part of a path looks like a token, and not like a route, a file or an object id.
+fn is_path_token(word: &str) -> bool {
+    let word = word.trim_end_matches('.');
+    word.len() >= TOKEN_BYTES_MIN
+        && !shapes::is_made_of_words(word)
+        && !shapes::is_object_id(word)
+        && !shapes::is_file_name(word)
+}
+
+/// Telegram's URLs have the token in their path: `/bot123:TOKEN/sendMessage`.
+fn is_telegram_bot(word: &str) -> bool {
+    word.strip_prefix("bot").is_some_and(|id| id.parse::<u64>().is_ok())
 }

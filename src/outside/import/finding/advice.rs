@@ -1,4 +1,4 @@
-//! Advises the user about a *finding*: a task with a duplicate, a possible duplicate or a missing effect.
+//! Advises the user about a [finding](super).
 //!
 //! The advice depends on how the task's tool reaches the service, for example by SQL or by HTTP.
 

@@ -21,7 +21,6 @@ use std::ops::Range;
 use retryscope_core::model::number::counted;
 
 use super::batches::SpanBatches;
-use super::warnings;
 use crate::import::analysis::AnalysisBuilder;
 use crate::import::file::FileContents;
 use crate::import::format::LogFormat;
@@ -218,11 +217,11 @@ impl<'a> TaskSearch<'a> {
 
     fn report_unchecked_lines(&mut self, file_index: usize, damaged: &[Range<usize>], orphan_results: Vec<usize>) {
         self.builder.summary.damaged_lines += damaged.iter().map(Range::len).sum::<usize>();
-        if let Some(warning) = warnings::damaged_lines(damaged) {
+        if let Some(warning) = damaged_lines(damaged) {
             self.warn(file_index, &warning);
         }
         self.add_to_unchecked_total(orphan_results.len());
-        if let Some(warning) = warnings::results_without_call(orphan_results) {
+        if let Some(warning) = results_without_call(orphan_results) {
             self.warn(file_index, &warning);
         }
     }
@@ -233,7 +232,7 @@ impl<'a> TaskSearch<'a> {
         orphans.sort_unstable();
         for in_one_file in orphans.chunk_by(|first, second| first.file_index == second.file_index) {
             let lines = in_one_file.iter().map(|orphan| orphan.line).collect();
-            self.warn(in_one_file[0].file_index, &warnings::writes_without_client_span(lines));
+            self.warn(in_one_file[0].file_index, &writes_without_client_span(lines));
         }
     }
 
@@ -245,4 +244,40 @@ impl<'a> TaskSearch<'a> {
     fn warn(&mut self, file_index: usize, warning: &str) {
         self.builder.warnings.push(format!("{}: {warning}", self.files[file_index].name));
     }
+}
+
+fn damaged_lines(lines: &[Range<usize>]) -> Option<String> {
+    let count: usize = lines.iter().map(Range::len).sum();
+    let listed = list_lines(lines.iter().cloned().flatten(), count);
+    (count > 0).then(|| format!("Skipped {} ({listed}).", counted(count, "damaged line")))
+}
+
+/// `lines` has one entry for each result, and a line can hold several results.
+fn results_without_call(mut lines: Vec<usize>) -> Option<String> {
+    let results = counted(lines.len(), "result");
+    lines.sort_unstable();
+    lines.dedup();
+    let listed = list_lines(lines.iter().copied(), lines.len());
+    let remedy = "If the log continues another file, import both.";
+    (!lines.is_empty()).then(|| format!("Found {results} without a call ({listed}). {remedy}"))
+}
+
+/// `lines` has the line of each write's server span, in order.
+fn writes_without_client_span(mut lines: Vec<usize>) -> String {
+    let writes = counted(lines.len(), "write");
+    lines.dedup();
+    let listed = list_lines(lines.iter().copied(), lines.len());
+    format!(
+        "The client's span is missing for {writes} that may have been repeated ({listed}). If another file has the \
+         missing spans, import both. Otherwise, check the service for a second effect."
+    )
+}
+
+/// The first few of `count` lines, as in `lines 3, 8`.
+fn list_lines(lines: impl Iterator<Item = usize>, count: usize) -> String {
+    const LISTED_MAX: usize = 5;
+    let listed: Vec<String> = lines.take(LISTED_MAX).map(|line| line.to_string()).collect();
+    let more = if count > LISTED_MAX { ", ..." } else { "" };
+    let label = if count == 1 { "line" } else { "lines" };
+    format!("{label} {}{more}", listed.join(", "))
 }

@@ -15,17 +15,18 @@
 //! | A 429 | Anything | | Rate limited | |
 
 mod lookups;
-mod request;
-mod response;
 
-use retryscope_core::model::fault::{self, CallFault, ServiceOutcome};
+use retryscope_core::model::contract::InProgress;
+use retryscope_core::model::fault::{self, CallFault, Copies, MessageDelivery, RequestDelivery, ServiceOutcome};
 use retryscope_core::model::{Scenario, SimDuration};
 
 pub(super) use self::lookups::{add_stale_lookups, lookup_faults};
 use super::rounded_duration;
 use crate::evidence::Source;
 use crate::import::finding::FindingKind;
-use crate::import::task::{Call, Delivery, EffectVisibility, Task};
+use crate::import::input::time::MILLISECOND_NS;
+use crate::import::run::received_response;
+use crate::import::task::{Call, CallOutcome, Delivery, EffectVisibility, Task, is_success};
 
 /// Real latencies vary. A difference within this is not a fault.
 const JITTER: SimDuration = SimDuration::ms(50);
@@ -142,5 +143,126 @@ impl CallEvidence<'_> {
         }
         let is_much_faster = normal > latency + latency + JITTER;
         is_much_faster.then_some(latency)
+    }
+
+    /// For example, a call timed out after 30 s. If the service logged its effect at 90 s, the request was delayed. If the
+    /// service's log has no arrival, the request was lost. The log's times are nanoseconds.
+    fn request_fate(&self) -> RequestDelivery {
+        let call = self.call;
+        let Some(first) = self.logged_arrival else { return self.fate_without_logged_arrival() };
+        // The request arrived, but the connection was reset, and there was no effect. A simulated arrival would cause
+        // an effect. So the reset is simulated before the arrival.
+        if self.is_known_to_have_no_effect() && call.outcome() == Some(CallOutcome::ConnectionReset) {
+            return RequestDelivery::Once(MessageDelivery::Reset);
+        }
+
+        // Several arrivals are simulated as evenly spaced copies.
+        if let [_, .., last] = call.deliveries.as_slice() {
+            let gap_count = call.deliveries.len() as u64 - 1;
+            let apart = rounded_duration(last.arrived_at.saturating_sub(first.arrived_at) / gap_count);
+            return RequestDelivery::Copied { copies: Copies::nearest(call.deliveries.len()), apart };
+        }
+
+        let delay = match (self.effect_at, call.timed_out_at()) {
+            (Some(effect_at), Some(timed_out_at)) if effect_at > timed_out_at => self.delay_for_late_effect(effect_at),
+            _ => self.unusual_latency(first.arrived_at.saturating_sub(call.sent_at)),
+        };
+        RequestDelivery::Once(delay.map_or(MessageDelivery::Delivered, MessageDelivery::Delayed))
+    }
+
+    fn fate_without_logged_arrival(&self) -> RequestDelivery {
+        if self.call.outcome() == Some(CallOutcome::NotSent) {
+            return RequestDelivery::Refused;
+        }
+        // Without a usable log from the service, nothing shows that the request was lost.
+        if self.service_log == ServiceLog::Unusable {
+            return RequestDelivery::Once(MessageDelivery::Delivered);
+        }
+        // Unless a response came back, the request is simulated as failing on its way.
+        RequestDelivery::Once(match self.call.outcome() {
+            Some(CallOutcome::ConnectionReset) => MessageDelivery::Reset,
+            Some(CallOutcome::TimedOut) | None => MessageDelivery::Lost,
+            Some(_) => MessageDelivery::Delivered,
+        })
+    }
+
+    /// The request delay that puts the effect at `effect_at`. `None` if the normal latency is enough.
+    ///
+    /// To the client, an effect after its timeout looks like a slow request, whatever the real cause.
+    fn delay_for_late_effect(&self, effect_at: u64) -> Option<SimDuration> {
+        let contract = &self.scenario_without_faults.contract;
+        // If the effect came 90 s after the call was sent, and processing takes 2 s, the request travelled for 88 s.
+        let processing_ns = contract.processing.as_ms() * MILLISECOND_NS;
+        let delay = rounded_duration(effect_at.saturating_sub(self.call.sent_at + processing_ns));
+
+        // `BothRun` means that the service runs two requests with one key, if they are in progress at the same time.
+        // To reproduce such a duplicate, this request must arrive before the service has finished the retry.
+        // If the retry is processed from 31 s to 33 s, the 88 s are therefore cut to 32 s.
+        let must_overlap_retry = self.next_sent_at.is_some() && contract.in_progress == InProgress::BothRun;
+        let delay = if must_overlap_retry { delay.min(self.time_until_retry_is_half_processed()) } else { delay };
+        (delay > self.scenario_without_faults.network.latency).then_some(delay)
+    }
+
+    /// Measured in the simulation, from the sending of this call.
+    fn time_until_retry_is_half_processed(&self) -> SimDuration {
+        let Scenario { strategy, network, contract, .. } = self.scenario_without_faults;
+        let until_retry_arrives = strategy.timeout + strategy.backoff.first + network.latency;
+        until_retry_arrives + SimDuration::ms(contract.processing.as_ms() / 2)
+    }
+
+    /// `Delivered` means that the response needs no fault, which is also the case if none was sent.
+    ///
+    /// The response is blamed for a failure that neither the request nor the service explains. For example, a call that
+    /// took effect at 1 s, and still timed out at 30 s, has lost its response.
+    fn response_fate(&self, request: RequestDelivery, service: ServiceOutcome) -> MessageDelivery {
+        // A response that arrived, even after the timeout, can only have been delayed.
+        if let Some(travel_ns) = self.response_travel_ns() {
+            return self.unusual_latency(travel_ns).map_or(MessageDelivery::Delivered, MessageDelivery::Delayed);
+        }
+        let Some(end) = self.call.end else { return self.response_fate_without_logged_end() };
+
+        match end.outcome {
+            CallOutcome::TimedOut => {
+                let is_explained = request == RequestDelivery::Once(MessageDelivery::Lost)
+                    || service == ServiceOutcome::Crash
+                    || self.is_request_delayed_past(end.at);
+                if is_explained { MessageDelivery::Delivered } else { MessageDelivery::Lost }
+            }
+            CallOutcome::ConnectionReset => {
+                let is_explained = request == RequestDelivery::Once(MessageDelivery::Reset);
+                if is_explained { MessageDelivery::Delivered } else { MessageDelivery::Reset }
+            }
+            _ => MessageDelivery::Delivered,
+        }
+    }
+
+    /// `None` unless the service logged the call, and the client received a status rather than a connection error.
+    fn response_travel_ns(&self) -> Option<u64> {
+        let received = received_response(self.call).filter(|received| received.outcome.status().is_some())?;
+        let delivery = self.logged_arrival?;
+        let sent_at = delivery.responded_at.or(self.effect_at).unwrap_or(delivery.arrived_at);
+        Some(received.at.saturating_sub(sent_at))
+    }
+
+    /// A request that arrived or took effect after the timeout is simulated as delayed.
+    fn is_request_delayed_past(&self, timed_out_at: u64) -> bool {
+        // Several arrivals are simulated as copies without a delay.
+        if self.call.deliveries.len() > 1 {
+            return false;
+        }
+        let service_acted_at = self.effect_at.or(self.logged_arrival.map(|delivery| delivery.arrived_at));
+        service_acted_at.is_some_and(|at| at > timed_out_at)
+    }
+
+    /// The log does not say how the call ended. But a client that had received a success would not have retried.
+    fn response_fate_without_logged_end(&self) -> MessageDelivery {
+        let was_retried = self.next_sent_at.is_some();
+        let is_lost = match self.logged_arrival {
+            Some(delivery) => delivery.is_response_lost || (was_retried && delivery.status.is_some_and(is_success)),
+            // The service logged no arrival. If the call is assumed to have taken effect, a lost response explains the
+            // retry.
+            None => was_retried && self.must_assume_effect(),
+        };
+        if is_lost { MessageDelivery::Lost } else { MessageDelivery::Delivered }
     }
 }

@@ -1,7 +1,7 @@
 //! Follows a command line through its wrappers, scripts and inline code, and collects its writes.
 //!
-//! A *wrapper* is a program that runs another command. In `ssh db1 "sudo psql -c 'INSERT ...'"`, `ssh` and `sudo` are
-//! wrappers, `db1` is the *target*, and the write is that of `psql`.
+//! In `ssh db1 "sudo psql -c 'INSERT ...'"`, `ssh` and `sudo` are
+//! [`wrappers`], `db1` is the *target*, and the write is that of `psql`.
 //!
 //! Commands that do not write matter too. If `curl ...; make` fails, the error need not be that of `curl`. So the
 //! [`WriteList`] is also told of each step that can fail.

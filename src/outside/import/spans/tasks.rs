@@ -20,7 +20,6 @@ mod deletions;
 mod grouping;
 mod levels;
 mod lookups;
-mod redeliveries;
 mod report;
 mod reruns;
 mod retry_location;

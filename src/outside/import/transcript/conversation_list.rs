@@ -4,7 +4,7 @@
 //! that holds them. For example, `[{"messages": [...]}, {"messages": [...]}]` has two containers, and so two
 //! conversations. A session with one subagent also has two.
 //!
-//! A *session* is a whole chat with the user, identified by an ID in the log. A *conversation* is one agent's part.
+//! [`super`] defines sessions and conversations.
 
 use std::collections::HashMap;
 

@@ -1,18 +1,19 @@
 //! Turns the exports of the tracing tools Langfuse and `LangSmith` into conversations, one for each trace.
 //!
-//! A *traced step* is one action of an agent, with its input and output. `LangSmith` calls it a run, and Langfuse an
+//! A [traced step](super) has an input and an output. `LangSmith` calls it a run, and Langfuse an
 //! observation. A tool's step, such as `{"run_type": "tool", "name": "pay", ...}`, gives a call and a result. A model's
 //! step gives a message. A *patch* is a second record with the same id, which completes a step.
 //!
 //! Most exports *mark* a tool's step with the type `tool`. Others log it as a general `SPAN`, like the framework's own
-//! steps. So all steps are kept until the end of the file, and then [`tools`] decides which are tool calls.
+//! steps. So all steps are kept until the end of the file, when the whole export shows which are tool calls.
+//! In an export without marked steps, a `WriteSpan` such as `create_order` is one. A `FunctionSpan` such as
+//! `sync_ledger`, whose name suggests no write, needs more evidence.
 //!
 //! A step that cannot be a tool has the kind `Model` or `Other`. A step is `Unknown` if only its patch was read.
 
 mod conversations;
 mod kind;
 mod step;
-mod tools;
 
 use std::collections::{HashMap, HashSet};
 
@@ -20,13 +21,13 @@ use serde_json::Value;
 
 use self::kind::{StepKind, format_and_kind};
 use self::step::{JsonText, TracedStep, take_field};
-use self::tools::is_named_after;
 use super::call_search::requested_calls;
 use super::content::{self, message_text};
 use super::conversation::Conversation;
 use crate::import::format::LogFormat;
 use crate::import::memory::MemoryUsage;
 use crate::import::options::TrackedOptions;
+use crate::import::tool::parse_named_arguments;
 
 #[derive(Debug, Default)]
 pub(super) struct TracedSteps {
@@ -128,10 +129,82 @@ impl TracedSteps {
         self.drop_spans_that_are_not_tool_calls();
         conversations::one_per_trace(&self.all, options)
     }
+
+    /// The names of the steps that count as tool calls. If one span counts, so do all others with its name.
+    fn tool_names(&self) -> HashSet<&str> {
+        let marked_tools = self.marked_tool_names();
+        let export_marks_tools = !marked_tools.is_empty();
+
+        // A model's output names the tools that it requested. If it requested `pay`, and no marked step has that name,
+        // a general span named `pay` is taken for the call.
+        let is_marked = |tool: &str| marked_tools.iter().any(|name| is_named_after(name, tool));
+        let unmarked_requested_tools: Vec<&String> =
+            self.call_ids_by_requested_tool.keys().filter(|tool| !is_marked(tool)).collect();
+
+        let tool_calls = self.all.iter().filter(|step| match step.kind {
+            StepKind::MarkedTool => true,
+            StepKind::WriteSpan | StepKind::FunctionSpan => {
+                step.looks_like_tool_call(export_marks_tools)
+                    || unmarked_requested_tools.iter().any(|tool| is_named_after(step.name(), tool))
+            }
+            StepKind::Model | StepKind::Other | StepKind::Unknown => false,
+        });
+        tool_calls.map(TracedStep::name).collect()
+    }
+
+    /// Keeps only the tool calls and the model's steps, which together make up the conversation.
+    ///
+    /// One call of `pay` may be logged both as a marked step and as a general span. To count it only once, a tool's
+    /// general spans are kept only if the tool has no marked steps.
+    fn drop_spans_that_are_not_tool_calls(&mut self) {
+        let marked_tools = self.marked_tool_names();
+        let tools_without_marked_steps: HashSet<String> =
+            self.tool_names().difference(&marked_tools).map(|name| (*name).to_owned()).collect();
+        self.all.retain(|step| {
+            matches!(step.kind, StepKind::MarkedTool | StepKind::Model)
+                || tools_without_marked_steps.contains(step.name())
+        });
+    }
+
+    fn marked_tool_names(&self) -> HashSet<&str> {
+        self.all.iter().filter(|step| step.kind == StepKind::MarkedTool).map(TracedStep::name).collect()
+    }
 }
 
 fn reply_text(output: &Value) -> String {
     let candidates =
         [&output["content"], &output["choices"][0]["message"]["content"], &output["generations"][0], output];
     candidates.into_iter().map(message_text).find(|text| !text.is_empty()).unwrap_or_default()
+}
+
+impl TracedStep {
+    /// Guesses whether a general span is a tool call. The guess favours failed spans, because a failure may lead to a
+    /// retry, and so to a duplicate.
+    fn looks_like_tool_call(&self, export_marks_tools: bool) -> bool {
+        let is_named_like_write = self.kind == StepKind::WriteSpan;
+        let has_failed = self.has_error_level;
+        if export_marks_tools {
+            // This export would normally have marked a tool, so the span needs both signs.
+            return is_named_like_write && has_failed;
+        }
+        is_named_like_write || (has_failed && self.looks_like_function_call())
+    }
+
+    /// Whether the step has arguments, and a name such as `sync_ledger`. A name that the framework generates, such as
+    /// `ChannelWrite<my_node>`, does not count.
+    fn looks_like_function_call(&self) -> bool {
+        let is_snake_case = self.name().contains('_') && !self.name().contains(['<', ' ']);
+        is_snake_case && !parse_named_arguments(self.input.value()).is_empty()
+    }
+}
+
+/// Whether a step's name means the tool that a model requested.
+fn is_named_after(step: &str, tool: &str) -> bool {
+    // The tool's name may be one word of the step's: the step `pay (retry)` matches the tool `pay`.
+    let mut words_of_step = step.split(|letter: char| !letter.is_alphanumeric() && !"_-".contains(letter));
+    if words_of_step.any(|word| word == tool) {
+        return true;
+    }
+    // Either name may have a prefix that the other lacks, as with `shop_pay` and `pay`.
+    step.ends_with(tool) || (!step.is_empty() && tool.ends_with(step))
 }

@@ -1,5 +1,5 @@
 //! Joins a retry to an attempt in another conversation of the same session: a subagent's, or one in an earlier file.
-//! A *session* is a whole chat with the user, and a *conversation* is one agent's part of it in one file.
+//! [`super`] defines both terms.
 //!
 //! For example, a subagent's `charge` times out, and the main agent sends the same call a minute later. Each
 //! conversation alone has a task with one call. Joined, they are one task with a possible duplicate.

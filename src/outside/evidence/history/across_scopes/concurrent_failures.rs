@@ -23,7 +23,7 @@ impl ConcurrentFailures {
         // Comparing only neighbours keeps the time linear. It can miss an overlap, but one pair is enough to mark the
         // five minutes before and after it.
         let neighbours = failed.iter().zip(failed.iter().skip(1));
-        // A *scope* is a conversation or an OpenTelemetry trace. Two calls in one scope do not show two callers.
+        // Two calls in one scope do not show two callers.
         let overlapping =
             neighbours.filter(|(earlier, later)| earlier.scope != later.scope && later.sent_at < earlier.ended_at);
         Self { sorted_times: overlapping.map(|(_, later)| later.sent_at).collect() }

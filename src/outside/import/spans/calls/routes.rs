@@ -1,10 +1,8 @@
-//! Decides which requests inside a *wrapper* can be attempts at one task. A wrapper is a tool's or an SDK's span.
+//! Decides which requests inside a [wrapper](super) can be attempts at one task.
 //!
 //! A span's *logged route* says what was called: `POST /charges`, or the tool `pay`. That is too coarse, because the
 //! tools `pay` and `tip` may both send `POST /charges`. So each call also has a *grouping route*, which starts as the
 //! logged route and is adjusted here. Only calls with the same grouping route can be attempts at one task.
-//!
-//! A *node* holds one call. That is usually a request, but a tool's run with no request inside also counts as a call.
 
 use std::collections::HashMap;
 

@@ -13,7 +13,7 @@ use crate::import::spans::calls::CallNode;
 use crate::import::spans::tree::SpanTree;
 use crate::import::task::Call;
 
-/// Returns a task's calls, ready for counting their effects. Each *node* holds a call and the indices of its spans.
+/// Returns a task's calls, ready for counting their effects.
 pub(super) fn corrected_calls(
     tree: &SpanTree,
     mut nodes: Vec<CallNode>,

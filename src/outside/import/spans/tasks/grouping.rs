@@ -12,10 +12,7 @@
 //!
 //! A call that is sent again after a failure is a *retry*, and after a success a *repeat*. Each is sought among the
 //! calls with the same *scope*. A scope is a hash: if it is made from the trace ID, all calls of a trace share it.
-//!
-//! A *node* holds one call together with the indices of its spans.
 
-use super::redeliveries::mark_redelivered_messages;
 use super::{Level, TaskBuilder, TopTaskId, retry_location};
 use crate::evidence::Fingerprint;
 use crate::evidence::history::{self, LoggedCall, TaskMembership};
@@ -23,6 +20,7 @@ use crate::import::access::Access;
 use crate::import::format::LogFormat;
 use crate::import::input::time::SECOND_NS;
 use crate::import::spans::calls::CallNode;
+use crate::import::spans::tree::SpanTree;
 
 /// How long after a success an equal call in a HAR file still joins its task. A HAR file is a browser's network
 /// log, and needs this limit because it may cover a whole session.
@@ -145,5 +143,32 @@ fn top_task_of(node: &CallNode, membership: &TaskMembership, above: Option<&Leve
         }
         // The call is at the top level, so its own task is the top task.
         _ => membership.task,
+    }
+}
+
+/// Gives A and B the same `rerun_fingerprint`, by which they are later grouped into one task. `nodes` says where
+/// each of the `calls` is in the trace.
+///
+/// ```text
+/// (span 5, not in the log)    the sender
+/// ├ process orders  (A)       the consumer's span, which names span 5 as its parent
+/// └ process orders  (B)       the same consumer again
+/// ```
+///
+/// A consumer's span is normally a delivery of the sender's call. If the log lacks that call, the span counts as a call
+/// itself. B repeats A if both have the same message ID or, without such an ID, name the same parent.
+fn mark_redelivered_messages(tree: &SpanTree, nodes: &[CallNode], calls: &mut [LoggedCall<'_>]) {
+    for (node, call) in nodes.iter().zip(calls) {
+        // If the sender logged the call, both deliveries already belong to that one call.
+        if node.call.is_logged_by_client {
+            continue;
+        }
+
+        let span = &tree.spans[node.span];
+        let has_message_id = span.request().is_some_and(|request| request.message_id.is_some());
+        let names_parent = span.parent.is_some();
+        if span.is_queue_message() && (has_message_id || names_parent) {
+            call.rerun_fingerprint = Some(span.handler_and_input_id());
+        }
     }
 }

@@ -11,7 +11,7 @@ use crate::import::task::split_into_tasks;
 /// The calls at one depth. `memberships` and `top_task_ids` are empty until the calls have been grouped into tasks.
 #[derive(Default)]
 pub(super) struct Level {
-    /// Each *node* holds a call and the indices of its spans. The nodes are in sending order.
+    /// In sending order.
     pub nodes: Vec<CallNode>,
     /// For each node, its task within this level.
     pub memberships: Vec<TaskMembership>,

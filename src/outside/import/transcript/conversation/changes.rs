@@ -3,7 +3,7 @@
 //! In "deploy fails, edit a file, deploy succeeds", the edit explains why the same call ended differently. Without such
 //! a change, the first call may have taken effect despite its error.
 //!
-//! A *step* is a position in the conversation. A call's `sent_at` and `ended_at` are steps too.
+//! All times are [steps](super), including a call's `sent_at` and `ended_at`.
 //!
 //! A *command* is a shell line or a piece of code that a tool runs. It is *unrecognised* if the import found no write
 //! in it. An unrecognised command, such as `gh auth login`, may still have changed something.

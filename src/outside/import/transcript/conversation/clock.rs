@@ -1,6 +1,6 @@
 //! Chooses the source of a task's times in a transcript.
 //!
-//! Many logs have no timestamps, so each write and read is first timed by its *step*: its position in the conversation.
+//! Many logs have no timestamps, so each write and read is first timed by its [step](super).
 //! Timestamps replace the steps only if the whole task has them, because all its times must be comparable.
 
 use super::{Read, Write};

@@ -30,7 +30,7 @@ pub(super) struct SeenCalls {
     ids_first_seen_in_event: HashSet<Fingerprint>,
     /// An event is *recent* until the model requests a new call, or the user speaks and so starts a new turn.
     tools_of_recent_events: HashMap<IdAndTurnHash, ToolNameHash>,
-    /// Kept for [`super::scripts`]. While a request such as `exec "tools.pay(...)"` runs, that module takes a new event
+    /// Kept for [`super::calls`]. While a request such as `exec "tools.pay(...)"` runs, that module takes a new event
     /// of `pay` for a call made by the request's code.
     pub latest_request_id: String,
 }

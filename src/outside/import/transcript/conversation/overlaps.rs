@@ -1,4 +1,4 @@
-//! Drops the tasks that would report the same *finding*, such as a possible duplicate, a second time.
+//! Drops the tasks that would report the same [finding](crate::import::Finding) a second time.
 //!
 //! Such tasks come from *scripts*: shell lines or other code that a tool runs. Repeating a script is one mistake, but
 //! it can give several tasks, in two ways.

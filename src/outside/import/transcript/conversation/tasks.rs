@@ -9,16 +9,21 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use serde_json::Map;
+
 use super::clock::Clock;
 use super::overlaps::{self, TaskOrigin};
 use super::unrecognised::{self, SearchResult, Suspects};
-use super::{Conversation, ToolCallIndex, Write, grouping, repeats};
+use super::{Conversation, ToolCallIndex, Write, repeats};
 use crate::evidence::Fingerprint;
+use crate::evidence::arguments::Arguments;
+use crate::evidence::history::{self, LoggedCall};
+use crate::import::access::Access;
 use crate::import::count::{self, LogCoverage};
 use crate::import::doubt::{DoubtList, DoubtedPair};
 use crate::import::finding::FindingKind;
 use crate::import::limit::{Limit, LimitHit};
-use crate::import::task::Task;
+use crate::import::task::{CallOutcome, Task, split_into_tasks};
 use crate::import::transcript::copies::{CallOwners, ConversationId};
 
 impl Conversation {
@@ -36,7 +41,7 @@ impl Conversation {
         // Mark a write's outcome as uncertain if the agent sent it again after a vague result, such as "something went
         // wrong". `changes` lists other explanations for a repeat, such as a file that the agent edited in between.
         repeats::doubt_outcomes_of_repeated_writes(&mut writes, &self.changes);
-        let mut writes_by_task = grouping::group_by_task(writes);
+        let mut writes_by_task = group_by_task(writes);
 
         // This gives the conversation that owns a tool call, or `None` if this conversation owns it.
         let other_owner = |index: ToolCallIndex| owners.other_owner(self.call_identities[index], conversation_id);
@@ -154,4 +159,47 @@ fn mark_writes_counted_elsewhere(
         let counts_here = is_owned && counted_tool_calls.insert(write.tool_call_index);
         write.call.is_counted_elsewhere = !counts_here;
     }
+}
+
+/// Groups the writes of an agent's conversation by task.
+///
+/// Writes are linked by a shared task field or key, or else by their arguments and order. For example, if `pay(5)`
+/// times out, the next `pay(5)` joins its task. The rules are in [`history::group_into_tasks`].
+fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
+    let empty_arguments = Arguments::from_payload(Map::new());
+    let facts: Vec<_> = writes.iter().map(|write| grouping_facts(write, &empty_arguments)).collect();
+
+    // A membership says to which task a write belongs, and why. `split_into_tasks` stores that reason in `write.call`.
+    let memberships = history::group_into_tasks(&facts);
+    split_into_tasks(writes, &memberships, |write| &mut write.call)
+}
+
+fn grouping_facts<'a>(write: &'a Write, empty_arguments: &'a Arguments) -> LoggedCall<'a> {
+    let facts = write.call.grouping_facts(Fingerprint::of(&write.tool_name));
+
+    // If the log shows no arguments, either they were not logged, or the model gave none. The first is normally
+    // assumed, so that a write with any arguments can be the retry. A rejection suggests the second: after `pay()` gets
+    // "amount is required", `pay(5)` is a new task.
+    let was_rejected = write.call.outcome() == Some(CallOutcome::ApparentRejection);
+    let model_gave_no_arguments = facts.arguments.is_none() && was_rejected;
+
+    LoggedCall {
+        arguments: if model_gave_no_arguments { Some(empty_arguments) } else { facts.arguments },
+        // With `--task-field order_id`, the user declares that the value of that argument names the task.
+        operation_id: write.task_field_hash,
+        repeat_scope: repeat_scope(write),
+        ..facts
+    }
+}
+
+/// Two equal, successful writes are taken for one task if they have the same *repeat scope*, which is a stretch of the
+/// conversation. Returns a hash that identifies this write's scope, or `None` if a repeat is presumed to be intended.
+fn repeat_scope(write: &Write) -> Option<Fingerprint> {
+    // A write that creates nothing, such as `update_status`, is usually repeated on purpose.
+    if write.access != Access::Create {
+        return None;
+    }
+    // Two equal calls of `create_order` are one task. But each turn of the user starts a new scope, because the user
+    // may have asked for a second order. So does an undo, as in "order, cancel, order".
+    Some(Fingerprint::of((write.turn, write.earlier_undo_count)))
 }
