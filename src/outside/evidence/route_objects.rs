@@ -50,9 +50,20 @@ fn ids_in_path(path: &str) -> Vec<&str> {
         segments.remove(version);
     }
 
-    // A prefix such as `/eu-1` or `/api/2` follows no collection.
-    let members = segments.windows(2).filter(|pair| pair[0] != "api").map(|pair| pair[1]);
-    members.filter(|segment| segment.bytes().any(|byte| byte.is_ascii_digit())).collect()
+    // A first segment such as `/eu-1` follows no collection.
+    segments.windows(2).filter(|pair| is_id_in(pair[0], pair[1])).map(|pair| pair[1]).collect()
+}
+
+/// `/orders/a-1` and `/order/7` name objects. `/api/2`, `/shop/eu-west-1` and `/shop/2024-01-01` do not.
+fn is_id_in(collection: &str, segment: &str) -> bool {
+    const GENERATED_ID_BYTES_MIN: usize = 20;
+    if collection == "api" || !segment.bytes().any(|byte| byte.is_ascii_digit()) {
+        return false;
+    }
+    let is_number = segment.bytes().all(|byte| byte.is_ascii_digit());
+    // For example, `ch_1` or `BUG-7`.
+    let has_id_prefix = segment.contains('_') || segment.starts_with(|letter: char| letter.is_ascii_uppercase());
+    collection.ends_with('s') || is_number || has_id_prefix || segment.len() >= GENERATED_ID_BYTES_MIN
 }
 
 /// True for `v2`, `V1.1`, `v2beta1` and `2.0`.

@@ -32,6 +32,9 @@ fn timeout_then_variant(line: &str, [first, second]: [&str; 2]) -> [Vec<Value>; 
 fn the_payload_of_an_open_command_is_noticed_on_any_way() {
     for (line, words) in [
         ("docker exec % psql -c \"INSERT INTO orders VALUES ('tea')\"", ["app-1", "app-2"]),
+        ("curl -d item=tea https://shop.test/shop/%/orders", ["eu-west-1", "us-east-1"]),
+        ("aws sqs send-message --endpoint-url https://%.test --message-body hi", ["a", "b"]),
+        ("python -c \"requests.post('https://shop.test/%/orders', json={'a': 1})\"", ["v1", "v2"]),
         ("ssh % gh issue create --title Crash", ["a", "b"]),
         ("curl -d item=tea https://shop.test/%/orders", ["v1", "v2"]),
         ("curl -d item=tea https://%/orders/7/lines", ["app1:81", "app2:82"]),
@@ -49,6 +52,7 @@ fn another_payload_or_object_is_another_task() {
     for (line, words) in [
         ("curl -d amount=5 shop.test/orders/%/refund", ["7", "8"]),
         ("curl -d 'count=2&item=%' shop.test/orders", ["tea", "jam"]),
+        ("gh pr comment https://git.test/shop/pull/% --body Done", ["7", "8"]),
         ("curl -X POST shop.test/orders/7/%", ["pay", "ship"]),
     ] {
         assert!(passes(&timeout_then_variant(line, words)), "{line}");
@@ -102,6 +106,7 @@ fn a_second_success_needs_a_sign_of_a_replay() {
         [r#"{"number":1}"#, r#"{"number":2}"#],
         [r#"{"id":7,"line":{"id":1}}"#, r#"{"id":7,"line":{"id":2}}"#],
         [r#"{"cartId":7,"request":{"id":1}}"#, r#"{"cartId":7,"request":{"id":2}}"#],
+        [r#"{"ok":true,"reqId":1}"#; 2],
         ["ok"; 2],
         [""; 2],
         ["HTTP/1.1 200 OK"; 2],
@@ -116,6 +121,7 @@ fn a_marked_replay_or_the_same_object_passes() {
     for results in [
         [r#"{"id":1,"item":"tea"}"#, r#"{"item": "tea", "id": 1}"#],
         ["Created order T-102"; 2],
+        ["Created order T102"; 2],
         [r#"{"ok":true}"#, r#"{"ok":true,"replayed":true}"#],
         ["HTTP/1.1 200 OK", "HTTP/1.1 200 OK\r\nIdempotent-Replayed: true"],
     ] {
@@ -210,7 +216,8 @@ fn the_alphabetical_order_of_ids_decides_no_verdict() {
 #[test]
 fn the_alphabetical_order_of_nested_arguments_decides_no_verdict() {
     for name in ["about", "ticket"] {
-        let issue = |body, result| call("create_issue", &json!({name: {"title": "Crash"}, "body": body}), result);
+        let issue =
+            |body, result| call("create_issue", &json!({name: {"title": "Crash", "note": body}, "body": body}), result);
         let steps = [issue("It fails in line 17", TIMEOUT), issue("It fails in line 18", "done")];
 
         assert_eq!(verdicts(&chat(&steps)), "1 possible", "{name}");

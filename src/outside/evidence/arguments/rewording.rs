@@ -42,7 +42,7 @@ struct RewordingComparison {
     has_change: bool,
     has_conflict: bool,
     has_replaced_number: bool,
-    /// Whether both payloads have the same `title`, at any depth.
+    /// Whether both payloads have the same `title`, at the top level or in any object that has changed.
     has_equal_title: bool,
 }
 

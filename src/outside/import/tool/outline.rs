@@ -27,7 +27,7 @@ pub(in crate::import) struct WriteOutline {
     /// The tool, or a command's program and subcommand.
     pub tool: Fingerprint,
     pub values: PayloadValues,
-    /// The path and query of an HTTP request. It is the same for all other writes.
+    /// The path and query of the URL. It is the same for all writes without one.
     pub path: Fingerprint,
     pub objects: RouteObjects,
     /// The value of `--task-field`, which may also be an option or a header of a command.
@@ -60,12 +60,15 @@ impl WriteOutline {
     /// The command's idempotency key must already have been taken out.
     pub(super) fn of_command(command: &CommandWrite, options: &TrackedOptions) -> Self {
         let fields = command.fields();
-        let (route, payload) = match command.tool_kind {
-            ToolKind::Http => (fields["url"].as_str().unwrap_or_default(), &fields["body"]),
-            _ => ("", fields),
-        };
         let tool = Fingerprint::of((&command.program, &command.subcommand));
-        Self::new(tool, route, payload, task_field(fields, options))
+        let task_field = task_field(fields, options);
+        if command.tool_kind == ToolKind::Http {
+            return Self::new(tool, fields["url"].as_str().unwrap_or_default(), &fields["body"], task_field);
+        }
+        match split_off_url(fields) {
+            Some((url, payload)) => Self::new(tool, url, &payload, task_field),
+            None => Self::new(tool, "", fields, task_field),
+        }
     }
 
     fn new(tool: Fingerprint, route: &str, payload: &Value, task_field: Option<Fingerprint>) -> Self {
@@ -77,6 +80,25 @@ impl WriteOutline {
             task_field,
         }
     }
+}
+
+/// If a command has just one URL, as an argument or as a literal in its code, that is its route. Returns the URL and
+/// the remaining payload.
+fn split_off_url(fields: &Value) -> Option<(&str, Value)> {
+    let is_url = |text: &&str| text.starts_with("http") && text.contains("://") && !text.contains(' ');
+    let texts = fields.as_object()?.iter().filter_map(|(name, value)| Some((name, value.as_str()?)));
+    // In a statement, a URL is data.
+    let texts = texts.filter(|(name, _)| *name != "statement");
+    let mut urls =
+        texts.flat_map(|(name, text)| text.split(['\'', '"']).filter(is_url).map(move |url| (name, text, url)));
+    let (name, text, url) = urls.next()?;
+    if urls.next().is_some() {
+        return None;
+    }
+
+    let mut payload = fields.clone();
+    payload[name] = text.replacen(url, "", 1).into();
+    Some((url, payload))
 }
 
 /// A body may be JSON or a form inside a string.

@@ -63,7 +63,7 @@ impl Receipt {
         if let Some(body) = payload::parse(result.as_bytes()).filter(|body| body.is_object() || body.is_array()) {
             return Self {
                 content: Fingerprint::of(&body),
-                names_object: evidence::object_id(&body).is_some(),
+                names_object: names_object(&body),
                 is_replay: is_marked_in_text || has_replay_field(&body),
             };
         }
@@ -72,10 +72,14 @@ impl Receipt {
         let has_id_in_text = ids_in_text(result).into_iter().any(|id| is_clear_id(id) && !is_echo(id));
         Self {
             content: Fingerprint::of(result.trim()),
-            names_object: has_id_in_text || evidence::object_id(&body).is_some(),
+            names_object: has_id_in_text || names_object(&body),
             is_replay: is_marked_in_text || has_replay_field(&body),
         }
     }
+}
+
+fn names_object(body: &Value) -> bool {
+    LoggedResponse::naming_object(evidence::Response::new(evidence::Outcome::Success), body).is_some()
 }
 
 /// A command may print JSON between other text, such as headers and a status.
@@ -90,5 +94,7 @@ fn is_clear_id(word: &str) -> bool {
         return last_segment.contains(|letter: char| letter.is_ascii_digit());
     }
     let separators = ['#', '-', '_'];
-    word.contains(separators) && word.chars().all(|letter| letter.is_alphanumeric() || separators.contains(&letter))
+    let has_long_number = word.bytes().filter(u8::is_ascii_digit).count() >= 3;
+    (word.contains(separators) || has_long_number)
+        && word.chars().all(|letter| letter.is_alphanumeric() || separators.contains(&letter))
 }

@@ -159,7 +159,7 @@ impl Conversation {
             let output =
                 if write.is_shell_or_code() { result.as_command_output().printed_text() } else { &result.text };
             write.confirmation = Some(ResultConfirmation::of(output, has_object_id));
-            let receipt = Receipt::of(output, |id| write.has_in_command(id));
+            let receipt = Receipt::of(output, |id| write.is_echoed_id(id));
             // An id or a mark in shared output may belong to another write, so it excuses none.
             write.receipt = Some(if is_only_write {
                 receipt
@@ -185,9 +185,10 @@ impl Write {
         self.place_in_command.is_some()
     }
 
-    /// Whether an id is a word of this write's command, as `#8` is in `gh pr review 8`.
-    fn has_in_command(&self, id: &str) -> bool {
-        if !self.is_shell_or_code() {
+    /// Whether an id in the result only repeats the request, as `#8` does after `gh pr review 8`. For a tool such as
+    /// `update_ticket`, the id that it was given is its object.
+    fn is_echoed_id(&self, id: &str) -> bool {
+        if !self.is_shell_or_code() && self.access != Access::Create {
             return false;
         }
         let input = Value::from(self.call.argument_map()).to_string();
