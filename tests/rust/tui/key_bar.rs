@@ -37,9 +37,11 @@ fn playing_page() -> App {
 fn a_page_offers_to_step_whenever_its_clock_stands_still() {
     let mut app = playing_page();
     assert!(!bar(&app).contains("step"), "{}", bar(&app));
-    for (state, keys) in [("paused", "space"), ("stopped", "PgDn"), ("finished", "PgDn PgDn")] {
+    for (state, keys, hint) in
+        [("paused", "space", "←→ tick"), ("stopped", "PgDn", "<> step"), ("finished", "PgDn PgDn", "<> step")]
+    {
         press(&mut app, keys);
-        assert!(bar(&app).contains("  <> step  "), "{state}: {}", bar(&app));
+        assert!(bar(&app).contains(&format!("  {hint}  ")), "{state}: {}", bar(&app));
     }
 }
 

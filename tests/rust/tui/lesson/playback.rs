@@ -144,7 +144,7 @@ fn the_summary_plays_only_if_the_talk_leads_there() {
     assert!(shown.contains("00:39") && shown.contains("Completed: 16 Duplicates: 4"), "{}", screen(&app));
     press(&mut app, ">");
     assert!(screen(&app).contains("00:40"), "{}", screen(&app));
-    press(&mut app, "→");
+    press(&mut app, "PgDn");
     assert_eq!(screen(&app), finished);
     press(&mut app, "←");
     assert_ne!(app.screen, Screen::Summary);

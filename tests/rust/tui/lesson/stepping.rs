@@ -67,14 +67,14 @@ fn the_arrows_step_one_tick_after_each_key_that_pauses() {
 fn the_arrows_step_after_a_click_on_the_axis() {
     let mut app = playing_page();
     play_out(&mut app);
-    let label = find(&screen(&app), "00:02");
+    let label = find(&screen(&app), "00:00");
     let mut runtime = Runtime::new(app, |_, _| Ok(String::new()));
     runtime.resized(Size::new(SIZE.0, SIZE.1));
 
     runtime.click(label);
     press(app_of(&mut runtime), "→");
 
-    assert_eq!(secs(app_of(&mut runtime)), 3);
+    assert_eq!(secs(app_of(&mut runtime)), 1);
 }
 
 #[test]
