@@ -2,6 +2,7 @@
 //!
 //! `UPDATE_README=1 cargo test --test rust docs::` regenerates the generated sections.
 
+mod internals;
 mod portable;
 
 use std::fmt::Write as _;
