@@ -99,8 +99,8 @@ fn guard_holds(setup: &Setup, result: &Value) -> usize {
     (0..2).take_while(|_| !guard.forwards("send", &mail("hi"))).count()
 }
 
-/// Whether the importer suspects a duplicate if the same call follows, and succeeds.
-fn import_suspects(setup: &Setup, result: &Value) -> bool {
+/// The exit code of `import --check` if the same call follows, and succeeds.
+fn import_exit_code(setup: &Setup, result: &Value) -> Option<i32> {
     let call = |result: &Value| {
         [
             json!({ "type": "function_call", "call_id": "c", "name": "send", "arguments": mail("hi").to_string() }),
@@ -110,8 +110,8 @@ fn import_suspects(setup: &Setup, result: &Value) -> bool {
     let log = json!([call(result), call(&success("sent"))].concat());
     fs::write(setup.directory.join("log.json"), log.to_string()).unwrap();
     let output = retryscope(setup, &["import", "log.json", "--check"]).output().unwrap();
-    assert!(matches!(output.status.code(), Some(0 | 1)), "{output:?}");
-    !output.status.success()
+    assert!(!output.stdout.is_empty(), "{output:?}");
+    output.status.code()
 }
 
 fn check(result: &Value, kind: Kind) {
@@ -119,7 +119,13 @@ fn check(result: &Value, kind: Kind) {
     let is_settled = matches!(kind, Kind::Success | Kind::Rejection);
     assert_eq!(lab_passes(&setup, result), kind == Kind::Success, "lab: {result}");
     assert_eq!(probe_accepts(&setup, result), matches!(kind, Kind::Success | Kind::Pending), "probe: {result}");
-    assert_eq!(import_suspects(&setup, result), !is_settled, "import: {result}");
+    let exit_code = match kind {
+        Kind::Rejection => 0,
+        // Two successes without a key are no finding, but they leave the check incomplete.
+        Kind::Success => 2,
+        _ => 1,
+    };
+    assert_eq!(import_exit_code(&setup, result), Some(exit_code), "import: {result}");
     let held = usize::from(!is_settled) + usize::from(kind == Kind::Ambiguous);
     assert_eq!(guard_holds(&setup, result), held, "guard: {result}");
 
