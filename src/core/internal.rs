@@ -17,6 +17,7 @@ pub mod advise {
 }
 
 pub mod assumption {
+    pub use crate::search::assumption::setting::decisive_settings;
     pub use crate::search::assumption::{
         Assumption, AssumptionKind, PERSON_MUST_WAIT_SENTENCE, contradicted_by, describe_wrong_assumptions,
         if_clause_suffix, of,

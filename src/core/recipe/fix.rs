@@ -46,6 +46,9 @@ pub struct RunFix {
     pub postponed_changes: Vec<String>,
     /// Whether the service has to change, because the client's recommended changes do not correct this run.
     pub changes_service: bool,
+    /// Whether the fix pins the key, and has no change that the preset `pinned-key` does not show. A key lifetime, a
+    /// longer timeout or a change to an SDK would be such a change.
+    pub is_shown_by_preset: bool,
 }
 
 /// Prefers a fix that the client can make alone. `None` if no fix could be confirmed by simulation.
@@ -64,6 +67,8 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     }
 
     let (needed, precautionary) = split_by_need(run, &applied);
+    let is_shown_by_preset = applied.contains(&FixChange::Client(ClientChange::PinKey))
+        && applied.iter().all(|change| matches!(change, FixChange::Client(change) if change.is_part_of_preset()));
     let closing_remark = if client_is_enough {
         closing_remark::for_client_fix(&recommended)
     } else {
@@ -76,6 +81,7 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
         closing_remark,
         postponed_changes: sentences(postponed),
         changes_service: !client_is_enough,
+        is_shown_by_preset,
         spec: with_fix(run, &applied),
     })
 }

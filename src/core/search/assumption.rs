@@ -17,12 +17,14 @@
 //! | [`witnesses`] | Lists the witnesses of each assumption. |
 //! | [`witness`] | Builds and runs one witness. |
 //! | [`cause`] | Finds the assumptions to blame for a duplicate or a false report. |
+//! | [`setting`] | Finds the settings to blame that no assumption names. |
 
 pub(super) mod cause;
 mod client_profile;
 mod key_scope;
 mod profile;
 mod service_profile;
+pub(crate) mod setting;
 mod table;
 pub(super) mod witness;
 mod witnesses;
@@ -142,9 +144,13 @@ pub struct Assumption {
 
 /// The assumptions of all agents of a run, each once.
 pub fn of(spec: &RunSpec) -> Vec<Assumption> {
+    of_rows(spec, table::rows)
+}
+
+fn of_rows(spec: &RunSpec, rows: fn(&AgentProfile) -> Vec<table::AssumptionRow>) -> Vec<Assumption> {
     let mut all: Vec<Assumption> = Vec::new();
     for profile in AgentProfile::all_in(spec).into_iter().map(Arc::new) {
-        for table::AssumptionRow { kind, clause, time_limit } in table::rows(&profile) {
+        for table::AssumptionRow { kind, clause, time_limit } in rows(&profile) {
             match all.iter_mut().find(|known| known.kind == kind && known.clause == clause) {
                 Some(known) => known.profiles.push(Arc::clone(&profile)),
                 None => all.push(Assumption { kind, clause, time_limit, profiles: vec![Arc::clone(&profile)] }),
@@ -158,7 +164,9 @@ pub fn of(spec: &RunSpec) -> Vec<Assumption> {
 /// report.
 pub fn contradicted_by(run: &Trace) -> Vec<Assumption> {
     let worst_outcome = run.worst();
-    let causes = cause::causes_of_harm(run, worst_outcome, &of(run.spec()));
+    // Even a client whose requests are all rejected can do harm, for example by guessing "completed".
+    let assumptions = of_rows(run.spec(), table::rows_of_settings);
+    let causes = cause::causes_of_harm(run, worst_outcome, &assumptions);
     causes.into_iter().map(|cause| cause.assumption).collect()
 }
 

@@ -245,7 +245,7 @@ fn may_need_fix(checked: &CheckResult) -> bool {
 /// Explains why a simulated run went wrong, and how to fix it:
 ///
 /// ```text
-/// Cause: …                      the setting to blame, if there is one
+/// Cause: …                      the settings to blame, if there are any
 /// It wrongly assumes that …
 /// Setup: …
 ///
@@ -255,8 +255,10 @@ fn may_need_fix(checked: &CheckResult) -> bool {
 /// ```
 fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     let spec = run.spec();
-    if let Some(culprit) = assumption::CulpritSetting::find(run, run.worst()) {
-        report.add_line(format!("Cause: {}.", culprit.describe(spec)));
+    let culprit = assumption::CulpritSetting::find(run, run.worst()).map(|culprit| culprit.describe(spec));
+    let causes: Vec<String> = culprit.into_iter().chain(assumption::decisive_settings(run)).collect();
+    if !causes.is_empty() {
+        report.add_line(format!("Cause: {}.", causes.join("; ")));
     }
     report.add_lines(assumption::describe_wrong_assumptions(&assumption::contradicted_by(run)));
     // If the run has circumstances, or a pinned or hashed key, its `FAIL` result has already shown the setup.

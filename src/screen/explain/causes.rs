@@ -28,6 +28,8 @@ use retryscope_core::trace::{ChargeId, Event, EventKind, Message, MessageId, Pay
 use crate::runs::clock::event_count_until;
 
 const CAUSES_MAX: usize = 4;
+/// How many of the service's latest actions are searched, which keeps the cost independent of the run's length.
+const ACTIONS_SEARCHED: usize = 32;
 
 #[derive(Debug)]
 pub(crate) struct Explanation {

@@ -23,6 +23,8 @@ pub(crate) struct Fix {
     pub(crate) text: String,
     /// The inputs of the run, with the fix applied.
     pub(crate) spec: RunSpec,
+    /// See [`RunFix::is_shown_by_preset`].
+    pub(crate) is_shown_by_preset: bool,
 }
 
 /// The three lines of a fix.
@@ -33,9 +35,9 @@ struct FixText<'a> {
     closing_remark: &'a str,
 }
 
-impl Fix {
-    fn new(spec: RunSpec, text: FixText<'_>) -> Self {
-        Self { text: [text.main_change, text.further_changes, text.closing_remark].join("\n"), spec }
+impl FixText<'_> {
+    fn joined(self) -> String {
+        [self.main_change, self.further_changes, self.closing_remark].join("\n")
     }
 }
 
@@ -66,7 +68,7 @@ fn for_simulation(run: &RunSpec) -> Option<Fix> {
         further_changes: &further.join(" "),
         closing_remark: simulated.closing_remark,
     };
-    Some(Fix::new(simulated.spec, text))
+    Some(Fix { text: text.joined(), spec: simulated.spec, is_shown_by_preset: simulated.is_shown_by_preset })
 }
 
 /// The fix for a real client, whose code is unknown. It starts from a simulated client that follows the recipe, and
@@ -109,7 +111,7 @@ fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<
     };
     // The run that plays the fix must have the repaired service that the text asks for.
     let spec = if advice == Advice::RepairService { with_standard_service(&simulated.spec) } else { simulated.spec };
-    Some(Fix::new(spec, text))
+    Some(Fix { text: text.joined(), spec, is_shown_by_preset: advice == Advice::FollowRecipe })
 }
 
 /// What to tell the author of a recorded client. Only the first variant that applies is shown.

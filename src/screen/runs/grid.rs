@@ -108,6 +108,8 @@ pub struct Grid {
     outcomes: Vec<Option<(Tally, OutcomeKind)>>,
     /// The full traces in the same order as `outcomes`, simulated on first use.
     traces: Vec<OnceLock<Option<Arc<Trace>>>>,
+    /// The cache of [`Self::is_fixed_by_preset`], in the same order.
+    fixed_by_preset: Vec<OnceLock<bool>>,
     /// The summary also shows how a hashed and a pinned key cope if a response is lost and the model rewords its retry.
     /// These are the outcomes of those two runs, which belong to no cell. They are simulated on first use.
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
@@ -147,6 +149,17 @@ impl Grid {
     pub fn run(&self, cell: Cell) -> Option<&Arc<Trace>> {
         let simulated = || self.spec(cell).simulate().ok().map(Arc::new);
         self.traces[self.index(cell)].get_or_init(simulated).as_ref()
+    }
+
+    /// Whether the preset with a pinned key shows the fix for the current run. `decide` simulates several runs, so its
+    /// answer for a cell is cached.
+    pub(crate) fn is_fixed_by_preset(&self, decide: fn(&Trace) -> bool) -> bool {
+        let run = self.current_run();
+        if self.shows_seen {
+            decide(run)
+        } else {
+            *self.fixed_by_preset[self.index(self.chosen)].get_or_init(|| decide(run))
+        }
     }
 
     /// The first column that has this name, or holds the preset of this name. So a lesson that asks for `pinned-key`

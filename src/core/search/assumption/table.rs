@@ -60,6 +60,11 @@ pub(super) fn rows(agent: &AgentProfile) -> Vec<AssumptionRow> {
         let clause = "the service accepts this client's requests";
         return vec![AssumptionRow::new(AssumptionKind::RequestsAccepted, clause)];
     }
+    rows_of_settings(agent)
+}
+
+/// The assumptions that the agent's settings need, whether or not the service accepts its requests.
+pub(super) fn rows_of_settings(agent: &AgentProfile) -> Vec<AssumptionRow> {
     RULES.iter().filter_map(|rule| rule(agent)).collect()
 }
 

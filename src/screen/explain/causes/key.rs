@@ -37,6 +37,9 @@ impl RunHistory<'_> {
             _ if is_known_to_ignore_keys => {
                 "the requests had no key in common, and this service would not have honoured one"
             }
+            (None, _) | (_, None) if self.has_sdk_dropped_key(original) || self.has_sdk_dropped_key(duplicate) => {
+                "the SDK resent without the key, so the service ran both"
+            }
             (None, _) | (_, None) => "only one of the requests had a key, so the service ran both",
             // A key that was not observed has a placeholder as its text, so two such keys look alike.
             (Some(one), Some(other)) if trace.key_text(one) == trace.key_text(other) => {
@@ -45,6 +48,13 @@ impl RunHistory<'_> {
             (Some(_), Some(_)) => self.why_keys_differ(original, duplicate),
         };
         clause.to_owned()
+    }
+
+    /// Whether an effect has no key, although its simulated agent gives one to every attempt.
+    fn has_sdk_dropped_key(self, effect: &Charge) -> bool {
+        let key_source = self.trace.spec().key_source_of(effect.agent);
+        let always_has_key = !matches!(key_source, KeySource::None | KeySource::AfterFirst);
+        effect.key.is_none() && always_has_key && self.trace.observed().is_none()
     }
 
     fn why_same_key_failed(self, original: &Charge, duplicate: &Charge) -> String {

@@ -3,11 +3,11 @@
 //! Before it retries, an agent may look for its effect in the ledger. That lookup can give no result, or a result that
 //! misses the effect: a lookup at 33 s finds nothing if request 1 takes 90 s to arrive.
 
-use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{Event, EventKind, Message, Payload};
 
-use super::RunHistory;
+use super::{ACTIONS_SEARCHED, Cause, RunHistory, StageAnchor};
 
 /// Why a lookup gave no result.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -57,13 +57,30 @@ impl LookupMiss {
             Self::NoResult(failure) => failure.clause().to_owned(),
             Self::BeforeArrival => format!("the lookup ran before {request} arrived"),
             Self::BeforeEffect => format!("the lookup ran before {request} had finished"),
-            Self::StaleData(lag) => format!("the lookup missed {effect} in data that was {} old", lag.human()),
+            Self::StaleData(lag) => stale_data_clause(effect, lag),
             Self::NoMatch => format!("the lookup did not match {effect}"),
         }
     }
 }
 
+fn stale_data_clause(effect: &str, lag: SimDuration) -> String {
+    format!("the lookup missed {effect} in stale data, {} old", lag.human())
+}
+
 impl RunHistory<'_> {
+    /// The agent's last lookup up to `until` that missed an existing effect because it read old data.
+    pub(super) fn stale_lookup_cause(self, agent: AgentId, effect: &Charge, until: Time) -> Option<Cause> {
+        let actions = self.trace.service_actions(until).iter().rev().take(ACTIONS_SEARCHED);
+        actions.filter_map(|action| action.event(self.trace)).find_map(|event| {
+            let EventKind::Read { lookup, found: None, lag } = event.what else { return None };
+            if event.agent != agent || !(effect.at..effect.at + lag).contains(&event.at) {
+                return None;
+            }
+            let clause = stale_data_clause(&self.trace.effect_id(effect.id), lag);
+            Some(Cause::new(event.at, StageAnchor::Service(lookup), &clause))
+        })
+    }
+
     /// Why the lookup that ended with this event gave no result. `None` if it gave one, or the event ends no lookup.
     pub(super) fn lookup_failure(self, end: &Event) -> Option<LookupFailure> {
         let (lookup, failure) = match end.what {

@@ -92,7 +92,8 @@ impl RunHistory<'_> {
         if first.agent != second.agent {
             let task = &self.trace.task_of(second.agent).id;
             let clause = format!("{} and {} both worked on {task}", first.agent, second.agent);
-            let causes = vec![Cause::of_sender(second, &clause)];
+            let mut causes = Vec::from_iter(self.stale_lookup_cause(second.agent, original, second.sent_at));
+            causes.push(Cause::of_sender(second, &clause));
             return Repeat::new(second.agent, RepeatReasonKind::OtherAgent, clause, causes);
         }
 

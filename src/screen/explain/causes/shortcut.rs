@@ -9,11 +9,8 @@ use retryscope_core::internal::steps;
 use retryscope_core::model::AgentId;
 use retryscope_core::trace::{ChargeId, Event, EventKind, MessageId, OutcomeKind};
 
-use super::{Cause, RunHistory, StageAnchor};
+use super::{ACTIONS_SEARCHED, Cause, RunHistory, StageAnchor};
 use crate::explain::wording::agent_name;
-
-/// How many of the service's latest actions are searched, which keeps the cost independent of the run's length.
-const ACTIONS_SEARCHED: usize = 32;
 
 impl RunHistory<'_> {
     /// The agent's shortcut, if it had one, as a cause of its outcome.

@@ -59,6 +59,14 @@ impl RequestObstacle {
         Self { at, anchor, kind, clause, who_timed_out: None }
     }
 
+    /// The cause for an SDK's last resend, whose error hides what became of the earlier requests.
+    pub(super) fn cause_of_last_resend(&self) -> Cause {
+        if !matches!(self.kind, ObstacleKind::NoConnection | ObstacleKind::Refused(_)) {
+            return self.cause();
+        }
+        Cause::new(self.at, self.anchor, &format!("{}, and the SDK passed on only that error", self.clause))
+    }
+
     pub(super) fn cause(&self) -> Cause {
         match &self.who_timed_out {
             Some(who) => Cause::new(self.at, self.anchor, &format!("{}, so {who} timed out", self.clause)),

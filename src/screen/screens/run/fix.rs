@@ -1,9 +1,11 @@
 //! The strategy that the run screen offers after a duplicate.
 
-use retryscope_core::internal::spec::HasSpec as _;
-use retryscope_core::internal::{caveat, judgement};
-use retryscope_core::trace::{OutcomeKind, Trace};
+use retryscope_core::internal::judgement;
+use retryscope_core::internal::spec::{HasSpec as _, PinOptions};
+use retryscope_core::trace::{OutcomeKind, Snapshot, Trace};
 
+use crate::explain::causes::RunHistory;
+use crate::explain::fix;
 use crate::runs::grid::{Cell, Grid};
 
 /// The fix is offered as a digit to press, so it must be one of the first nine strategies.
@@ -15,14 +17,26 @@ pub(crate) fn is_needed(run: &Trace) -> bool {
     run.ledger().iter().rev().any(|effect| effect.nth > 1)
 }
 
-/// The index of a strategy that pins its key, and gets the chosen fault right under the same circumstances. Its run
-/// must have no *caveat*, such as a request that is still in flight and could charge again.
+/// The index of a strategy that shows the fix which the Why screen names, and gets the chosen fault right.
+///
+/// A right run alone is not enough. A preset may be right only because it lacks the user's SDK or long backoff, while
+/// the service ignores or forgets its key.
 pub(crate) fn recommended_strategy(grid: &Grid) -> Option<usize> {
-    (0..grid.strategies.len().min(NUMBERED_STRATEGIES)).find(|strategy| {
-        grid.run(Cell { strategy: *strategy, ..grid.chosen }).is_some_and(|run| {
-            let is_right = judgement::outcome_of_run(run) == Some(OutcomeKind::Right) && caveat::of_run(run).is_none();
-            let pins_key = run.spec().key_source().pin_options().is_some();
-            is_right && pins_key
-        })
-    })
+    let (strategy, run) = (0..grid.strategies.len().min(NUMBERED_STRATEGIES)).find_map(|strategy| {
+        let run = grid.run(Cell { strategy, ..grid.chosen })?;
+        let pin = run.spec().key_source().pin_options()?;
+        (pin.key_lifetime == PinOptions::DEFAULT_KEY_LIFETIME).then_some((strategy, run))
+    })?;
+    (is_right(run) && grid.is_fixed_by_preset(is_fixed_by_preset)).then_some(strategy)
+}
+
+fn is_fixed_by_preset(trace: &Trace) -> bool {
+    let snapshot = Snapshot::at(trace, trace.end());
+    let duplicate = trace.ledger().iter().rfind(|effect| effect.nth > 1);
+    let Some(fix) = fix::find(RunHistory { trace, snapshot: &snapshot }, duplicate) else { return false };
+    fix.is_shown_by_preset && fix.spec.simulate().is_ok_and(|fixed| is_right(&fixed))
+}
+
+fn is_right(run: &Trace) -> bool {
+    judgement::outcome_of_run(run) == Some(OutcomeKind::Right)
 }

@@ -156,16 +156,17 @@ fn question(scene: &Scene<'_>, why: &Why) -> String {
     let trace = scene.trace;
     let effect = trace.scenario().task.effect();
     let noun = &effect.noun;
+    let agent = if trace.agents().len() > 1 { "an agent" } else { "the agent" };
     match (why.explained_duplicate(), trace.worst()) {
         (Some(_), _) if why.charges.len() == 2 => format!("Why are there {}?", effect.counted(2)),
         // With more than two charges, name the one that is explained.
         (Some(duplicate), _) => format!("Why is {} a duplicate?", trace.effect_id(duplicate.id)),
         (None, OutcomeKind::HonestUnknown) => "Why does a person have to decide?".to_owned(),
         (None, OutcomeKind::FalseFailure) => {
-            format!("Why does the agent report \"failed\" after {}?", effect.noun_with_article())
+            format!("Why does {agent} report \"failed\" after {}?", effect.noun_with_article())
         }
         (None, OutcomeKind::FalseSuccess) => {
-            format!("Why does the agent report \"completed\" without {}?", effect.noun_with_article())
+            format!("Why does {agent} report \"completed\" without {}?", effect.noun_with_article())
         }
         (None, OutcomeKind::HonestFailure) => format!("Why is there no {noun}?"),
         (None, _) => format!("Why is there no second {noun}?"),

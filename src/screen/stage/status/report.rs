@@ -10,6 +10,8 @@
 //!
 //! Each list of texts holds alternatives, of which the bar shows the first that fits.
 
+use std::collections::BTreeSet;
+
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::internal::{names, outcome};
 use retryscope_core::lesson::Pane;
@@ -67,21 +69,23 @@ fn false_failure_texts(short_reports: &str) -> Vec<String> {
 }
 
 /// The word or two that a tall bar adds in block letters. The last of each list fits the smallest window, so that no
-/// banner is empty.
+/// banner is empty. A single report stands alone only if every agent has made it.
 fn banner_texts(
     scene: &Scene<'_>,
     reports: &[Option<Report>],
     short_reports: &str,
     person_choice: Option<&str>,
 ) -> Vec<String> {
+    let statuses: BTreeSet<&str> = reports.iter().flatten().copied().map(names::status_word).collect();
     let texts: &[&str] = match worst_report(reports) {
         None if scene.is_report_unobserved() => &["?"],
         None => &["not yet", "..."],
+        Some(_) if statuses.len() > 1 => &[short_reports, "mixed", "mix"],
+        Some(_) if reports.contains(&None) => &["not all", "..."],
         Some(_) if person_choice.is_some() => &["resolved", "?"],
-        Some(Report::Completed) if reports.contains(&None) => &["not all", "..."],
         Some(Report::Completed) => &["completed", "done"],
-        Some(Report::UnknownEscalate) => &[short_reports, "unknown", "?"],
-        Some(Report::Failed | Report::FailedBecause(_)) => &[short_reports, "failed", "fail"],
+        Some(Report::UnknownEscalate) => &["unknown", "?"],
+        Some(Report::Failed | Report::FailedBecause(_)) => &["failed", "fail"],
     };
     texts.iter().map(|text| (*text).to_owned()).collect()
 }

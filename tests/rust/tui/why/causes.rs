@@ -187,7 +187,7 @@ fn assert_supported(trace: &Trace, sentence: &str) {
         ("crashed and forgot", has(&|what| matches!(what, EventKind::HarnessResumed { progress_kept: false, .. }))),
         ("the service crashed", has(&|what| matches!(what, EventKind::ServiceCrashed { .. }))),
         ("the lookup", has(&|what| matches!(what, EventKind::Sent(Message { payload: Payload::Lookup { .. }, .. })))),
-        ("in data that was", has(&|what| matches!(what, EventKind::Read { found: None, lag, .. } if !lag.is_zero()))),
+        ("in stale data", has(&|what| matches!(what, EventKind::Read { found: None, lag, .. } if !lag.is_zero()))),
         ("the sdk", has(&|what| matches!(what, EventKind::Resending { .. }))),
         ("recognised the key", has(&|what| matches!(what, EventKind::Replayed { .. }))),
         ("without a key", trace.ledger().iter().any(|charge| charge.nth > 1 && charge.key.is_none())),

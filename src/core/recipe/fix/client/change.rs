@@ -54,6 +54,30 @@ pub(crate) enum ClientChange {
 }
 
 impl ClientChange {
+    /// Whether the preset `pinned-key` behaves as this change asks.
+    pub(crate) const fn is_part_of_preset(self) -> bool {
+        match self {
+            Self::PinKey
+            | Self::TreatRewordingAsRetry
+            | Self::DropArgumentCache
+            | Self::DropLookupByArguments
+            | Self::StopGuessing(_)
+            | Self::StopRetryingRefusal
+            | Self::ReportRefusalAsFailed
+            | Self::EscalateAfterLastAttempt => true,
+            Self::SendOnce
+            | Self::ShortenKeyLifetime(_)
+            | Self::AllowResendsFor(_)
+            | Self::RaiseTimeout(_)
+            | Self::KeepArguments
+            | Self::RepeatKeyInSdk
+            | Self::TurnOffSdkRetries
+            | Self::DropLookupByKey
+            | Self::EscalateFailedLookup
+            | Self::LetPersonWait(_) => false,
+        }
+    }
+
     pub(crate) fn sentence(self, run: &RunSpec) -> String {
         let has_record = run.agent_ids().all(|agent| run.key_source_of(agent).pin_options().is_some());
         match self {

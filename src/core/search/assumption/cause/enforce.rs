@@ -6,8 +6,8 @@
 use crate::model::Strategy;
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::contract::{InProgress, KeyRecording, Retention};
-use crate::model::fault::{MessageDelivery, RequestDelivery};
-use crate::model::spec::{KeySource, SpecParts};
+use crate::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
+use crate::model::spec::{KeySource, PinOptions, SpecParts};
 use crate::model::strategy::{OnExhausted, Reaction, SuccessCache, Verify};
 use crate::search::assumption::AssumptionKind;
 
@@ -53,9 +53,15 @@ impl AssumptionKind {
                 // Suppose that a request charges, its response is lost, and the SDK's resend cannot connect. The
                 // harness sees only the last error, and concludes that nothing was charged. A connection that is reset
                 // allows no such conclusion, so replace each refused connection with a reset.
-                let faults = parts.base_scenario.fault.plan.calls.iter_mut();
-                for fault in faults.filter(|fault| fault.request == RequestDelivery::Refused) {
-                    fault.request = RequestDelivery::Once(MessageDelivery::Reset);
+                // A harness that sends once draws the same conclusion from a 429, but not from a 503.
+                let trusts_429 = parts.policies().any(|(_, key)| key.pin_options().is_some_and(PinOptions::sends_once));
+                for fault in &mut parts.base_scenario.fault.plan.calls {
+                    if fault.request == RequestDelivery::Refused {
+                        fault.request = RequestDelivery::Once(MessageDelivery::Reset);
+                    }
+                    if trusts_429 && matches!(fault.service, ServiceOutcome::RateLimited { .. }) {
+                        fault.service = ServiceOutcome::Unavailable;
+                    }
                 }
             }
             // "No other worker runs the operation after a report of failed", and "all workers make their keys in the

@@ -6,9 +6,12 @@
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::model::text::truncated_name;
 use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{EventKind, Message, OutcomeKind, Payload};
 
+use crate::explain::causes::initiator::RetryInitiator;
 use crate::explain::causes::{Cause, RunHistory};
+use crate::explain::wording::{agent_name, message_name};
 
 impl<'a> RunHistory<'a> {
     /// What went wrong with the agent's first request, its last request and its last lookup.
@@ -17,22 +20,67 @@ impl<'a> RunHistory<'a> {
         let unnoticed_success =
             if kind == OutcomeKind::FalseFailure { self.request_that_took_effect(agent) } else { None };
         let mut requests = Vec::from_iter(unnoticed_success.or_else(|| self.first_request(agent)));
-        requests.extend(self.last_request(agent));
+        // A false report follows from the last error that the agent saw, which may be that of an SDK's resend.
+        let resend = if kind.is_honest() { None } else { self.last_resend(agent) };
+        match resend {
+            Some(resend) => requests.retain(|request| request.id != resend.id),
+            None => requests.extend(self.last_request(agent)),
+        }
         requests.dedup_by_key(|request| request.id);
 
         let obstacles = requests.into_iter().filter_map(|request| self.obstacle(request));
-        obstacles.map(|obstacle| obstacle.cause()).chain(self.last_lookup_cause(agent)).collect()
+        let mut causes: Vec<Cause> = obstacles.map(|obstacle| obstacle.cause()).collect();
+        causes.extend(resend.and_then(|resend| self.obstacle(resend)).map(|obstacle| obstacle.cause_of_last_resend()));
+
+        let task = Some(self.trace.task_id_of(agent));
+        let effect = self.snapshot.ledger.iter().find(|effect| effect.task == task);
+        match (kind, effect) {
+            (OutcomeKind::FalseFailure | OutcomeKind::HonestUnknown, Some(effect)) => {
+                causes.extend(self.missed_effect_cause(agent, effect));
+                if kind == OutcomeKind::FalseFailure && effect.agent != agent {
+                    causes.extend(self.other_agent_cause(effect));
+                }
+            }
+            _ => causes.extend(self.last_lookup_cause(agent, None)),
+        }
+        causes
+    }
+
+    /// Why the agent's lookups did not find the effect. A stale lookup says most, even if it was not the last.
+    fn missed_effect_cause(self, agent: AgentId, effect: &Charge) -> Option<Cause> {
+        let (reported_at, _) = self.snapshot.report_of(agent)?;
+        self.stale_lookup_cause(agent, effect, reported_at).or_else(|| self.last_lookup_cause(agent, Some(effect)))
+    }
+
+    fn other_agent_cause(self, effect: &Charge) -> Option<Cause> {
+        let name = agent_name(self.trace, effect.agent);
+        let clause = format!("{name} ran the same operation, which made {}", self.trace.effect_id(effect.id));
+        Some(Cause::of_sender(self.request_as_sent(effect.request?), &clause))
     }
 
     /// A lookup that left the agent without a result, just before its report.
-    fn last_lookup_cause(self, agent: AgentId) -> Option<Cause> {
+    fn last_lookup_cause(self, agent: AgentId, missed: Option<&Charge>) -> Option<Cause> {
         self.events_at_report(agent).find_map(|event| {
             let found_nothing = matches!(event.what, EventKind::Arrived(id)
                 if matches!(self.trace.message(id).payload, Payload::Finding { found: None, .. }));
-            let clause =
-                if found_nothing { "the last lookup found nothing" } else { self.lookup_failure(event)?.clause() };
-            Some(Cause::of_agent(event, clause))
+            let clause = if !found_nothing {
+                self.lookup_failure(event)?.clause().to_owned()
+            } else if let Some(effect) = missed
+                && let Some(request) = effect.request
+            {
+                let request = message_name(self.trace, self.trace.message(request));
+                self.lookup_miss(event, effect).clause(&request, &self.trace.effect_id(effect.id))
+            } else {
+                "the last lookup found nothing".to_owned()
+            };
+            Some(Cause::of_agent(event, &clause))
         })
+    }
+
+    /// The agent's last request, if its SDK sent it.
+    fn last_resend(self, agent: AgentId) -> Option<&'a Message> {
+        let interval = self.intervals_after(self.last_request(agent)?).last()?;
+        (interval.initiator == RetryInitiator::Sdk).then_some(interval.retry)
     }
 
     /// The cause for a last attempt in which the harness resent a key that it had pinned earlier.

@@ -5,13 +5,14 @@
 //! `response 1 was lost, so the agent retried`.
 
 use retryscope_core::internal::spec::HasSpec as _;
-use retryscope_core::internal::steps;
+use retryscope_core::internal::steps::{self, RecordState, StepKind};
 use retryscope_core::model::SimDuration;
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{Event, EventKind, Message};
 
 use super::{Repeat, RepeatReasonKind};
 use crate::explain::causes::initiator::{Interval, RetryInitiator};
+use crate::explain::causes::lookup::LookupMiss;
 use crate::explain::causes::wait::RequestObstacle;
 use crate::explain::causes::{Cause, RunHistory, StageAnchor};
 use crate::explain::wording::agent_name;
@@ -33,9 +34,16 @@ impl<'a> RunHistory<'a> {
 
         // Other requests can lie between the two. For example, request 1 charges, its retry is lost, and a restart
         // sends request 3, which charges again. Give a second reason if the initiator has changed. An initiator is the
-        // agent (with or without a lookup), its SDK, a restart, a repeated turn or a person.
+        // agent (with or without a lookup), its SDK, a restart, a repeated turn or a person. Also give one if only the
+        // later lookup was stale, because a fresh one would have prevented the duplicate.
+        let has_stale_lookup = |interval: &Interval<'_>| {
+            interval
+                .lookup_end
+                .is_some_and(|end| matches!(self.lookup_miss(end, first.effect), LookupMiss::StaleData(_)))
+        };
         if let Some(last_interval) = intervals.last()
-            && last_interval.initiator != first_interval.initiator
+            && (last_interval.initiator != first_interval.initiator
+                || (has_stale_lookup(&last_interval) && !has_stale_lookup(&first_interval)))
         {
             let mut later = self.explain_interval(first, &last_interval);
             let decision_to_resend = later.causes.pop();
@@ -115,13 +123,19 @@ impl<'a> RunHistory<'a> {
             return Some(Cause::of_sender(interval.retry, &clause));
         }
 
-        let clause = if first.key_expired_early {
+        let end = self.end_of_wait(interval.previous)?;
+        // The harness sees only the last error of its SDK, which may seem to rule out an effect.
+        let is_record_ready = steps::at(self.trace, end.agent, end.at)
+            .any(|step| matches!(step.kind, StepKind::Stores(_, RecordState::Ready)));
+        let clause = if is_record_ready && let Some(obstacle) = self.obstacle(interval.previous) {
+            format!("{}, so the harness assumed that nothing had taken effect", obstacle.clause)
+        } else if first.key_expired_early {
             "the harness trusted the service to remember the key, and resent".to_owned()
         } else {
             let first_name = self.trace.message_label(first.request.id);
             format!("{agent} could not know whether {first_name} had taken effect, and retried")
         };
-        Some(Cause::of_agent(self.end_of_wait(interval.previous)?, &clause))
+        Some(Cause::of_agent(end, &clause))
     }
 
     /// Why an agent that had restarted sent its request again.
