@@ -14,20 +14,20 @@
 
 mod changes;
 pub(crate) mod client;
-mod closing_remark;
 mod guess;
 mod person;
 pub(crate) mod service;
 mod trial;
 mod undone;
 
+use crate::model::spec::RunSpec;
+use crate::model::{SimDuration, Time};
+use crate::trace::OutcomeKind;
 pub use changes::{AdviceLine, Changes};
 pub(crate) use changes::{SendOnceReason, with_client_following_recipe};
 use client::ClientChange;
-use trial::{FixChange, is_corrected_by, with_fix, without};
+use trial::{FixChange, ends_no_worse_than, is_corrected_by, with_fix, without};
 pub use undone::{STORED_ERROR, fails_because_of_key, fails_because_of_stored_error};
-
-use crate::model::spec::RunSpec;
 
 /// Changes after which a run is right, or ends in an honest unknown.
 #[derive(Clone, Debug)]
@@ -69,11 +69,8 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     let (needed, precautionary) = split_by_need(run, &applied);
     let is_shown_by_preset = applied.contains(&FixChange::Client(ClientChange::PinKey))
         && applied.iter().all(|change| matches!(change, FixChange::Client(change) if change.is_part_of_preset()));
-    let closing_remark = if client_is_enough {
-        closing_remark::for_client_fix(&recommended)
-    } else {
-        closing_remark::for_service_fix(run, &recommended)
-    };
+    let closing_remark =
+        if client_is_enough { remark_for_client_fix(&recommended) } else { remark_for_service_fix(run, &recommended) };
     let sentences = |changes: Vec<FixChange>| changes.into_iter().map(|change| change.sentence(run)).collect();
     Some(RunFix {
         needed_changes: sentences(needed),
@@ -113,4 +110,52 @@ fn best_single_change(run: &RunSpec, changes: &[FixChange]) -> Option<usize> {
         }
     }
     changes.iter().position(is_enough)
+}
+
+/// Says whether the service's keys allow a retry.
+fn remark_for_client_fix(recommended: &Changes) -> &'static str {
+    match recommended.reason_to_send_once() {
+        Some(SendOnceReason::NoKeys) => "Without keys, no retry is safe.",
+        Some(SendOnceReason::ShortRetention) => "Keys expire too soon for a safe retry.",
+        None => "The service already honours keys.",
+    }
+}
+
+/// Looks for a stopgap beyond the client's recommended changes, which were not enough.
+///
+/// For example, a service stores keys, so the client is told to resend. But the service does not lock a key, and a
+/// resend that overlaps the first request charges again. The client can avoid that by waiting longer or sending once.
+fn remark_for_service_fix(run: &RunSpec, recommended: &Changes) -> &'static str {
+    let sending_once: Vec<FixChange> =
+        client::recipe_for_sending_once(run).into_iter().map(FixChange::Client).collect();
+    if longer_timeout_is_enough(run, recommended) {
+        "A longer timeout helps only until a request is slower still."
+    } else if is_corrected_by(run, &sending_once) {
+        "Until then, the client is safe only if it sends once."
+    } else {
+        "The client cannot fix this alone."
+    }
+}
+
+/// Whether the run would be right if the client waited longer, with or without the client's recommended changes.
+fn longer_timeout_is_enough(run: &RunSpec, recommended: &Changes) -> bool {
+    let Ok(run_duration) = run.simulate().map(|trace| trace.end().since(Time::ZERO)) else { return false };
+    let timeout = run.settings().strategy.timeout;
+
+    // Try twice the timeout, and then a timeout as long as the whole original run.
+    [timeout + timeout, run_duration].into_iter().any(|longer| {
+        // A sum can exceed `MAX`, which is only the longest time that a scenario may state.
+        let longer = longer.min(SimDuration::MAX);
+        is_right_with_timeout(run, longer) || is_right_with_timeout(&recommended.spec_with_client_changes(), longer)
+    })
+}
+
+/// Whether the run is right if every agent waits at least `timeout` for a response.
+fn is_right_with_timeout(run: &RunSpec, timeout: SimDuration) -> bool {
+    let changed = run.edited(|parts| {
+        for strategy in parts.base_scenario.strategies_mut() {
+            strategy.timeout = strategy.timeout.max(timeout);
+        }
+    });
+    ends_no_worse_than(&changed, OutcomeKind::Right)
 }

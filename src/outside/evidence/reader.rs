@@ -5,7 +5,7 @@
 //! `AmbiguousError`.
 //!
 //! - `http` and `rpc` read what the protocols define: statuses, error codes and the wording of the official SDKs.
-//! - `content` removes the `wrappers` around a body or a tool's result, and passes the inside to `json` or `text`.
+//! - `content` removes the wrappers around a body or a tool's result, and passes the inside to `json` or `text`.
 //! - `json` looks for members that report a failure.
 //! - `text` decides whether a message reports an error, partly by its `opening`, and `error` decides which kind.
 //! - `explicit_failure` and `trailing_json` find a named failure or a quoted body in a message.
@@ -33,7 +33,6 @@ mod status;
 mod tests;
 mod text;
 mod trailing_json;
-mod wrappers;
 
 use serde_json::Value;
 

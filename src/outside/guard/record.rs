@@ -11,7 +11,6 @@
 //! | The server responds | The state is `Succeeded` | Get a *replay* of the stored result |
 //! | B replies to the client | `client_saw_result_at` is set | Be sent, as a new email |
 
-mod background_task;
 mod change;
 mod delivery;
 mod ending;

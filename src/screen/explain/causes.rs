@@ -12,7 +12,6 @@ pub(super) mod initiator;
 mod key;
 mod lookup;
 mod outcome;
-mod person;
 mod repeats;
 mod retry;
 mod shortcut;

@@ -3,12 +3,14 @@
 //!
 //! For example, `HonourKeys` sets `keys` to `stored`, and says "The service must honour idempotency keys."
 
-mod need;
-
+use super::client::ClientChange;
 use crate::model::circumstance::Circumstance;
-use crate::model::contract::{InProgress, KeyRecording, Keys, Repeat, Retention};
-use crate::model::spec::{RunSpec, SpecParts};
-use crate::model::{Contract, SimDuration};
+use crate::model::contract::{InProgress, KeyRecording, Keys, Repeat, Retention, UnfinishedKey};
+use crate::model::spec::{PinOptions, RunSpec, SpecParts};
+use crate::model::strategy::{Jitter, Reaction};
+use crate::model::{Contract, FaultPlan, SimDuration, Time};
+use crate::search::extra::ordinary::slow_processing_time;
+use crate::trace::OutcomeKind;
 
 /// The least processing time that is assumed for a service that does not lock a key while its request runs. With a
 /// processing time of zero, two requests could never overlap.
@@ -103,4 +105,88 @@ impl ServiceChange {
         };
         format!("The service must {duty}.")
     }
+
+    /// Whether the missing guarantee still matters once the client follows the recipe.
+    ///
+    /// For example, a service may forget keys after 24 h. Under ordinary faults, such as lost responses, slow work or a
+    /// crash, every request may arrive within minutes. `KeepKeysForever` then removes no risk, and is not needed.
+    pub(super) fn is_needed_under_ordinary_faults(self, run_with_fixed_client: &RunSpec) -> bool {
+        match self {
+            // Without these, a request that the network delivers twice can charge twice, whatever the client does.
+            Self::HonourKeys | Self::LockKey => true,
+            Self::KeepKeysForever => can_outlast_retention(run_with_fixed_client),
+            Self::HoldLock => can_outlast_lock(run_with_fixed_client),
+            Self::SaveAtomically => can_service_crash_do_harm(&run_with_fixed_client.settings().contract),
+            Self::ReplayResponse => needs_replay_to_complete(run_with_fixed_client),
+        }
+    }
+}
+
+/// Whether a delayed request can arrive after the service has forgotten its key.
+///
+/// If the agent reports after 90 s and the horizon is 10 min, a request can arrive after 11.5 min. That is too late
+/// for a service whose *retention* (the time for which it keeps a key) is 5 min.
+fn can_outlast_retention(run: &RunSpec) -> bool {
+    let Some(retention) = run.settings().contract.retention.limit() else { return false };
+
+    // No run lasts longer than the one in which every attempt waits in vain.
+    let longest_run = without_faults(run).edited(|parts| {
+        // The fix may have told the client to send only once, because today's keys expire too soon. Let it resend here,
+        // because the goal is a service to which resending is safe.
+        ClientChange::AllowResendsFor(PinOptions::DEFAULT_KEY_LIFETIME).apply(parts);
+        parts.add_circumstance(Circumstance::NoResponses);
+        for strategy in parts.base_scenario.strategies_mut() {
+            // Keep retrying, so that the client uses all its attempts.
+            strategy.on_timeout = Reaction::Retry;
+            strategy.on_unverified = Reaction::Retry;
+            // Jitter can only shorten a backoff.
+            strategy.backoff.jitter = Jitter::None;
+        }
+    });
+    // A run with too many events to simulate counts as outlasting the retention.
+    let Ok(trace) = longest_run.simulate() else { return true };
+    let last_arrival = trace.end().since(Time::ZERO) + run.settings().horizon;
+    last_arrival >= retention
+}
+
+/// Whether a slow request can still be running when the lock on its key expires.
+///
+/// A service *locks* a key so that two requests with that key cannot run at once. If the service has no lock yet, the
+/// fix adds one, which lasts for the duration in the contract.
+fn can_outlast_lock(run: &RunSpec) -> bool {
+    let contract = &run.settings().contract;
+    let Some(lock_duration) = contract.lock.limit() else { return false };
+
+    // This is the slowest work that the safety check tries. It is normally 1.5 timeouts, such as 45 s.
+    let slow_work = slow_processing_time(run.settings());
+
+    // A missing lock matters only if requests overlap, and requests overlap only if they take time. So a service
+    // without a lock is assumed to work for at least 2 s, and its new lock has to outlast those 2 s too.
+    let lacks_lock = contract.in_progress == InProgress::BothRun;
+    let longest_work = if lacks_lock { slow_work.max(UNLOCKED_PROCESSING_MIN) } else { slow_work };
+    longest_work >= lock_duration
+}
+
+/// Whether it matters if the service crashes between saving the key and saving the effect.
+fn can_service_crash_do_harm(contract: &Contract) -> bool {
+    // If the key is saved after the effect, a crash can lose the key, and a retry takes effect again.
+    let can_lose_key = contract.recorded == KeyRecording::After;
+    // If the key is saved first, a crash can leave a key whose effect never happened. That does harm only if the
+    // service answers a retry of this unfinished key with a success.
+    let can_claim_false_success = contract.unfinished == UnfinishedKey::Success;
+    can_lose_key || can_claim_false_success
+}
+
+/// Whether a run without network faults completes only if the service replays its first response. For example, the
+/// agent restarts and resends, and needs the replay to learn that its charge was made.
+///
+/// Network faults are left out, because a client that reports unknown after a lost response is honest and acceptable.
+fn needs_replay_to_complete(run: &RunSpec) -> bool {
+    let completes = |run: &RunSpec| run.simulate().is_ok_and(|trace| trace.worst() == OutcomeKind::Right);
+    let faultless = without_faults(run);
+    !completes(&faultless) && completes(&faultless.edited(|parts| ServiceChange::ReplayResponse.apply(parts)))
+}
+
+fn without_faults(run: &RunSpec) -> RunSpec {
+    run.edited(|parts| parts.base_scenario.fault.plan = FaultPlan::default())
 }

@@ -7,7 +7,6 @@
 //! A witness can fail to expose a weakness, for example if the timeout is shorter than a round trip. So most
 //! assumptions have several, with the simplest first. The modules build them from the pieces at the end of this file.
 
-mod after_failure;
 mod arguments;
 mod key_expiry;
 mod refusals;
@@ -64,7 +63,7 @@ pub(super) fn for_assumption(kind: AssumptionKind, profile: &AgentProfile) -> Ve
         // Assumed: if an SDK resends a request on its own, the resend can connect.
         AssumptionKind::ResendsConnect => refusals::refused_resends(profile),
         // Assumed: no other worker runs the operation after a report of "failed".
-        AssumptionKind::FailedIsFinal => after_failure::second_workers_after_failure(profile),
+        AssumptionKind::FailedIsFinal => reports::second_workers_after_failure(profile),
         // Assumed: all workers on one operation make their keys in the same way.
         AssumptionKind::OneKeySource => repeats::workers_with_different_keys(profile),
         // Assumed: every request has ended before a person decides an unknown outcome.

@@ -15,8 +15,6 @@
 //!
 //! Words that merely quote `context.arguments`, such as a ticket's title "Login timed out", are ignored.
 
-mod earlier_steps;
-mod hidden_cause;
 mod hints;
 mod message;
 mod ordinary;
@@ -31,6 +29,8 @@ use super::{Reason, ResponseKind, explicit_failure, http, page, rpc};
 /// The longest line of an error that is read whole.
 pub(super) const LINE_BYTES_MAX: usize = 32 << 10;
 
+const GENERIC_ERROR_BYTES_MAX: usize = lines::BYTES_KEPT_PER_END;
+
 pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
     // 1. The error quotes an HTML page.
     if let Some(reason) = page::server_error(text, context.arguments) {
@@ -38,7 +38,7 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
     }
 
     // 2. An SDK has replaced the real error with "Error executing tool NAME". The real error may be a timeout.
-    if let Some(before) = hidden_cause::text_before_generic_error(text) {
+    if let Some(before) = text_before_generic_error(text) {
         // Look for a cause only before those words, because the tool's name may be `set_timeout`.
         let reason = classify_cause(before, context);
         return if reason.is_ambiguous() { reason } else { Reason::ErrorWithoutCause };
@@ -104,5 +104,41 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
 /// which may be a 5xx. That suspicion ends if the body that the proxy passes on names a 4xx itself.
 fn may_hide_server_error(reason: Reason, text: &str) -> bool {
     let names_4xx = matches!(reason, Reason::ToolReports4xx(_));
-    reason.kind() == ResponseKind::OrdinaryError && !names_4xx && hidden_cause::omits_http_status(text)
+    reason.kind() == ResponseKind::OrdinaryError && !names_4xx && omits_http_status(text)
+}
+
+/// If a text ends with a generic error such as "Error executing tool pay", returns the text before it.
+///
+/// For "Request timed out: Error executing tool pay", that is "Request timed out". It may also be empty.
+fn text_before_generic_error(text: &str) -> Option<&str> {
+    let text = text.trim_end_matches([':', '.', ' ']);
+    let (prefix, ending) = text.rsplit_once(": ").unwrap_or(("", text));
+    // A generic error is one short line.
+    if ending.len() > GENERIC_ERROR_BYTES_MAX || ending.contains('\n') {
+        return None;
+    }
+    let (without_tool_name, _) = ending.rsplit_once(' ').unwrap_or_default();
+    (is_generic_error(ending) || is_generic_error(without_tool_name)).then_some(prefix)
+}
+
+fn is_generic_error(text: &str) -> bool {
+    let matches = PhraseMatches::new(text);
+    let whole_text = 0..matches.words.len();
+    matches.word_ranges(PhraseList::GenericError).any(|phrase| phrase == whole_text)
+}
+
+/// Whether a proxy passes on only the body of an HTTP error, as in `Error POSTing to endpoint: try again`. The
+/// missing status may have been a 504, so the error cannot count as a plain failure.
+fn omits_http_status(text: &str) -> bool {
+    let first_line = lines::truncate_middle(text.lines().next().unwrap_or_default());
+    if !PhraseMatches::new(&first_line).has(PhraseList::HttpBodyPrefix) {
+        return false;
+    }
+    // An HTML body may show a 4xx status after all, as in `<title>413 Request Entity Too Large</title>`.
+    // Only a 4xx matters, because a 5xx would leave the outcome unknown anyway.
+    // The *headlines* are the page's title and its first heading.
+    let headlines = page::headlines(text);
+    let mut statuses = headlines.iter().flat_map(|headline| headline.split(' ')).filter_map(phrases::error_status);
+    let shows_4xx = statuses.any(|status| status < 500);
+    !shows_4xx
 }

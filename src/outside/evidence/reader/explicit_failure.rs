@@ -2,8 +2,6 @@
 //!
 //! A failure is *ambiguous* if the call may have succeeded unseen. A status is *relayed* if a tool quotes it from a
 //! request of its own.
-//!
-//! Each [`PhraseList`] is a section of `assets/phrases.txt`.
 
 use super::phrases::{self, PhraseList, PhraseMatches};
 use super::{Reason, http};

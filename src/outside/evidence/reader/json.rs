@@ -32,17 +32,16 @@
 //! The [`Context`] describes what surrounds a part. Its `is_inside_error` is set under a flag such as `"isError":
 //! true` or `"ok": false`. The call is then known to have failed, so those four cases are not guesses.
 
-mod ids;
 mod member;
 
 use serde_json::{Map, Value};
 
-use self::ids::{has_id_as_direct_member, has_id_at_any_depth, looks_like_existing_record};
 use self::member::{Member, StatedOutcome, classify_error_value};
 use super::context::Context;
 use super::phrases::PhraseList;
 use super::status::{self, Placement};
 use super::{Classification, Reason, content, http, page};
+use crate::evidence::response::{is_object_id_field, object_id};
 
 /// How far below the top a member may report a failure. GraphQL's `data.mutation.userErrors` is at depth 2. Deeper
 /// members are taken for data.
@@ -200,4 +199,24 @@ fn error_code_beside_message(members: &[Member<'_>]) -> Option<Reason> {
     let code = members.iter().find(|member| member.is_numeric_code())?;
     let has_message = members.iter().any(|member| member.has_name_in(PhraseList::MessageMember));
     if has_message { http::classify_status_in_json(code.value) } else { None }
+}
+
+/// Whether an item of a nested list seems older than the call. `{"id": 1, "ok": false}` does not, because it may be a
+/// result of the call.
+fn looks_like_existing_record(item: &Value) -> bool {
+    item.as_object().is_some_and(has_id_as_direct_member) && !has_false_success_flag(item)
+}
+
+fn has_id_at_any_depth(value: &Value) -> bool {
+    object_id(value).is_some()
+}
+
+fn has_id_as_direct_member(members: &Map<String, Value>) -> bool {
+    members.iter().any(|(name, value)| is_object_id_field(name) && !value.is_null())
+}
+
+/// Whether an item has a member such as `"ok": false`.
+fn has_false_success_flag(item: &Value) -> bool {
+    let mut members = item.as_object().into_iter().flatten();
+    members.any(|(name, value)| *value == false && Member::new(name, value).has_name_in(PhraseList::SuccessFlag))
 }

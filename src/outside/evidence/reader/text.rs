@@ -17,17 +17,20 @@
 //! But if the words may be mere data, as in the third row, the error is marked as a *guess*, and the guard normally
 //! just warns.
 
-mod data;
-mod mentioned_failure;
-mod still_running;
-
-use self::data::{is_data_row, own_outer_lines};
-use self::still_running::says_still_running;
 use super::context::Context;
-use super::lines::{BYTES_KEPT_PER_END, FirstAndLastLine, truncate_middle};
-use super::opening::{Opening, opening};
+use super::lines::{
+    BYTES_KEPT_PER_END, FirstAndLastLine, QuotesToRemove, mask_quotations, only_closes_brackets, split_first_sentence,
+    truncate_middle,
+};
+use super::opening::{Opening, before_colon, opening};
+use super::phrases::{PhraseList, PhraseMatches};
 use super::status::{self, Placement};
-use super::{Classification, Reason, error, page};
+use super::{Classification, Reason, error, explicit_failure, page};
+
+/// A longer sentence is taken for data that the tool returned, and not for the tool's status.
+const STATUS_WORDS_MAX: usize = 8;
+/// How a heading, a comment, or a line of a list, a table or a diff starts.
+const MARKUP: [char; 7] = ['#', '/', '*', '-', '+', '|', '>'];
 
 pub(super) fn classify(text: &str, context: Context<'_>) -> Classification {
     if page::is_html(text) { classify_html(text, context) } else { classify_plain_text(text, context) }
@@ -49,8 +52,8 @@ fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
     }
 
     // The text may mention a failure further on, as in "Message saved. Delivery timed out."
-    if let Some(failure) = mentioned_failure::find(text, &lines) {
-        // `find` sees only failures that are named outright, while `error::classify` also sees hints. So after a
+    if let Some(failure) = mentioned_failure(text, &lines) {
+        // That search sees only failures that are named outright, while `error::classify` also sees hints. So after a
         // definite failure, look again for an ambiguous one. In "Connection refused: the bank is not responding", the
         // second half is such a hint.
         let reason = if failure.is_ambiguous() { failure } else { error::classify(text, context) };
@@ -112,4 +115,130 @@ pub(super) fn reports_error(text: &str, context: Context<'_>) -> bool {
 /// quotations of the call's own arguments.
 fn cleaned_lines(text: &str, context: Context<'_>) -> FirstAndLastLine {
     FirstAndLastLine::new(text, context.arguments, BYTES_KEPT_PER_END)
+}
+
+/// The worst failure in the first or the last line. A timeout in the middle of a returned log is just data.
+///
+/// "Message saved. Delivery timed out." mentions one. "Created ticket: Login timed out" does not, because those words
+/// describe the ticket. Only an *explicit* failure counts: an HTTP error status, a timeout, a broken or refused
+/// connection, a killed process, or an outcome that is said to be unknown.
+fn mentioned_failure(text: &str, lines: &FirstAndLastLine) -> Option<Reason> {
+    let (first_sentence, after_first_sentence) = split_first_sentence(&lines.first);
+    let last_line = if ends_with_data(text) { "" } else { &lines.last };
+
+    // The first sentence always counts. Later text may be returned data, so it counts only if it is short, or opens
+    // like an error.
+    let later_sentences = [after_first_sentence, last_line]
+        .into_iter()
+        .filter(|part| is_short_enough_for_status(part) || opening(part) == Opening::Error);
+    later_sentences.chain([first_sentence]).filter_map(stated_failure).max()
+}
+
+/// The failure that a sentence names outright, although nothing flags it as an error.
+fn stated_failure(sentence: &str) -> Option<Reason> {
+    if sentence.starts_with(MARKUP) {
+        return None;
+    }
+    // "Created ticket: Login timed out" is a success, but "Sent, but the request timed out" is not.
+    let statement = if opening(sentence) == Opening::Confirmation {
+        // Without a later clause, the sentence only confirms.
+        let (_confirmation, later_clauses) = before_colon(sentence).split_once([',', ';'])?;
+        later_clauses
+    } else {
+        sentence
+    };
+
+    let mut matches = PhraseMatches::new(&mask_quotations(statement, QuotesToRemove::All));
+    // `Timeout` lists phrases such as "timed out". `BareTimeout` is the noun nearly alone, as in "Operation timeout".
+    // "Request timeout set to 30" describes a setting, so its "timeout" is dropped.
+    matches.drop_weaker_overlaps(PhraseList::Setting, &[PhraseList::Timeout, PhraseList::BareTimeout]);
+    let explicit = explicit_failure::find(&matches);
+    let bare_timeout = matches.has(PhraseList::BareTimeout).then_some(Reason::Timeout);
+    [explicit, bare_timeout].into_iter().flatten().max()
+}
+
+/// A tool's response reports no error. Does it say that the work has not finished?
+///
+/// `Status: pending` does. `#1 [pending] Paint the fence` does not, because that is the state of a listed item.
+fn says_still_running(text: &str, lines: &FirstAndLastLine, context: Context<'_>) -> bool {
+    opens_with_running_status(lines) || has_running_process(text, context)
+}
+
+/// Whether the first sentence is like "Queued" or "The order is still processing".
+fn opens_with_running_status(lines: &FirstAndLastLine) -> bool {
+    let (sentence, _) = split_first_sentence(&lines.first);
+    is_short_enough_for_status(sentence)
+        && PhraseMatches::new(sentence).has(PhraseList::Running)
+        && !is_checklist(lines)
+}
+
+/// Whether a text lists items with their states, as in `#1 [pending] Paint the fence`. Those are not the call's state.
+fn is_checklist(lines: &FirstAndLastLine) -> bool {
+    let Some((before, _)) = lines.first.split_once(['[', '(']) else { return false };
+    // `#1` marks an item, but `# ` starts a heading.
+    let starts_with_marker = before.starts_with(['#', '-', '*', '+', '•']) && !before.starts_with("# ");
+    let is_numbered =
+        before.starts_with(|letter: char| letter.is_ascii_digit()) && !before.contains(char::is_alphabetic);
+    // `last` is empty if the text has only one line.
+    let has_several_states = lines.first.contains('[') && lines.last.contains('[');
+    starts_with_marker || is_numbered || has_several_states
+}
+
+/// Whether a line near the start or the end says that the tool's process has not finished:
+///
+/// ```text
+/// Compiling 12 files
+/// Process is running
+/// ```
+fn has_running_process(text: &str, context: Context<'_>) -> bool {
+    own_outer_lines(text).any(|line| {
+        let line = cleaned_lines(line, context).first;
+        // "Created ticket: Backup job still running" describes the ticket.
+        let describes_object = opening(&line) == Opening::Confirmation;
+        let statement = if describes_object { before_colon(&line) } else { &line };
+        let matches = PhraseMatches::new(&mask_quotations(statement, QuotesToRemove::All));
+        // A negation in the same clause cancels the phrase: "No process is still running".
+        matches.has(PhraseList::RunningProcess)
+            && !matches.has_both_in_one_clause(PhraseList::RunningProcess, PhraseList::Negation)
+    })
+}
+
+fn is_short_enough_for_status(sentence: &str) -> bool {
+    sentence.split_whitespace().nth(STATUS_WORDS_MAX).is_none()
+}
+
+/// Whether the last line is like `  timeout: 30`, `2026-01-01 timed out` or `}`.
+fn ends_with_data(text: &str) -> bool {
+    text.lines().next_back().is_some_and(|line| is_indented_or_timestamped(line) || only_closes_brackets(line))
+}
+
+/// The lines near the start and the end, in which a tool states its status. Lines with an indent, a timestamp or markup
+/// are taken for output that the tool only quotes.
+fn own_outer_lines(text: &str) -> impl Iterator<Item = &str> {
+    const LINES_AT_EACH_END: usize = 3;
+
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+    let start: Vec<&str> = lines.by_ref().take(LINES_AT_EACH_END).collect();
+    let outer_lines = start.into_iter().chain(lines.rev().take(LINES_AT_EACH_END));
+    outer_lines.filter(|line| !is_indented_or_timestamped(line) && !line.starts_with(MARKUP))
+}
+
+fn is_indented_or_timestamped(line: &str) -> bool {
+    line.starts_with(char::is_whitespace) || starts_with_timestamp(line)
+}
+
+/// Whether a line starts like a table, a list of records or a log with timestamps, whose fields may be any word.
+fn is_data_row(line: &str) -> bool {
+    let label = before_colon(line);
+    let has_columns = label.contains('|') || (label.contains(',') && !label.contains(' '));
+    has_columns
+        || label.starts_with("[{")
+        || label.starts_with("[(")
+        || starts_with_timestamp(label.trim_start_matches('['))
+}
+
+/// Whether a line starts with a year or a Unix time. It looks at four digits, so `503 Unavailable` does not count.
+/// As a side effect, an empty line or a bare number such as `42` is also taken for data.
+fn starts_with_timestamp(line: &str) -> bool {
+    line.bytes().take(4).all(|byte| byte.is_ascii_digit())
 }

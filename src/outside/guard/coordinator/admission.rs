@@ -22,13 +22,11 @@
 
 mod new_write;
 mod obstacles;
-mod resend;
-mod retry;
 
 use super::{CallBinding, ClientLearns, PendingRequest, ReplyContent, RequestRole, Settings};
 use crate::guard::decision::{Decision, DecisionInput, EarlierCall, ResultSharing};
 use crate::guard::error::JournalError;
-use crate::guard::record::{CallId, State, Timestamp};
+use crate::guard::record::{CallId, ReplayLimit, State, Timestamp};
 use crate::guard::store::{JournalTable, RecordSelector, Result};
 
 /// What the guard must do with a request.
@@ -156,6 +154,107 @@ impl<Message> Admission<'_, Message> {
         let has_time_to_wait = self.now < new_request.arrived_at + self.settings.wait_max_micros();
         let already_awaited_call = self.request.binding.map(|binding| binding.send_id.call);
         DecisionInput { new_request, client: self.settings.client, safety, has_time_to_wait, already_awaited_call }
+    }
+
+    /// Makes the request wait for the earlier call. `sharing` says whether the request then gets that call's result.
+    /// For example, sharing is denied for `set_light(on)` if `set_light(off)` came in between, because "the light is
+    /// on" may no longer be true.
+    fn join(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<AdmissionStep> {
+        self.register_as_latest_request(earlier, sharing).map(AdmissionStep::Join)
+    }
+
+    /// Answers with the stored response. A call may have none, if the server died and a person then confirmed the
+    /// effect. The reply then reports that confirmation.
+    fn replay(&mut self, earlier: &EarlierCall) -> Result<AdmissionStep> {
+        let binding = self.register_as_latest_request(earlier, ResultSharing::Allowed)?;
+
+        // A `Replay` adds the note "This call was not sent". Leave that note out if it would be false:
+        // 1. The server loses call 7's background job, so the guard sends the retry under call 7's key.
+        // 2. The guard stores the response, and checks again whether the retry may have it.
+        // 3. If so, the retry arrives here, and the stored response is its own.
+        let was_request_sent =
+            self.request.binding.is_some_and(|first_binding| first_binding.was_sent_as(binding.send_id));
+        let answer = match self.journal.payload(earlier.record.id)?.response {
+            Some(response) if was_request_sent => ReplyContent::ServerResponse(response),
+            response => ReplyContent::Replay(binding.call_label(), response),
+        };
+
+        // Once the reply is written, the journal will record that this result has reached the client.
+        let delivered_result = binding.what_client_learns(earlier.current_state);
+        Ok(AdmissionStep::Reply(answer, delivered_result))
+    }
+
+    /// Records that this request now waits for the call's result, in place of the previous request.
+    fn register_as_latest_request(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<CallBinding> {
+        let mut record = earlier.record.clone();
+        let was_previous_request_abandoned = !earlier.is_awaited_by_client && !record.has_client_seen_result();
+        if was_previous_request_abandoned {
+            // While this flag is set, even a request with other arguments counts as a possible retry, until the client
+            // has seen the result.
+            record.client_may_have_given_up = true;
+
+            // Limit the wait for the server, after which the outcome counts as unknown. A call starts with the largest
+            // possible timestamp as its limit, so `min` sets the limit once, and later retries cannot extend it.
+            let response_overdue_at = self.settings.response_overdue_at(self.now);
+            record.response_overdue_at = record.response_overdue_at.min(response_overdue_at);
+        }
+
+        record.begin_request(self.settings.client.process, self.request.client_deadline);
+        self.journal.save(&record)?;
+        Ok(CallBinding::new(&record, RequestRole::Joiner, sharing))
+    }
+
+    /// Resends a call that is still `Running`, or that has ended with an `Unknown` outcome.
+    ///
+    /// For example, call 7 is `set_light(on)` with the key "a". Its client times out, and requests `set_light(on)`
+    /// again with the key "b". The guard resends call 7 with "a". The server either does the work now, or replays its
+    /// first response. Either way, a success settles call 7, and no person has to check it.
+    ///
+    /// Whether the retry also gets that success is a separate decision, which arrives here as a [`ResultSharing`]:
+    ///
+    /// - `Allowed` is the usual case, and the retry gets the success.
+    /// - `Denied` means that the success could mislead. If `set_light(off)` has run since call 7, the light may be off.
+    ///   The guard then uses the outcome in a warning: "Call 7 has succeeded. Ask again if you want another write."
+    ///
+    /// The journal also stores the result for later retries. Marking it as *outdated* keeps it from answering them.
+    fn resend(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<AdmissionStep> {
+        let mut record = earlier.record.clone();
+        record.is_resent = true;
+        // The client has asked again without having an outcome, so assume that it has given up on its first request.
+        record.client_may_have_given_up = true;
+
+        // The server may replay a success that has since been undone, or that is too old to answer a later request.
+        let may_mislead_later_requests = sharing == ResultSharing::Denied || self.is_old_and_ended(earlier);
+        if may_mislead_later_requests {
+            record.mark_result_outdated();
+        }
+
+        // The client now waits for this guard, and this guard waits for the server.
+        let this_guard = self.settings.client.process;
+        record.begin_request(this_guard, self.request.client_deadline);
+        record.begin_send(this_guard);
+
+        // This send may take effect and undo other calls, so all their results become outdated.
+        self.journal.mark_results_outdated_except(Some(record.id))?;
+
+        self.journal.save(&record)?;
+        // The call is running again, so an old response such as "timed out" must not pass for that of this send.
+        self.journal.set_response(record.id, None)?;
+
+        // The binding links the request to the call whose response it now waits for.
+        let binding = CallBinding::new(&record, RequestRole::Sender, sharing);
+        Ok(AdmissionStep::Send { binding, arguments: self.journal.payload(record.id)?.arguments, key: record.key })
+    }
+
+    /// Whether the call has ended, and is past its *replay period*, the 10 minutes after its start.
+    ///
+    /// For example, if the guard resends yesterday's `backup`, the server may replay yesterday's result. A later
+    /// request for today's backup must not get that result. A call that is still running has no old result,
+    /// however long ago it started.
+    fn is_old_and_ended(&self, earlier: &EarlierCall) -> bool {
+        let is_replay_period_over = matches!(earlier.record.replay_limit, ReplayLimit::Until(end) if end <= self.now);
+        let has_ended = earlier.current_state != State::Running;
+        has_ended && is_replay_period_over
     }
 }
 

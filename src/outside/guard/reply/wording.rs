@@ -11,22 +11,29 @@
 //! ```
 
 mod blocking_call;
-mod log;
-mod quotation;
 
 use std::fmt::Write as _;
 use std::path::Path;
 
+use chrono::{DateTime, SecondsFormat};
+use serde_json::Value;
+
 use self::blocking_call::describe_blocking_call;
 pub(in crate::guard) use self::blocking_call::question_text;
-pub(in crate::guard) use self::log::log_line;
-pub(super) use self::quotation::{cite_call, quote_result};
-use crate::guard::coordinator::{BlockingCall, CallLabel};
+use crate::guard::coordinator::{BlockingCall, CallLabel, ReplyContent};
 use crate::guard::decision::{WithheldUntil, WithholdReason};
 use crate::guard::error::printable_path;
-use crate::guard::record::CallId;
+use crate::guard::outcome::response_text;
+use crate::guard::record::{CallId, SECOND, now};
+use crate::mcp::message::Message;
+use crate::mcp::rpc::excerpt;
 
 const LISTED_CALLS_MAX: usize = 20;
+
+/// The longest quotation of a result that the model may not have seen.
+const RESULT_COLUMNS_MAX: usize = 2_000;
+/// The longest quotation of a text that the reader only has to recognise, such as a call's arguments.
+const REMINDER_COLUMNS_MAX: usize = 300;
 
 pub(super) fn no_response_text(label: CallLabel, journal_path: &Path) -> String {
     format!(
@@ -118,4 +125,77 @@ fn resolve_command(call: CallId, journal_path: &Path) -> String {
     let is_shell_safe = path.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
     let path = if is_shell_safe { path.to_string() } else { retryscope_platform::process::quoted(&path) };
     format!("retryscope guard resolve {call} --journal {path} --applied (or --not-applied)")
+}
+
+/// Names a call, as in `7 at 2026-03-02T10:00:00Z (12 s ago)`. The age changes its unit at 2 min, 2 h and 2 days.
+pub(super) fn cite_call(CallLabel { call, sent_at }: CallLabel) -> String {
+    let time = DateTime::from_timestamp_micros(sent_at).unwrap_or_default().to_rfc3339_opts(SecondsFormat::Secs, true);
+    let age = match (now() - sent_at).max(0) / SECOND {
+        seconds @ ..120 => format!("{seconds} s"),
+        seconds @ ..7_200 => format!("{} min", seconds / 60),
+        seconds @ ..172_800 => format!("{} h", seconds / 3_600),
+        seconds => format!("{} days", seconds / 86_400),
+    };
+    format!("{call} at {time} ({age} ago)")
+}
+
+pub(super) fn quote_result(text: &str) -> String {
+    quote(text, RESULT_COLUMNS_MAX)
+}
+
+/// Quotes the text that a model would read in a JSON-RPC response.
+fn quote_response(response: &str, columns: usize) -> String {
+    quote(&response_text(&Message::parse(response.to_owned())), columns)
+}
+
+/// A JSON string on one line, so that a tool's output cannot pose as the guard's own words.
+fn quote(text: &str, columns: usize) -> String {
+    // The text may be huge, so only its start is copied. That start is longer than `columns`, so that `excerpt` still
+    // finds it too long, and marks it as shortened.
+    let one_line = text.split_whitespace().flat_map(|word| word.chars().chain([' ']));
+    let start: String = one_line.take(2 * columns).collect();
+    Value::from(excerpt(start.trim_end(), columns)).to_string()
+}
+
+/// The line that the guard writes to standard error if it cannot give a client a result. For example:
+///
+/// ```text
+/// withheld send_email once: call 7 may have taken effect
+/// ```
+///
+/// *Withheld* means that the request got a warning instead of being sent.
+///
+/// The line quotes no arguments or responses, because clients keep logs.
+pub(in crate::guard) fn log_line(content: &ReplyContent, tool: &str, journal_path: &Path) -> Option<String> {
+    Some(match content {
+        ReplyContent::ServerResponse(_) | ReplyContent::JoinedCallResponse(..) | ReplyContent::Replay(..) => {
+            return None;
+        }
+        ReplyContent::NoResponse(label) => {
+            format!("no response from {tool}: {}", ask_to_check(label.call, journal_path))
+        }
+        ReplyContent::RefusedUntilResolved(blocking) => {
+            format!("refused {tool}: {}", ask_to_check(blocking.reason.earlier_call, journal_path))
+        }
+        ReplyContent::WithheldWithWarning(blocking_calls) => {
+            let WithholdReason { earlier_call: call, withheld_until, .. } = longest_lasting_reason(blocking_calls)?;
+            match withheld_until {
+                WithheldUntil::Forever => format!("withheld {tool}: call {call} took effect, as a person confirmed"),
+                WithheldUntil::ResolvedByPerson => format!("withheld {tool}: {}", ask_to_check(call, journal_path)),
+                WithheldUntil::EarlierCallEnds => format!("withheld {tool}: call {call} is still running"),
+                WithheldUntil::ClientWarnedTwice | WithheldUntil::ClientWarnedOnce => {
+                    let latest_call = blocking_calls.first()?.reason.earlier_call;
+                    format!("withheld {tool} once: call {latest_call} may have taken effect")
+                }
+            }
+        }
+        ReplyContent::EndedElsewhereAndDeleted => format!("refused {tool}: the same call has ended in another session"),
+        ReplyContent::JournalUnavailable(reason) => {
+            format!("refused {tool}: {}: {reason}", printable_path(journal_path))
+        }
+    })
+}
+
+fn ask_to_check(call: CallId, journal_path: &Path) -> String {
+    format!("check whether call {call} took effect, then run: {}", resolve_command(call, journal_path))
 }

@@ -12,17 +12,17 @@
 //! sending. These orders can differ: if request 1 is delayed, request 2 makes the original, and request 1 the
 //! duplicate.
 
-mod same_agent;
-
-use retryscope_core::model::{AgentId, Time};
+use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::internal::steps::{self, RecordState, StepKind};
+use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::world::Charge;
-use retryscope_core::trace::{Message, MessageId};
-use same_agent::FirstRequest;
+use retryscope_core::trace::{Event, EventKind, Message, MessageId};
 
+use super::initiator::{Interval, RetryInitiator};
 use super::lookup::LookupMiss;
-use super::wait::ObstacleKind;
+use super::wait::{ObstacleKind, RequestObstacle};
 use super::{Cause, RunHistory, StageAnchor};
-use crate::explain::wording::message_name;
+use crate::explain::wording::{agent_name, message_name};
 
 /// Why a task reached the service once more.
 pub(super) struct Repeat {
@@ -143,5 +143,172 @@ fn times_in_words(count: usize) -> String {
         0..=2 => "twice".to_owned(),
         3..=10 => format!("{} times", THREE_TO_TEN[count - 3]),
         _ => format!("a total of {count} times"),
+    }
+}
+
+/// Of two requests that both took effect, the one that the agent sent first.
+struct FirstRequest<'a> {
+    request: &'a Message,
+    effect: &'a Charge,
+    /// Whether the service forgot the request's pinned key while the harness still relied on it.
+    key_expired_early: bool,
+}
+
+impl<'a> RunHistory<'a> {
+    /// Why an agent sent `retry` after `first`.
+    ///
+    /// The answer is in the *interval* between the requests: the agent's events from one request to its next. For
+    /// example, the agent sends request 1, times out because the response is lost, and sends request 2. The reason is
+    /// then `response 1 was lost, so the agent retried`.
+    fn explain_retry(self, first: &FirstRequest<'a>, retry: &Message) -> Repeat {
+        let mut intervals = self.intervals_after(first.request).take_while(|interval| interval.retry.id <= retry.id);
+        let Some(first_interval) = intervals.next() else { return Repeat::unexplained() };
+        let mut repeat = self.explain_interval(first, &first_interval);
+
+        // Other requests can lie between the two. For example, request 1 charges, its retry is lost, and a restart
+        // sends request 3, which charges again. Give a second reason if the initiator has changed. An initiator is the
+        // agent (with or without a lookup), its SDK, a restart, a repeated turn or a person. Also give one if only the
+        // later lookup was stale, because a fresh one would have prevented the duplicate.
+        let has_stale_lookup = |interval: &Interval<'_>| {
+            interval
+                .lookup_end
+                .is_some_and(|end| matches!(self.lookup_miss(end, first.effect), LookupMiss::StaleData(_)))
+        };
+        if let Some(last_interval) = intervals.last()
+            && (last_interval.initiator != first_interval.initiator
+                || (has_stale_lookup(&last_interval) && !has_stale_lookup(&first_interval)))
+        {
+            let mut later = self.explain_interval(first, &last_interval);
+            let decision_to_resend = later.causes.pop();
+            repeat.causes.extend(decision_to_resend);
+            repeat.reason.clause = format!("{}; later, {}", repeat.reason.clause, later.reason.clause);
+        }
+        repeat
+    }
+
+    /// Why the agent sent `interval.retry` after `interval.previous`.
+    ///
+    /// The causes start with the obstacle, if any, that kept the previous request from getting a successful
+    /// response. They end with the decision to send again.
+    ///
+    /// Several reasons can apply, and the first of these wins: a person's decision, a restart, a lookup, the obstacle.
+    /// For example, if a request is delayed and a lookup then misses it, the reason is the lookup. If none applies,
+    /// the repeat was needless.
+    fn explain_interval(self, first: &FirstRequest<'a>, interval: &Interval<'a>) -> Repeat {
+        let Interval { previous, retry, initiator, .. } = *interval;
+        let agent_id = first.request.agent;
+        let agent = agent_name(self.trace, agent_id);
+
+        // `previous` is usually `first`. If they differ, the retry reacts to `previous`, but repeats the effect of
+        // `first`. So a clause about the overlooked effect names `first`.
+        let first_name = self.trace.message_label(first.request.id);
+        let obstacle = self.obstacle(previous);
+        let mut causes = Vec::from_iter(obstacle.as_ref().map(RequestObstacle::cause));
+
+        // The agent may have reported "unknown", after which a person told it to run the operation again.
+        if let Some(decision) = self.person_decision_between(previous, retry) {
+            let clause = format!("the person looked before {first_name} took effect, and chose \"failed\"");
+            causes.push(Cause::new(decision.at, StageAnchor::Step(*decision), &clause));
+            return Repeat::new(agent_id, RepeatReasonKind::Person, clause, causes);
+        }
+
+        if let Some(restart) = interval.restart {
+            if self.end_of_wait(previous).is_some_and(|end| matches!(end.what, EventKind::HarnessCrashed { .. })) {
+                // The obstacle is the crash itself, which the restart's clause already covers.
+                causes.clear();
+            }
+            let clause = self.restart_clause(restart, &first_name, first.key_expired_early);
+            causes.push(Cause::of_agent(restart, &clause));
+            return Repeat::new(agent_id, RepeatReasonKind::Restart, clause, causes);
+        }
+
+        // The agent looked for the effect, but the lookup failed or found nothing.
+        if let Some(lookup_end) = interval.lookup_end {
+            let miss = self.lookup_miss(lookup_end, first.effect);
+            let effect_name = self.trace.effect_id(first.effect.id);
+            let clause = format!("{}, so {agent} retried", miss.clause(&first_name, &effect_name));
+            causes.push(Cause::of_agent(lookup_end, &clause));
+            return Repeat::new(agent_id, RepeatReasonKind::Lookup(miss), clause, causes);
+        }
+
+        let is_sdk_retry = initiator == RetryInitiator::Sdk;
+        let sender = if is_sdk_retry { "the SDK" } else { &agent };
+        if let Some(obstacle) = obstacle {
+            causes.extend(self.decision_after_obstacle(first, interval));
+            let kind = RepeatReasonKind::Obstacle { kind: obstacle.kind, is_sdk_retry };
+            return Repeat::new(agent_id, kind, format!("{}, so {sender} retried", obstacle.clause), causes);
+        }
+
+        // The previous request met no obstacle. So if its wait had ended before the retry, it had succeeded.
+        let has_succeeded = self.end_of_wait(previous).is_some_and(|end| end.at <= retry.sent_at);
+        let when = if has_succeeded { "although it had succeeded" } else { "without waiting for its response" };
+        let clause = format!("{sender} repeated {} {when}", self.trace.message_label(previous.id));
+        causes.push(Cause::of_sender(retry, &clause));
+        Repeat::new(agent_id, RepeatReasonKind::NeedlessRepeat { has_succeeded }, clause, causes)
+    }
+
+    /// The decision to retry, as a cause. For an agent, the cause points at the end of the agent's wait. An SDK's
+    /// decision is not visible, so that cause points at the sending of the retry.
+    fn decision_after_obstacle(self, first: &FirstRequest<'a>, interval: &Interval<'a>) -> Option<Cause> {
+        let agent = agent_name(self.trace, first.request.agent);
+        if interval.initiator == RetryInitiator::Sdk {
+            let clause = format!("the SDK sent the request again, without telling {agent}");
+            return Some(Cause::of_sender(interval.retry, &clause));
+        }
+
+        let end = self.end_of_wait(interval.previous)?;
+        // The harness sees only the last error of its SDK, which may seem to rule out an effect.
+        let is_record_ready = steps::at(self.trace, end.agent, end.at)
+            .any(|step| matches!(step.kind, StepKind::Stores(_, RecordState::Ready)));
+        let clause = if is_record_ready && let Some(obstacle) = self.obstacle(interval.previous) {
+            format!("{}, so the harness assumed that nothing had taken effect", obstacle.clause)
+        } else if first.key_expired_early {
+            "the harness trusted the service to remember the key, and resent".to_owned()
+        } else {
+            let first_name = self.trace.message_label(first.request.id);
+            format!("{agent} could not know whether {first_name} had taken effect, and retried")
+        };
+        Some(Cause::of_agent(end, &clause))
+    }
+
+    /// Why an agent that had restarted sent its request again.
+    ///
+    /// A restart follows a crash, or is a *repeated turn*: a later step failed, and the agent runs the operation again.
+    /// Only an agent with a pinned key keeps a record of its request across a restart.
+    fn restart_clause(self, restart: &Event, request_name: &str, key_expired_early: bool) -> String {
+        let agent = agent_name(self.trace, restart.agent);
+        let repeats_turn = steps::repeats_turn(self.trace, restart.agent, restart.at);
+        let has_record = self.trace.spec().key_source_of(restart.agent).pin_options().is_some();
+        if !has_record {
+            return if repeats_turn {
+                format!("a later step failed, so {agent} ran the operation again")
+            } else {
+                format!("{agent} crashed and forgot {request_name}, so it started over")
+            };
+        }
+
+        let restarted = if repeats_turn { "repeated its turn" } else { "restarted" };
+        if key_expired_early {
+            format!("{agent} {restarted} and resent the key, trusting the service to remember it")
+        } else {
+            format!("{agent} {restarted}, and its record had no response to {request_name}")
+        }
+    }
+
+    /// Whether the service had forgotten a pinned key between two effects, sooner than the harness assumed.
+    ///
+    /// For example, the harness assumes that keys last 24 h (`key_lifetime`), and resends after 2 h. The service keeps
+    /// them for only 1 h (`retention`). A service that stores no keys counts as forgetting them at once.
+    fn has_key_expired_early(self, original: &Charge, duplicate: &Charge) -> bool {
+        let Some(pin) = self.trace.spec().key_source_of(duplicate.agent).pin_options() else { return false };
+        let contract = &self.trace.scenario().contract;
+        let limit = if contract.stores_keys() { contract.retention.limit() } else { Some(SimDuration::ZERO) };
+        // Without a limit, the service keeps its keys for ever.
+        let Some(retention) = limit else { return false };
+
+        let time_between = original.at.max(duplicate.at).since(original.at.min(duplicate.at));
+        let has_expired = retention <= time_between;
+        let is_shorter_than_assumed = retention < pin.key_lifetime;
+        original.key == duplicate.key && has_expired && is_shorter_than_assumed
     }
 }

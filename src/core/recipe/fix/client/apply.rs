@@ -3,12 +3,13 @@
 //! A pinned key's *lifetime* is how long the harness may resend it. To *escalate* is to report unknown and ask a
 //! person.
 
+use serde_json::Value;
+
 use super::ClientChange;
-use super::drift::keep_arguments;
-use super::material::treat_rewording_as_retry;
+use crate::model::circumstance::Rewording;
 use crate::model::spec::{KeySource, PinOptions, SpecParts};
 use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
-use crate::model::{SimDuration, Strategy};
+use crate::model::{SimDuration, Strategy, Task};
 use crate::recipe::fix::person;
 
 impl ClientChange {
@@ -128,7 +129,7 @@ fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &PinOptions) {
     }
 }
 
-pub(super) fn change_pin_options(parts: &mut SpecParts, change: impl Fn(&mut PinOptions)) {
+fn change_pin_options(parts: &mut SpecParts, change: impl Fn(&mut PinOptions)) {
     parts.change_policies(|_strategy, key| {
         if let KeySource::Pinned(pin) = key {
             change(pin);
@@ -141,4 +142,79 @@ fn drop_lookup(strategy: &mut Strategy) {
     strategy.verify_after = SimDuration::ZERO;
     strategy.verify_knows_lag = false;
     strategy.on_unverified = Reaction::default();
+}
+
+/// A strategy lists the new values of its retries in its `drift`. The fix removes those that change the operation:
+///
+/// | The drift changes | Example | The fix |
+/// |---|---|---|
+/// | A value that is not text | `{"amountCents": 9900}` | Removes it |
+/// | The customer, the currency, or an argument that the task lists for lookups | `{"currency": "eur"}` | Removes it |
+/// | Any other text | `{"description": "Invoice for March"}` | Leaves it, as a mere rewording |
+///
+/// So even a new recipient in `to` counts as a rewording, unless the task lists `to` for lookups.
+fn keep_arguments(parts: &mut SpecParts) {
+    let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
+    for strategy in parts.base_scenario.strategies_mut() {
+        let Some(drift) = &mut strategy.drift else { continue };
+        if drift.args.is_empty() {
+            // Any edit makes this fix appear in the advice, so leave a drift that was already empty as it is.
+            continue;
+        }
+        drift.args.retain(|name, new_value| !tasks.iter().any(|task| changes_operation(task, name, new_value)));
+        if drift.args.is_empty() {
+            strategy.drift = None;
+        }
+    }
+}
+
+/// Whether the argument identifies the operation, and `new_value` differs from its value in the first call.
+fn changes_operation(task: &Task, argument: &str, new_value: &Value) -> bool {
+    task.identifies_operation(argument) && task.args.map().get(argument).is_some_and(|first| first != new_value)
+}
+
+/// Stops each pinned key from treating wording as material.
+///
+/// Suppose that the first call charges $49 for "March invoice", and that the user has made every argument material. The
+/// model retries with "Invoice for March", so the harness asks a person instead of resending. After the fix, the
+/// customer and the amount are still material, but the description is not.
+fn treat_rewording_as_retry(parts: &mut SpecParts) {
+    // Find the arguments that are mere wording. Suppose that the retry changes `description` and `amount`. The recipe
+    // calls `amount` material, so only `description` is wording.
+    let recipe_options = PinOptions::recommended_for(parts);
+    let wording_arguments: Vec<String> =
+        arguments_that_retry_may_change(parts).into_iter().filter(|name| !recipe_options.is_material(name)).collect();
+
+    change_pin_options(parts, |user_options| {
+        let treats_wording_as_material = wording_arguments.iter().any(|name| user_options.is_material(name));
+        if treats_wording_as_material {
+            match &mut user_options.material {
+                Some(names) => names.retain(|name| !wording_arguments.contains(name)),
+                // The user gave no list, which makes every argument material. Use the recipe's list instead.
+                None => user_options.material.clone_from(&recipe_options.material),
+            }
+        }
+    });
+}
+
+/// The names of the arguments to which the model may give new values when it retries.
+fn arguments_that_retry_may_change(parts: &SpecParts) -> Vec<String> {
+    let mut names = Vec::new();
+    if let Some(rewording) = parts.rewording() {
+        names.extend(rewording.retry_arguments().keys().cloned());
+    }
+
+    // If the client has an SDK that retries, allow for a rewording even if the scenario states none.
+    //
+    // A material change normally goes to a person, with one exception: if the harness believes that nothing was
+    // charged, it sends the changed call under a new key. An SDK can make that belief false:
+    //
+    // 1. The SDK's first request charges, but gets no response. Its resend cannot connect.
+    // 2. The harness sees only "cannot connect", and concludes that nothing was charged.
+    // 3. The model rewords a material description. The harness sends that call under a new key, and charges again.
+    let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
+    if has_sdk {
+        names.extend(Rewording::default_for(&parts.base_scenario.task).retry_arguments().keys().cloned());
+    }
+    names
 }

@@ -2,8 +2,6 @@
 //!
 //! A quoted word may be the cause, as in `failed with code 'ETIMEDOUT'`. It may also be mere data, as in
 //! `column "timeout" does not exist`.
-//!
-//! Each [`PhraseList`] is a section of `assets/phrases.txt`.
 
 use crate::evidence::reader::arguments::ArgumentIndex;
 use crate::evidence::reader::lines::{FirstAndLastLine, QuotesToRemove, mask_quotations};

@@ -10,16 +10,13 @@
 //!
 //! This file holds the observer's notes. [`requests`], [`replies`] and [`server`] fill them in.
 
-mod forgetting;
 mod knowledge;
 mod no_lost_write;
 mod no_silent_repeat;
 mod no_trouble;
-mod quotations;
 mod replies;
 mod requests;
 mod server;
-mod shared_knowledge;
 mod writes;
 
 use self::knowledge::ClientKnowledge;

@@ -1,31 +1,43 @@
 //! The guard's model checker is a test that tries every order of a few events. This file holds one state of that
 //! search, and applies an [`Event`] to it.
 //!
-//! A [`World`] plays the [`clients`], the server and a [`person`] around real [`guards`]. It reports everything to an
+//! A [`World`] plays the clients, the server and a [`person`] around real guards. It reports everything to an
 //! [`Observer`], which knows what the guards have promised.
 //!
 //! For example, the events `Request`, `CancelOnTimeout` and `Request` are a client that times out and retries. If its
 //! guard simply lets the tool run again, applying the third event returns an error.
 
-mod clients;
-mod guards;
 mod person;
 mod possible_events;
 mod sends;
 mod warning_check;
 
+use std::sync::LazyLock;
+
 use self::person::Question;
 use self::sends::OpenSend;
 use super::memory::{MemoryJournal, StoredCall};
 use super::observer::{Observer, PromiseResult, ResponseKind};
-use super::{Event, Setup};
-use crate::guard::coordinator::{CancellationReason, Coordinator};
-use crate::guard::record::{END_OF_TIME, ReplayLimit, SECOND, State, Timestamp};
+use super::{Defect, Event, Setup};
+use crate::guard::coordinator::{CancellationReason, Coordinator, ProxyAction, ReplyContent, Settings};
+use crate::guard::decision::NewRequest;
+use crate::guard::environment::Environment;
+use crate::guard::record::{Client, END_OF_TIME, GuardProcessId, ReplayLimit, SECOND, State, Timestamp};
 use crate::guard::store::JournalTable as _;
 
 const CLIENT_TIMEOUT: i64 = 20 * SECOND;
 /// The two sets of arguments from which a client chooses, by an `arguments_index`.
 const ARGUMENTS: [&str; 2] = ["first", "reworded"];
+
+/// The guards start with the process ids 0 and 1, and a restart adds this number to the id. So `id % GUARD_COUNT` is
+/// always the guard's index.
+const GUARD_COUNT: GuardProcessId = 2;
+
+/// Made once, because every explored crash starts a guard, and hashing its environment is slow without optimisation.
+static ENVIRONMENTS: LazyLock<[Environment; 2]> = LazyLock::new(|| {
+    let salt = 0;
+    ["staging", "production"].map(|database| Environment::new([("DATABASE".into(), database.into())], salt))
+});
 
 /// Each client has its own guard, number 0 or 1.
 type GuardIndex = usize;
@@ -151,5 +163,100 @@ impl World {
                 pending.chain(self.question.iter().map(|question| question.request)).collect();
             self.observer.forget_unneeded_knowledge(&unanswered);
         }
+    }
+
+    fn make_request(&mut self, guard: GuardIndex, arguments_index: usize) -> PromiseResult {
+        // Advance the clock before and after the request, so that no other event has the same time. The guard compares
+        // times to tell whether a reply came before the request or after it.
+        let made_at = self.now + 1;
+        self.now = made_at + 1;
+        let must_send = self.observer.must_send_at_once(guard, arguments_index);
+        self.observer.make_request(guard, arguments_index, made_at);
+        let action = self.submit(self.observer.requests.len() - 1);
+        if must_send && !matches!(action, Some(ProxyAction::Send { .. })) {
+            return Err("a call was delayed although nothing had gone wrong");
+        }
+        self.perform(guard, action)
+    }
+
+    /// Hands the request to its guard. Returns `None` if the guard lets the request wait.
+    fn submit(&mut self, index: RequestIndex) -> Option<ProxyAction<RequestIndex>> {
+        let request = &self.observer.requests[index];
+        // Each request has its own idempotency key, as if a language model had made one up each time.
+        let key = Some(index.to_string());
+        let arguments_digest = ARGUMENTS[request.arguments_index].into();
+        let incoming = NewRequest { arguments_digest, key, arrived_at: request.made_at, ..NewRequest::default() };
+        let client_message = index;
+        self.guards[request.guard].submit(&mut self.journal, request_id(index), client_message, incoming, self.now)
+    }
+
+    fn cancel(&mut self, request: RequestIndex, reason: CancellationReason) {
+        // Close any form that the guard is showing to a person for this request.
+        self.question.take_if(|question| question.request == request);
+        let guard = self.observer.requests[request].guard;
+        self.guards[guard].cancel(&mut self.journal, &request_id(request), reason, self.now);
+    }
+
+    fn perform(
+        &mut self,
+        guard: GuardIndex,
+        actions: impl IntoIterator<Item = ProxyAction<RequestIndex>>,
+    ) -> PromiseResult {
+        for action in actions {
+            match action {
+                ProxyAction::Send { message: request, send_id, key, .. } => {
+                    self.send_to_server(guard, request, send_id, key)?;
+                }
+                ProxyAction::Reply { message: request, answer, mut receipt } => {
+                    self.observer.reply(request, &answer)?;
+
+                    let is_warning = matches!(answer, ReplyContent::WithheldWithWarning(_));
+                    if is_warning && self.setup.planted_defect == Some(Defect::AcceptsLateWarning) {
+                        // This bug is planted to test the checker. The guard believes that the client has read the
+                        // warning, even if the client had already timed out.
+                        receipt.client_deadline = END_OF_TIME;
+                    }
+                    // Returning the receipt tells the guard that its reply has been written to the client.
+                    self.guards[guard].note_reply_written(&mut self.journal, receipt, self.now);
+
+                    // The guard promises to send a request that the client repeats after reading a warning.
+                    self.check_warned_client_gets_through(request, &answer)?;
+                    self.ask_person_if_needed(request, &answer);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Replaces the guard with a new process. Any question that it was asking a person is lost, and so are the
+    /// responses that it was waiting for.
+    fn crash(&mut self, guard: GuardIndex) {
+        self.observer.crash(guard);
+        self.question.take_if(|question| self.observer.requests[question.request].guard == guard);
+        self.open_sends.retain(|send| send.guard != guard);
+        self.journal.live_processes[guard] += GUARD_COUNT;
+        self.guards[guard] = self.setup.start_guard(self.journal.live_processes[guard]);
+    }
+
+    const fn has_restarted(&self, guard: GuardIndex) -> bool {
+        self.journal.live_processes[guard] >= GUARD_COUNT
+    }
+}
+
+impl Setup {
+    fn start_guard(self, process: GuardProcessId) -> Coordinator<RequestIndex> {
+        let guard = process % GUARD_COUNT;
+        // The guards may differ in their working directory, as for two projects, or in their environment variables.
+        let directory = if self.has_two_directories { guard } else { 0 };
+        let [staging, production] = *ENVIRONMENTS;
+        let environment = if self.has_two_environments && guard == 1 { production } else { staging };
+        let client = Client { process, directory, environment };
+        let Self { safety, assumes_late_replies_are_read, .. } = self;
+        Coordinator::new(Settings {
+            client,
+            safety,
+            client_timeout_micros: CLIENT_TIMEOUT,
+            assumes_late_replies_are_read,
+        })
     }
 }

@@ -13,7 +13,7 @@
 
 use std::fmt::Write as _;
 
-use super::quotation::{REMINDER_COLUMNS_MAX, RESULT_COLUMNS_MAX, cite_call, quote_response};
+use super::{REMINDER_COLUMNS_MAX, RESULT_COLUMNS_MAX, cite_call, quote_response};
 use crate::guard::coordinator::{BlockingCall, CallLabel};
 use crate::guard::decision::RelationToEarlierCall;
 use crate::guard::record::{ReplayLimit, State, now};
