@@ -27,6 +27,7 @@ DRAFTS = [
     "https://json-schema.org/draft/2019-09/schema",
     "https://json-schema.org/draft/2020-12/schema",
 ]
+NEWER_DRAFTS = [None, None, None, "https://json-schema.org/draft/2019-09/schema", "http://json-schema.org/draft/2019-09/schema#"]
 STRING, INTEGER = {"type": "string"}, {"type": "integer"}
 UUID = "0b986fcd-627b-439f-96f1-0638e2eb50f6"
 TIMES = ["10:00:00Z", "10:00:00.123456+01:00", "10:00:00+0000", "10:00:00-05", "10:00:00", "24:00:00Z"]
@@ -173,6 +174,42 @@ def combined(depth: int, rng: random.Random) -> Field:
     return rng.choice(choices)
 
 
+def below_newer_keyword(rng: random.Random) -> Field:
+    """Only version 2 of the TypeScript SDK checks a format below a keyword of 2019-09 or 2020-12."""
+    schema, values = combined(rng.randint(0, 1), rng) if rng.randrange(2) else rng.choice(TEXTS)
+    lists, objects = [[value, values[0]] for value in values], [{"a": value} for value in values]
+    choices = [
+        Field({"prefixItems": [schema]}, lists),
+        Field({"unevaluatedItems": schema}, lists),
+        Field({"contains": schema, "minContains": 2}, lists),
+        Field({"contains": schema, "maxContains": 1}, lists),
+        Field({"unevaluatedProperties": schema}, objects),
+        Field({"dependentSchemas": {"a": {"properties": {"a": schema}}}}, objects),
+    ]
+    return rng.choice(choices)
+
+
+def partly_evaluated(rng: random.Random) -> Field:
+    """Validators disagree about the members and items that conditional keywords have evaluated."""
+    members = [{"properties": {name: kind}} for name in "ab" for kind in [STRING, INTEGER]]
+    of_object: list[Schema] = [*members, {"required": ["b"]}, {"patternProperties": {"^b": {}}}, {"additionalProperties": INTEGER}]
+    of_list: list[Schema] = [{"prefixItems": [STRING]}, {"prefixItems": [{}, INTEGER]}, {"items": INTEGER}, {"contains": INTEGER}]
+    keyword, leaves, values = rng.choice([("unevaluatedProperties", of_object, OBJECTS), ("unevaluatedItems", of_list, LISTS)])
+
+    schema = rng.choice(leaves)
+    for _ in range(rng.randint(1, 2)):
+        other = rng.choice(leaves)
+        choices: list[Schema] = [
+            *({union: rng.sample([schema, other], 2)} for union in ["allOf", "anyOf", "oneOf"]),
+            {**schema, **other},
+            {"if": schema},
+            {"if": schema, rng.choice(["then", "else"]): other},
+            {**schema, "dependentSchemas": {"b": other}},
+        ]
+        schema = rng.choice(choices)
+    return Field({**schema, keyword: False}, list(values))
+
+
 def damaged(value: Any) -> list[Any]:
     """Every copy of a value in which one member is missing or replaced."""
     if isinstance(value, list):
@@ -189,12 +226,16 @@ def damaged(value: Any) -> list[Any]:
 def generate(seed: int, scale: int) -> dict[str, list[Tool]]:
     rng = random.Random(seed)
     results = [{"content": [block]} for block in BLOCKS] + [{"content": [], "isError": False, "structuredContent": {}}]
+    results.append({"content": [], "_meta": {"progressToken": 1, "io.modelcontextprotocol/related-task": {"taskId": "t"}}})
     shared_id = [tool_for(Field({"const": name}, [name]), **{"$id": "urn:example:result"}) for name in "ab"]
     return {
         "Formats and patterns": [tool_for(with_typos(field, 3 * scale, rng)) for field in TEXTS],
         "Other keywords": [tool_for(field, draft) for field in KEYWORDS for draft in [None, DRAFT_7]] + shared_id,
         "Combinations, in five drafts": [
             tool_for(combined(rng.randint(1, 2), rng), rng.choice(DRAFTS)) for _ in range(100 * scale)
+        ],
+        "Keywords of 2019-09 and 2020-12": [
+            tool_for(field(rng), rng.choice(NEWER_DRAFTS)) for field in [below_newer_keyword, partly_evaluated] * 40 * scale
         ],
         "Schemas that an SDK or the guard cannot compile": [tool_for(field) for field in ODD],
         "Damaged results without a schema": [Tool(None, [result, *damaged(result)]) for result in results],

@@ -2,7 +2,8 @@
 
 Usage: schemas.py PROGRAM SCRATCH_FOLDER PAGE [SEED SCALE]
 The Python SDK makes each call twice through the guard, and the server counts the effects. The guard does not know its
-client's SDK, so the TypeScript SDK calls the server directly. With a seed, the table is not compared with the page.
+client's SDK, so both major versions of the TypeScript SDK call the server directly.
+With a seed, the table is not compared with the page.
 """
 
 import asyncio
@@ -31,9 +32,12 @@ def server(effects: str) -> list[str]:
     return [sys.executable, str(HERE / "schema_server.py"), str(TOOLS_FILE), str(SCRATCH / effects)]
 
 
-def typescript_throws() -> set[str]:
-    command = ["node", str(HERE / "schema_client.mjs"), str(TOOLS_FILE), *server("direct")]
-    return set(subprocess.check_output(command, text=True).splitlines())
+def typescript_throws(version: int) -> set[str]:
+    """Leaves out the calls that the SDK refused to send."""
+    effects = f"typescript-{version}"
+    command = ["node", str(HERE / "schema_client.mjs"), str(version), str(TOOLS_FILE), *server(effects)]
+    throws = subprocess.check_output(command, text=True).splitlines()
+    return set(throws) & set((SCRATCH / effects).read_text().splitlines())
 
 
 async def python_throws(tools: dict[str, Tool]) -> set[str]:
@@ -79,7 +83,11 @@ def main() -> None:
     TOOLS_FILE.write_text(json.dumps({name: tool._asdict() for name, tool in tools.items()}))
     (SCRATCH / "guarded").touch()
 
-    throws = typescript_throws() | asyncio.run(python_throws(tools))
+    throws = typescript_throws(1) | asyncio.run(python_throws(tools))
+    only_version_2 = typescript_throws(2) - throws
+    if not only_version_2:
+        sys.exit("No result tests a rule that only version 2 of the TypeScript SDK has.")
+    throws |= only_version_2
     effects = Counter((SCRATCH / "guarded").read_text().splitlines())
 
     problems = []

@@ -86,6 +86,18 @@ pub(super) fn decidable_if_unevaluated(dialect: Dialect, schema: &Map<String, Va
     decidable
 }
 
+/// Like [`decidable_values`], for a tuple beside `contains` or `uniqueItems`. Under `if` or `not`, Ajv skips those two
+/// keywords for a list that is shorter than the tuple.
+pub(super) fn decidable_beside_tuple(dialect: Dialect, schema: &Map<String, Value>) -> Option<Value> {
+    let tuple = match dialect {
+        Dialect::TypeScript(Draft::V2020) => schema.get("prefixItems")?.as_array()?,
+        Dialect::TypeScript(_) => schema.get("items")?.as_array()?,
+        Dialect::ShapeOnly | Dialect::Python(_) => return None,
+    };
+    let may_skip_keyword = schema.contains_key("contains") || schema.contains_key("uniqueItems");
+    may_skip_keyword.then(|| json!({ "minItems": tuple.len() }))
+}
+
 /// Whether a keyword's value is this name, or has it as an item or a key.
 fn mentions(value: &Value, name: &str) -> bool {
     match value {

@@ -148,6 +148,9 @@ impl<'a> Rewriter<'a> {
         for decidable in quirks::decidable_if_unevaluated(self.dialect, source, conditions) {
             copy.mark_undecidable_unless(decidable);
         }
+        if let Some(decidable) = quirks::decidable_beside_tuple(self.dialect, source) {
+            copy.mark_undecidable_unless(decidable);
+        }
 
         // `additionalProperties` applies to the members that neither `properties` nor `patternProperties` covers.
         // `ShapeOnly` drops `patternProperties`, so it must drop `additionalProperties` too, or that would apply to too

@@ -171,6 +171,7 @@ fn version_2_of_the_typescript_sdk_applies_its_rules_below_newer_keywords() {
         [{ "unevaluatedProperties": date }, { "a": "2026-03-02" }, { "a": "today" }],
         [{ "dependentSchemas": { "a": { "properties": { "a": date } } } }, { "a": "2026-03-02" }, { "a": "today" }],
         [{ "contains": date, "minContains": 2 }, ["2026-03-02", "2026-03-03"], ["2026-03-02", "today"]],
+        [{ "not": { "prefixItems": [{ "type": "string" }], "contains": { "const": "a" } } }, ["b"], []],
         [{ "dependentRequired": { "constructor": ["a"] } }, { "constructor": 1, "a": 1 }, {}],
         [{ "if": { "properties": { "a": {} } }, "unevaluatedProperties": false }, {}, { "a": 1 }],
     ]);
