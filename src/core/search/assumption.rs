@@ -17,7 +17,7 @@
 //! | [`witnesses`] | Lists the witnesses of each assumption. |
 //! | [`witness`] | Builds and runs one witness. |
 //! | [`cause`] | Finds the assumptions to blame for a duplicate or a false report. |
-//! | [`setting`] | Finds the settings to blame that no assumption names. |
+//! | [`setting`] | Finds the settings without which a run does no harm. |
 
 pub(super) mod cause;
 mod client_profile;

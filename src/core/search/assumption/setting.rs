@@ -1,11 +1,11 @@
-//! Finds the settings without which a run would have had no duplicate or false report, and that no assumption names.
+//! Finds the settings without which a run would have had no duplicate or false report.
 //!
 //! For example, a client reports "failed" after a lookup that missed its charge. It wrongly assumes that nothing has
 //! taken effect, but it would have found the charge if lookups did not lag behind the ledger.
 
 use strum::VariantArray;
 
-use crate::model::contract::{Keys, ReadPath, Repeat, StoredOutcomes};
+use crate::model::contract::{KeyRecording, Keys, ReadPath, Repeat, StoredOutcomes};
 use crate::model::fault::LookupOutcome;
 use crate::model::spec::HasSpec as _;
 use crate::model::{Scenario, SimDuration};
@@ -28,6 +28,7 @@ enum Weakness {
     IgnoredKeys,
     ConflictForRepeat,
     StoredErrors,
+    EffectBeforeKey,
     SdkDropsKey,
 }
 
@@ -51,6 +52,11 @@ impl Weakness {
             }
             Self::ConflictForRepeat => contract.repeat = Repeat::Replay,
             Self::StoredErrors => contract.stores = StoredOutcomes::Successes,
+            Self::EffectBeforeKey => {
+                if contract.recorded == KeyRecording::After {
+                    contract.recorded = KeyRecording::WithEffect;
+                }
+            }
             Self::SdkDropsKey => {
                 for sdk in scenario.strategies_mut().filter_map(|strategy| strategy.transport.as_mut()) {
                     sdk.repeats_key = true;
@@ -66,6 +72,9 @@ impl Weakness {
             Self::IgnoredKeys => "the service ignores keys".to_owned(),
             Self::ConflictForRepeat => "a repeated key gets a conflict instead of the first response".to_owned(),
             Self::StoredErrors => "the service stores errors under the key".to_owned(),
+            Self::EffectBeforeKey => {
+                "a crash of the service leaves the effect, but no record of its request".to_owned()
+            }
             Self::SdkDropsKey => "the SDK resends without the key".to_owned(),
         }
     }

@@ -264,6 +264,11 @@ impl<'a> RunHistory<'a> {
             format!("{}, so the harness assumed that nothing had taken effect", obstacle.clause)
         } else if first.key_expired_early {
             "the harness trusted the service to remember the key, and resent".to_owned()
+        } else if interval.previous.id != first.request.id
+            && let Some(obstacle) = self.obstacle(interval.previous)
+        {
+            // No other cause says what became of a later request, such as an SDK's resend that got a conflict.
+            format!("{}, so {agent} retried", obstacle.clause)
         } else {
             let first_name = self.trace.message_label(first.request.id);
             format!("{agent} could not know whether {first_name} had taken effect, and retried")

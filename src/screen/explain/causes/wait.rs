@@ -175,7 +175,14 @@ impl<'a> RunHistory<'a> {
                     self.obstacle_in_network(&response, &waited)
                 }
                 EventKind::ServiceCrashed { .. } if is_about_request => {
-                    let clause = "the service crashed before it responded".to_owned();
+                    let took_effect = self.trace.events_at(event.at).iter().any(|other| {
+                        matches!(other.what, EventKind::Committed { .. }) && other.what.message() == Some(request.id)
+                    });
+                    let clause = if took_effect {
+                        format!("the service crashed after {name} took effect")
+                    } else {
+                        "the service crashed before it responded".to_owned()
+                    };
                     Some(RequestObstacle::new(event.at, at_service, ObstacleKind::ServiceCrashed, clause))
                 }
                 EventKind::Unheard { .. } if is_about_request => {

@@ -91,7 +91,7 @@ const SETTINGS: [Setting; 7] = [
     Setting { parent: "/contract", name: "repeat", in_why: "conflict", in_check: "conflict" },
     Setting { parent: "/contract", name: "stores", in_why: "stored error", in_check: "stores errors" },
     Setting { parent: "/contract", name: "retention", in_why: "expired after 20 s", in_check: "20 s" },
-    Setting { parent: "/contract", name: "recorded", in_why: "before it recorded", in_check: "never crashes" },
+    Setting { parent: "/contract", name: "recorded", in_why: "crashed after", in_check: "leaves the effect" },
     Setting { parent: "/contract", name: "inProgress", in_why: "checked the key before", in_check: "overlap" },
     Setting { parent: "/contract", name: "lock", in_why: "lock on the key", in_check: "3 s lock" },
 ];
