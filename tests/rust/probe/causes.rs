@@ -71,9 +71,9 @@ fn assert_told_apart(cases: impl Iterator<Item = Case>) {
             }
         };
 
-        let causes = &run.json()["causes"];
-        assert_eq!(causes.as_array().unwrap().len(), 1, "{subject:?} {causes}\n{}", run.summary());
-        assert!(causes[0]["cause"].as_str().unwrap().contains(cause), "{subject:?} {causes}\n{}", run.summary());
+        let reported = &run.json()["causes"];
+        assert_eq!(reported.as_array().unwrap().len(), 1, "{subject:?} {reported}\n{}", run.summary());
+        assert!(reported[0]["cause"].as_str().unwrap().contains(cause), "{subject:?} {reported}\n{}", run.summary());
     });
 }
 

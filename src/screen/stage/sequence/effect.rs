@@ -179,7 +179,7 @@ impl Stage<'_> {
             let second = Some(self.line_below_flag(row_index, charge));
             let has_main_value_below = charge.key.is_none() && self.committed_values(charge).amount().is_none();
             let time_position =
-                if has_main_value_below { TimePosition::EdgeOfSecondLine } else { TimePosition::SecondLine };
+                if has_main_value_below { TimePosition::SecondLineEdge } else { TimePosition::SecondLine };
             return LedgerEntryText { first: in_red(id_and_flag), second, time_position };
         }
 

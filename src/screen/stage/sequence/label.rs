@@ -307,8 +307,6 @@ mod tests {
         assert_eq!(fitted(12), "sm_1");
     }
 
-    use super::*;
-
     #[test]
     fn texts_that_differ_late_still_differ_when_shortened() {
         let first = "\"Your order has shipped and will arrive on Monday\"";

@@ -49,7 +49,7 @@ pub(super) enum TimePosition {
     /// It continues the words if it can: `no new charge at 00:33`.
     SecondLine,
     /// It stays apart from a value of the task, because `2027-01-08 at 00:33` would read as one value.
-    EdgeOfSecondLine,
+    SecondLineEdge,
 }
 
 impl LedgerEntryText {

@@ -22,10 +22,10 @@ fn upgraded(test: &str, workshop: &str) -> (Host, Phone) {
     let host = Host::new(test);
     host.end_by(Signal::KILL);
     let port = host.address.port();
-    let text = saved_ago(&fixture(workshop), 60);
-    let saved: Value = serde_json::from_str(&text).unwrap();
+    let contents = saved_ago(&fixture(workshop), 60);
+    let saved: Value = serde_json::from_str(&contents).unwrap();
     let name = saved["lesson"]["id"].as_str().map_or_else(|| port.to_string(), |id| format!("{port}-{id}"));
-    fs::write(host.home.join(format!("retryscope/rooms/{name}.json")), text).unwrap();
+    fs::write(host.home.join(format!("retryscope/rooms/{name}.json")), contents).unwrap();
 
     let votes = saved["state"]["votes"]["1000000"].as_object().unwrap();
     let device: u128 = votes.iter().find(|(_, option)| **option == 1).unwrap().0.parse().unwrap();

@@ -246,7 +246,7 @@ fn may_have_two_effects(first: &Write, second: &Write) -> bool {
     if second.is_shell_or_code() {
         return tool::is_same_command(&first.call.argument_map(), &second.call.argument_map());
     }
-    if second.access == Access::Create || second.is_known_write {
+    if second.access == Access::Create || second.is_known_to_change_data {
         return true;
     }
     // A tool such as `browser_click` is repeated all the time, and `deployment_status` is polled.

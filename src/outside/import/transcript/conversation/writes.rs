@@ -46,7 +46,7 @@ pub(super) struct Write {
     pub task_field_hash: Option<Fingerprint>,
     pub outline: WriteOutline,
     /// Whether the tool's name, its HTTP request or the user says that it writes.
-    pub is_known_write: bool,
+    pub is_known_to_change_data: bool,
     /// `None` until the write succeeds.
     pub receipt: Option<Receipt>,
     pub format: LogFormat,
@@ -113,7 +113,7 @@ impl Conversation {
             tool_kind: parsed.kind,
             place_in_command: parsed.place_in_command,
             outline: parsed.outline,
-            is_known_write: parsed.is_named_as_write
+            is_known_to_change_data: parsed.is_named_as_write
                 || parsed.is_declared_read_or_write
                 || parsed.kind == ToolKind::Http,
             receipt: None,
