@@ -47,5 +47,5 @@ pub(crate) use ledger::{ChangedRetry, KnownNonWrites, OperationIdComparison, Unm
 pub use ledger::{Counting, DeliveryId, Effect, Ledger};
 pub(crate) use outline::lasting_values;
 pub use payload::Fingerprint;
-pub(crate) use response::{ReplayValues, is_object_id_field};
 pub use response::{EffectRange, Outcome, Response, estimate, has_error, object_id};
+pub(crate) use response::{ReplayValues, is_object_id_field};

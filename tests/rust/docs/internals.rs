@@ -64,7 +64,8 @@ fn declares(source: &str, type_name: &str, item: &str) -> bool {
 fn every_named_source_file_exists() {
     let files = source_files();
 
-    let mut missing = code_spans(r"[\w/]+\.rs");
+    // A name in capitals, as in `src/cli/NAME.rs`, is a placeholder.
+    let mut missing = code_spans(r"[a-z0-9_/]+\.rs");
     missing.retain(|name| !files.iter().any(|file| file.path.ends_with(&format!("/{name}"))));
 
     assert!(missing.is_empty(), "{missing:?}");
