@@ -198,8 +198,8 @@ impl Engine {
     /// Asks the proxy to count the upstream's effects, and waits until that count has stopped changing. The lab also
     /// calls this at startup, to check that counting works.
     ///
-    /// A service may store an order after it has responded, so the count is final only after a [quiet
-    /// period](super::quiet_period). The proxy does the counting, while the calling thread blocks.
+    /// A service may store an order after it has responded, so the count is final only after a quiet
+    /// period. The proxy does the counting, while the calling thread blocks.
     pub fn count_upstream(&self) {
         let (done, finished) = channel();
         let run_number = self.run_number();
