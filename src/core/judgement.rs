@@ -1,5 +1,7 @@
 //! The one judgement of a run. Every screen and report takes it from here.
 //!
+//! Start at [`outcome_of_run`]. [`caveat`] finds the reasons not to call a run right.
+//!
 //! For example, a run that charged once and reported "failed" has the outcome `FalseFailure`. It is judged `Wrong`,
 //! and a screen says "done, but reported failed".
 

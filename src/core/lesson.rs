@@ -2,9 +2,11 @@
 //!
 //! A lesson is a JSON file with chapters of beats. A *beat* is one step: a run, a clock position, a screen, a headline
 //! and up to two sentences, plus an optional presenter note and question. A beat appears as one *page*, and a question
-//! adds a second page for its answer.
+//! adds a second page for its answer, which a file calls `reveal`. A page that shows text, code or a diagram instead of
+//! a run is a *slide*.
 //!
-//! `docs/reference/lessons.md` has an example, and every field.
+//! `docs/reference/lessons.md` has an example, and every field. Start reading at `form.rs`, the file format, and then
+//! `check.rs`, which validates it.
 //!
 //! - [`Talk::from_json`] validates a file. [`Lesson`] is released and cannot gain fields, so a [`Talk`] wraps it, and
 //!   adds the [`Staging`] of each page.

@@ -1,4 +1,17 @@
 //! The one fix that retryscope recommends, "pin the key", in the words that every screen and report uses.
+//!
+//! Start reading at `fix.rs`, which finds the parts of the recipe that one run needs. `lifetime.rs` computes how long a
+//! key may be resent.
+//!
+//! # Terms
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | Retention | How long the service keeps a key |
+//! | Lifetime | How long the harness may resend a pinned key |
+//! | Margin | The retention minus the lifetime, which is the longest safe delay of a request |
+//! | Send once | To pin a key with a lifetime of zero, so that it is not resent after a timeout |
+//! | Escalate | To report unknown and ask a person |
 
 pub mod fix;
 pub(crate) mod lifetime;

@@ -73,7 +73,6 @@ impl Advice {
 
     /// The smallest failing run, if there is one.
     pub fn counterexample(&self) -> Option<Scenario> {
-        // `SpecAdvice` is the same advice for a `RunSpec`, and has the code that builds example runs.
         SpecAdvice::from(self).counterexample().map(|run| run.to_scenario())
     }
 

@@ -21,7 +21,6 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     let fixed = Scenario { strategy: fix.strategy.clone(), ..scenario.clone() };
     let questions = questions();
 
-    // Give one instruction for each answer that changes.
     let mut instructions = Vec::new();
     let mut new_answers = Vec::new();
     let mut key_answer_changed = false;

@@ -83,7 +83,6 @@ impl SpecAdvice {
             items.push(format!("Tell the person who decides what to look for: {sought_charge}{key_suffix}."));
         }
 
-        // If the task is not a payment, replace words such as "charge".
         items.iter().map(|item| scenario.task.effect().substitute_nouns(item)).collect()
     }
 

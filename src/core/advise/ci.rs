@@ -1,9 +1,8 @@
-//! Chooses the options with which `retryscope explore` should check the recommended policy in CI. That policy
-//! comes from a [`SpecAdvice`], the result of `retryscope advise`.
+//! Chooses the options with which `retryscope explore` should check the recommended policy in CI.
 //!
 //! `explore` has to pass today, so it leaves out the faults that only a change to the service can make harmless. For
-//! example, if the service takes no keys, no client survives a *copy*: a request that the network delivers twice. The
-//! command then gets `--no-copies`.
+//! example, if the service takes no keys, no client survives a [copy](crate::model#terms) of its request. The command
+//! then gets `--no-copies`.
 
 use super::spec::SpecAdvice;
 use crate::model::spec::{PinOptions, RunSpec};
@@ -74,8 +73,8 @@ impl SpecAdvice {
         let keys_expire_too_soon =
             self.changes().is_some_and(|changes| changes.service_changes().contains(&ServiceChange::KeepKeysForever));
 
-        // Leave out the delays that make a resend arrive after its key has expired. If keys are kept for 24 h, the
-        // recipe's last resend leaves at 23 h. The remaining *margin* of 1 h is the longest safe delay.
+        // Leave out the delays that make a resend arrive after its key has expired. The margin in `recipe::lifetime` is
+        // the longest safe delay.
         let resend_can_outlive_key = keys_expire_too_soon && !sends_once;
         let delays = match key_expiry_margin(run.settings()) {
             Some(longest_safe_delay) if resend_can_outlive_key => Delays::Listed(vec![longest_safe_delay]),
@@ -130,8 +129,8 @@ impl CiSearch {
     pub fn describe_omitted_faults(&self) -> Option<String> {
         let is_narrow_search = self.bounds.kinds == NARROW_SEARCH_FAULTS;
         if is_narrow_search {
-            // A full search adds runs with a crash, and runs with *ordinary events*, such as a 503. `explore` skips
-            // those extra runs if it is restricted to a few kinds of fault, as it is here.
+            // A full search adds runs with a crash, and runs with ordinary events. `explore` skips those extra runs if
+            // it is restricted to a few kinds of fault, as it is here.
             let left_out = "late and copied requests, crashes and the ordinary events";
             let reason = if self.replaces_incomplete_search {
                 "a wider search has runs with too many events to simulate. Allow fewer attempts"

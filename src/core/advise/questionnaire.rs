@@ -113,7 +113,6 @@ impl Question {
 
         let matching_answer = self.given(scenario).map(|index| &self.answers[index]);
         if let Some(answer) = matching_answer {
-            // If the task is not a payment, replace words such as "charge".
             return scenario.task.effect().substitute_nouns(&answer.say);
         }
         self.unlisted_answer_text(scenario)

@@ -161,7 +161,7 @@ impl SpecAdvice {
     /// | Is unsafe, but survives a lost response | The lost response |
     /// | Does not survive a lost response | None |
     ///
-    /// The service is saved as the safety check simulated it, which may add 2 s of processing time.
+    /// The service is saved as the safety check simulated it, which may add some processing time.
     pub fn recommended_spec(&self) -> RunSpec {
         // Start from the run that the safety check was given. It has neither the user's fault nor any expectations.
         let faultless = if self.results.proposes_changes() {

@@ -56,9 +56,8 @@ impl SpecAdvice {
     /// | Not safe | "Not safe: it can …", "Example: …", the assumptions that failed, and a hint or "Searched …" |
     /// | Unknown | "Unknown: some runs have too many events to simulate." |
     ///
-    /// The verdict rests on every combination of faults within *bounds*, such as two faults in three calls, and on a
-    /// few *extra runs*, such as an agent crash. An *assumption* is a condition that the policy relies on, such as that
-    /// the service still has the key. Each one becomes a clause of "Safe, if …".
+    /// The verdict rests on the [safety check](crate::search#terms). Each assumption that the policy relies on becomes
+    /// a clause of "Safe, if …".
     pub fn verdict_lines(&self) -> Vec<String> {
         if self.current_policy_results().passes() { self.lines_if_safe() } else { self.lines_if_unsafe_or_unknown() }
     }
@@ -107,7 +106,6 @@ impl SpecAdvice {
             // The failure did not recur, so only its stored outcome is known.
             None => words::outcome_words(*stored_outcome).verb_phrase,
         };
-        // `harm` speaks of a charge, but the task may have another effect, such as an email.
         format!("Not safe: it can {}.", self.spec().settings().task.effect().substitute_nouns(harm))
     }
 
@@ -196,7 +194,6 @@ impl SpecAdvice {
 
     /// The limits of the check, such as "Not tested: more faults, other crashes, outages, …".
     fn not_tested_after_fix(&self, changes: &Changes, fixed_client: &RunSpec) -> String {
-        // The check has tried every plan within these bounds, and a few extra runs, such as an agent crash.
         let bounds = bounds(fixed_client.settings());
         let extra_runs = ExtraRuns::of_spec(fixed_client, &bounds);
 
@@ -277,7 +274,6 @@ pub(super) fn reproduce_and_describe_harm(run: &RunSpec, check: &SweepResult) ->
     }
 
     let sentences = format!("It can still {}. Example: {}.", describe_harm(&failure), failure.describe());
-    // If the task is not a payment, replace words such as "charge".
     Some(run.settings().task.effect().substitute_nouns(&sentences))
 }
 

@@ -46,7 +46,6 @@ fn read_with_task(text: &str, original_run: &RunSpec, task: &Task) -> Option<Cha
     }
 
     let mut retold = ChallengeSpec::from_json(&file.to_string()).ok()?;
-    // Replace words such as "charge" with those of the new task.
     let texts = retold.challenge.texts_mut().chain(&mut retold.notes).chain(&mut retold.moral);
     retell_for_effect(texts, task.effect());
     Some(retold)

@@ -1,7 +1,7 @@
 //! Reads a challenge file, such as `assets/challenges/01-naive-retry.json`, into a [`ChallengeSpec`].
 //!
-//! The file's `scenario` describes a run. Its `rules` say what the player may add to the run. Besides faults, the rules
-//! can *offer* circumstances, such as a restart.
+//! The file's `scenario` describes a run. Its `rules` say what the player may add to the run. They can
+//! [offer](crate::challenge#terms) faults and circumstances.
 //!
 //! If the challenge's kind is `read`, the scenario is also the *solution*: the player sees its result, and has to find
 //! the cause. Such a scenario needs at least one fault or offered circumstance, and no more faults than the player may

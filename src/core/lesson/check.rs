@@ -176,11 +176,9 @@ impl Resolver {
         self.check_beat_narration(path, &beat, &staging.page);
         self.check_note_and_question(path, &beat);
 
-        // The remaining checks need the run.
         let Some(run) = self.stated_or_inherited_run(path, &beat) else { return };
         staging.run = Some(self.runs[run].spec.clone());
         self.check_marks(path, &beat.mark, beat.screen, run);
-        // `versus` compares the run with the same run under another fault.
         self.check_versus_run(path, beat.versus.as_ref(), run);
         let time_if_valid = self.resolve_time(format!("{path}.at"), beat.at, run);
 
@@ -237,7 +235,6 @@ impl Resolver {
         }
         if let Some(question) = &beat.question {
             self.check_question(&format!("{path}.question"), question);
-            // `future` says whether the stage shows the events after the beat's time.
             if beat.future == Future::Shown {
                 let message = "found \"shown\" on a question, allowed: hidden, so that the answer is not given away";
                 self.error(format!("{path}.future"), message);

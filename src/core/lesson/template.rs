@@ -52,7 +52,6 @@ pub fn full_text_with_rewording(task: &Task, drift: &Map<String, Value>) -> Adap
     let used_name = authors_rewording.as_ref().map(|rewording| &rewording.name);
     let unused_arguments = drift.keys().filter(|name| Some(*name) != used_name).cloned().collect();
 
-    // The lesson's subject is the task, with the two wordings of its call.
     let subject = TalkSubject::new(task, authors_rewording);
     let text = fill(&conditions::pages_about(TEMPLATE, &subject), &placeholders(&subject), indented_json);
     AdaptedLesson { text: text.expect("every placeholder of the built-in lesson has a value"), unused_arguments }

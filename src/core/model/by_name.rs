@@ -1,8 +1,6 @@
 //! Serde support for values written either as a preset's name or in full: strategies, faults and contracts.
 //!
 //! For example, a file can say `"contract": "stripe-v1"` or `"contract": {"keys": "ignored"}`.
-//!
-//! The file ends with general helpers for file formats: `schema!`, `is_default` and `present`.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};

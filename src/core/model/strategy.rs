@@ -65,8 +65,7 @@ pub struct Strategy {
     #[serde(default)]
     pub on_exhausted: OnExhausted,
 
-    // A saved file omits each of the following fields while it has its default value. The attribute
-    // `schemars(!skip_serializing_if)` makes the JSON Schema state that default anyway.
+    // A saved file omits each of the following fields while it has its default value.
     /// The action after a timeout.
     #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]

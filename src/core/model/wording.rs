@@ -1,7 +1,7 @@
 //! Chooses the argument that a simulated model words differently in a retry, and its two wordings.
 //!
-//! The model changes one argument with *free text*, which is prose that it need not repeat exactly. For example, a
-//! ticket's `title` is "Printer is jammed" in the first attempt, and "Jammed printer" in the retry.
+//! The model changes one argument with [free text](mod@free_text). For example, a ticket's `title` is "Printer is
+//! jammed" in the first attempt, and "Jammed printer" in the retry.
 //!
 //! The retry's words are either generated from the task, or taken from a user's file.
 

@@ -64,7 +64,6 @@ pub enum FaultKind {
 
 impl FaultKind {
     /// Every kind, in display order.
-    // `first_chunk` turns strum's slice into an array, at compile time.
     pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
     /// The five common kinds that are searched by default.
     pub const USUAL: [Self; 5] =

@@ -223,8 +223,6 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
 
 /// The kinds of fault that neither the search nor an ordinary event has injected. It leaves out service crashes, which
 /// [`main_gaps`] lists, and the faults of lookups if no agent makes a lookup.
-///
-/// A [`Hazard`] is any kind of fault that can be simulated. A [`FaultKind`] is one that a user can select for a search.
 fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl Iterator<Item = Hazard> {
     let mut tested = extra.ordinary_coverage.hazards.clone();
     for kind in &bounds.kinds {

@@ -65,7 +65,6 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
         // A request and its copies share one `call` number. For a copy, use the original request that the agent sent.
         let request = run.message(copy_of.unwrap_or(request_id));
 
-        // Compare this effect with the earlier ones, and remember it for the later ones.
         let call_was_already_applied = !applied_calls.insert(call);
         let is_repeated_key = match effect.key {
             Some(key) => !applied_keys.insert((task.index(), run.key_text(key))),

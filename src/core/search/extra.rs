@@ -1,8 +1,8 @@
 //! The *extra runs* of the safety check.
 //!
-//! The safety check decides whether a retry policy can cause a duplicate or a false report. Its *main search* tries
-//! every combination of faults up to a limit, such as at most 3 faults among the first 4 requests. That misses some
-//! failures: a policy with 5 attempts may go wrong only if all 5 responses are lost. So the check adds these runs:
+//! The *main search* of the [safety check](crate::search#terms) tries every combination of faults up to a limit, such
+//! as at most 3 faults among the first 4 requests. That misses some failures: a policy with 5 attempts may go wrong
+//! only if all 5 responses are lost. So the check adds these runs:
 //!
 //! - [`crash`]: an agent crashes and restarts.
 //! - [`exhaustion`]: every attempt fails.

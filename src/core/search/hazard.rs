@@ -1,4 +1,5 @@
-//! Every kind of fault that the simulator can inject.
+//! Every kind of fault that the simulator can inject. A user can select only some for a search: see
+//! [`FaultKind`](super::bounds::FaultKind).
 //!
 //! No `match` here has a wildcard. A new kind of fault therefore does not compile until it has a [`Hazard`]. If a check
 //! never injects a hazard, its report lists that hazard under "Not tested".
@@ -78,7 +79,6 @@ impl Hazard {
                 MessageDelivery::Delivered => None,
                 MessageDelivery::Lost => Some(Self::LostRequest),
                 MessageDelivery::Reset => Some(Self::ResetRequest),
-                // `Drawn` is a random delay.
                 MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. } => Some(Self::LateRequest),
             },
             RequestDelivery::Copied { .. } => Some(Self::Copy),

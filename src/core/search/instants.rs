@@ -100,7 +100,6 @@ impl Sweep {
                 return (stretches, true);
             }
 
-            // Put the run for `at` into `current_run`, and keep the old one as `previous_run`.
             std::mem::swap(&mut self.previous_run, &mut self.current_run);
             if is_already_simulated {
                 std::mem::swap(&mut self.current_run, &mut self.shifted_run);
@@ -109,7 +108,6 @@ impl Sweep {
                 run(at, &mut self.current_run);
             }
 
-            // Find the last arrival time that is sure to give the same order of events.
             let ahead = self.look_ahead(participants, plan, (at, until), &mut run);
             let last = match ahead {
                 LookAhead::ChangesAtOnce => at,

@@ -111,7 +111,6 @@ fn count_runs(
         draw_plan(&mut plan, chances, max_faulty_calls, plan_seed);
         let simulator_seed = u32::try_from(plan_seed >> 32).unwrap_or_default();
 
-        // Simulate the plan without recording a trace.
         let Ok(tally) = simulator.count_under(participants, &plan, simulator_seed) else {
             sample.too_long += 1;
             continue;

@@ -1,6 +1,7 @@
-//! The searches as methods of `RunSpec`: a `Scenario`, plus any pinned or hashed keys and circumstances.
+//! The searches as methods of [`RunSpec`].
 //!
-//! The public functions of the search modules take only a `Scenario`, which cannot hold those.
+//! The public functions of the search modules take only a `Scenario`, which cannot hold pinned or hashed keys, or
+//! circumstances.
 
 use std::sync::atomic::AtomicBool;
 
@@ -60,8 +61,8 @@ impl RunSpec {
 
     /// Simulates up to `cells` more cells of `map`, and returns whether any remain.
     ///
-    /// A [`Map`] is a grid of runs that vary two parameters, such as the timeout and the latency. Each cell runs this
-    /// spec with one pair of values. The map must have been created from this spec's `base_scenario()`.
+    /// Each cell of the [`Map`] runs this spec with one pair of values. The map must have been created from this spec's
+    /// `base_scenario()`.
     pub fn advance_map(&self, map: &mut Map, cells: usize) -> bool {
         map.advance_with_spec(self, cells)
     }

@@ -91,7 +91,7 @@ fn row(simulator: &mut Simulator, plans: &[FaultPlan], strategy: Strategy, contr
     let participants = spec.participants();
     let mut counts = Counts::default();
     for plan in plans {
-        // Simulate the plan. No run has too many events, because a preset makes a few dozen calls at most.
+        // No run has too many events, because a preset makes a few dozen calls at most.
         let Ok(tally) = simulator.count_under(&participants, plan, scenario.seed) else { continue };
         counts.add(tally.worst(&participants));
     }

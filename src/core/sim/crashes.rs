@@ -39,7 +39,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     #[cold]
     pub(super) fn resume(&mut self) {
         let Some(crash) = self.current_crash() else { return };
-        // A crash can lose only a `PerRun` key, which is a random key that the agent makes once, when it starts.
+        // A crash can lose only a `PerRun` key, which is random and held in memory.
         let key_kept = crash.key == Survival::Kept || self.agent_spec.strategy.key != KeyPolicy::PerRun;
         let progress_kept = crash.progress == Survival::Kept;
         self.resume_with(key_kept, progress_kept);
@@ -84,7 +84,6 @@ impl<'a, R: Recorder> Run<'a, R> {
     }
 }
 
-// These methods maintain `Agent::crashes_at`, the time of the agent's next crash, or `Agent::NEVER`.
 impl<R: Recorder> Run<'_, R> {
     /// A new agent has only its strategy's crash scheduled. If the additional crash is earlier, that goes first.
     #[cold]

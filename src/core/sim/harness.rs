@@ -283,8 +283,7 @@ impl<R: Recorder> Run<'_, R> {
     /// or under the circumstance `turn-repeats`.
     #[inline]
     pub(super) fn report(&mut self, report: Report) {
-        // A pinned key's record overrules "failed". The report becomes "completed" if the operation has taken effect,
-        // and "unknown" if it may have.
+        // A pinned key's record can overrule "failed".
         let report = self.checked_against_record(report);
         let starts_again_at = self.time_of_repeated_turn().unwrap_or(Agent::NEVER);
 

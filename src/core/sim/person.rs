@@ -92,7 +92,6 @@ impl<R: Recorder> Run<'_, R> {
             self.active_agents += 1;
         }
 
-        // The agent starts a new invocation.
         self.end_invocation_and_log(StepKind::RunsAgain);
         self.agent.forget_attempts();
         self.reschedule_crashes();

@@ -13,8 +13,8 @@ use crate::trace::{Event, EventKind, Recorder};
 
 /// One run in progress. Sibling modules such as `harness`, `network` and `service` add its other methods.
 ///
-/// Most runs have one agent, so the state of the *current* agent is kept here. Any other agents are *parked* in
-/// `Simulator::agents` until a message or a timer makes them current.
+/// Most runs have one agent, so the state of the [current agent](crate::sim#terms) is kept here. The others are parked
+/// in `Simulator::agents` until a message or a timer makes them current.
 pub(super) struct Run<'a, R> {
     pub(super) scenario: &'a Scenario,
     pub(super) participants: &'a Participants<'a>,

@@ -13,8 +13,7 @@
 //! A request first goes through `admit`, which may refuse it, replay a response, or make it wait. Otherwise it goes on
 //! to `commit`, `store_result` and `send_response`.
 //!
-//! The service is a group of methods on `Run`, the simulation in progress. The lab also uses this service, as the mock
-//! that real clients talk to.
+//! The lab also uses this service, as the mock that real clients talk to.
 //!
 //! The service never reads a request's arguments. It compares their
 //! [`ArgsClass`](crate::model::participants::ArgsClass).

@@ -120,11 +120,9 @@ pub(super) enum RefusalKind {
 impl RefusalKind {
     pub(super) const fn of(refusal: Refusal) -> Self {
         match refusal {
-            // `KeyReused` is a known key with other arguments.
             Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { status: 400 | 422 } => {
                 Self::InvalidRequest
             }
-            // The key's first request is still running, or is done but will not be replayed.
             Refusal::InProgress | Refusal::AlreadyUsed | Refusal::Status { status: 409 } => Self::Conflict,
             Refusal::Unavailable | Refusal::Status { status: 503 } => Self::Unavailable,
             Refusal::RateLimited { .. } | Refusal::Status { status: 429 } => Self::RateLimited,

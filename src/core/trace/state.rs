@@ -149,7 +149,6 @@ impl TraceState {
                     open.awaited_call = Some(call);
                 }
             }
-            // A `Notice` reports progress or a cancellation.
             Payload::Response { .. }
             | Payload::Finding { .. }
             | Payload::LookupFailed { .. }

@@ -100,7 +100,6 @@ fn with_agent_prefix(trace: &Trace, event: &Event, text: String, vocabulary: &im
 pub(super) fn sentence_without_agent(trace: &Trace, event: &Event) -> String {
     let effect = trace.task_of(event.agent).effect();
     let args = args_of(trace, event);
-    // For example, `noun` is "e-mail", `verb` is "sends", and `made` is "sent".
     let Effect { noun, verb, .. } = effect;
     let made = effect.made();
     let effect_id = |charge| trace.effect_id(charge);

@@ -3,9 +3,6 @@
 //! The lists hold what a view shows: attempts, lookups, charges (the ledger's entries), and the *actions* that it lists
 //! for each agent and for the service. Appending an event only processes that event.
 //!
-//! An action's `Prominence` tells a view how much space it needs. A routine action, such as a backoff, is `Minor`. Any
-//! other is `Major`, or `Detailed` if it needs an extra line to show a key or a charge.
-//!
 //! The *state* says, for example, which attempts are open. Its checkpoints make it cheap to jump to any time: the state
 //! after 200 events is the checkpoint after 192 events, with the next 8 applied to it.
 
@@ -93,7 +90,6 @@ impl Timeline {
         while let Some(event) = log.events.get(self.events_processed) {
             // Tests read this counter, to check that a frame does not reprocess the whole run.
             count_work(1);
-            // The callback is told of each attempt or lookup that this event ends.
             self.latest_state.apply(log, event, |ended| match ended {
                 EndedWait::Attempt(index, end) => self.attempts[index].ended = Some((event.at, end)),
                 EndedWait::Lookup(index, end) => self.lookups[index].ended = Some((event.at, end)),
@@ -108,7 +104,6 @@ impl Timeline {
 
             self.expiries.record(log, event, contract);
             self.tally.record(*event);
-            // This event ends the current idle period.
             self.idle_periods.until(event.at);
 
             self.events_processed += 1;
@@ -335,7 +330,8 @@ pub enum ActionSubject {
     Other(usize),
 }
 
-/// How much space an action needs in a view.
+/// How much space an action needs in a view. A routine action, such as a backoff, is `Minor`. Any other is `Major`, or
+/// `Detailed` if it needs an extra line to show a key or a charge.
 ///
 /// Each [`Action`] carries running totals of that space:
 ///

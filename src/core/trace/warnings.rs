@@ -115,8 +115,7 @@ impl Trace {
             }
         }
 
-        // A message broker redelivers a *leased* request if no response comes in time. If the request is answered in
-        // time, nothing is redelivered, and the fault is unused.
+        // A leased request that is answered in time is not redelivered, so the fault is unused.
         let is_only_leased =
             matches!(fault.request, RequestDelivery::Leased { .. }) && !has_service_fault && !has_response_fault;
         let is_redelivery =

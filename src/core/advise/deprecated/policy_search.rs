@@ -1,8 +1,7 @@
 //! Searches for the smallest fix of an unsafe retry policy, for the deprecated [`prevent`](super::prevent).
 //!
 //! A new policy is often enough. For example, a naive retry becomes safe if it sends one key on all attempts, and asks
-//! a person after the last. But if the service ignores keys, the fix also needs a [`SystemChange`]: a change to a
-//! setting that the policy has to work with, such as the service's contract or the timeout.
+//! a person after the last. But if the service ignores keys, the fix also needs a [`SystemChange`].
 
 use std::sync::atomic::{AtomicBool, AtomicU64};
 

@@ -1,7 +1,7 @@
 //! Reads and applies the answers of `retryscope advise` for a `RunSpec`.
 //!
-//! An answer is a JSON merge patch of a scenario file, such as `{"contract": {"retention": "24h"}}`. A `RunSpec` is a
-//! `Scenario` with two additions, and each needs special care here:
+//! An answer is a [patch](super) to a scenario file. A `RunSpec` is a `Scenario` with two additions, and each needs
+//! special care here:
 //!
 //! - The base scenario shows both a pinned and a hashed key as `per-intent`, so their answers are looked up separately.
 //!   A pinned key also has a lifetime. If that is zero, the client sends once, whatever its number of attempts.

@@ -32,7 +32,6 @@ impl ChallengeSpec {
             GameSearchResult::Incomplete => {
                 Grade::unsolved("Unknown: there are too many games to try them all.".to_owned())
             }
-            // Both searches confirm the claim.
             GameSearchResult::Unwinnable { games } => {
                 let games = thousands(games);
                 let trick_limit = counted(self.rules.move_limit, "trick");

@@ -6,8 +6,8 @@
 //!
 //! For example, a naive retry fails under a single move, and the player sees a run in which it charges twice.
 //!
-//! The grader also tries *exhaustion*, in which every attempt fails. That can take more faults than the challenge
-//! allows, so a failure under exhaustion does not reject the fix. It only adds a warning to the feedback.
+//! The grader also tries [exhaustion](crate::search#terms). That can take more faults than the challenge allows, so a
+//! failure under exhaustion does not reject the fix. It only adds a warning to the feedback.
 //!
 //! To earn the best mark as well, a fix must:
 //!
@@ -140,8 +140,7 @@ impl ChallengeSpec {
 
     /// Grades a fix that was correct in `run_count` runs.
     ///
-    /// The fix may still do harm if every attempt fails, and `exhaustion_failure` is such a run. That can take more
-    /// faults than the challenge allows, so it adds a warning without lowering the grade.
+    /// `exhaustion_failure` adds a warning without lowering the grade.
     fn grade_correct_fix(
         &self,
         spec: &RunSpec,
@@ -202,8 +201,8 @@ impl ChallengeSpec {
         }
     }
 
-    /// Whether the player chose an unsafe *key lifetime*, although the challenge offers a safe one. The lifetime is how
-    /// long the harness may resend a pinned key.
+    /// Whether the player chose an unsafe [key lifetime](crate::recipe#terms), although the challenge offers a safe
+    /// one.
     ///
     /// For example, keys are kept for 24 h, and the player chooses 24 h instead of 23 h. A slow resend could then
     /// arrive after the expiry. This needs its own check, because a challenge may forbid the moves that show it.

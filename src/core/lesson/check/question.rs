@@ -1,8 +1,7 @@
-//! Validates a lesson's multiple-choice question, and resolves its answer page, which a file calls `reveal`.
+//! Validates a lesson's multiple-choice question, and resolves its [answer page](crate::lesson).
 //!
-//! For example, a question is asked at the first timeout of a run, and its answer page plays that run on to the end.
-//! An answer page can also have a separate `run`, a second run to compare with (`versus`), and a `stop` at which its
-//! playback waits for the speaker.
+//! For example, a question is asked at the first timeout of a run, and its answer page plays that run on to the end. An
+//! answer page can also have a separate `run`, a second run to compare with (`versus`), and a [`stop`](super::stop).
 //!
 //! [`guessable_answers`] then looks at all questions together, for right answers that their length or position betrays.
 

@@ -1,8 +1,5 @@
 //! Validates the fields of a [beat](crate::lesson) that say how it is presented.
 //!
-//! Lesson files call the answer page the question's `reveal`. A page that shows text, code or a diagram instead of a
-//! run is a *slide*.
-//!
 //! A page's *staging* comes from fields such as these:
 //!
 //! ```text
@@ -159,7 +156,6 @@ impl Resolver {
             ("fix", beat.fix_name.is_some(), is_run, "run"),
             ("setup", beat.headline_while_playing.is_some(), is_run || is_summary, "run or summary"),
             ("stop", beat.stop.is_some(), is_run || is_summary, "run or summary"),
-            // Lesson files call the progress bar `lanes`.
             ("lanes", beat.has_progress_bar, is_run, "run"),
             ("question.reveal.stop", reveal.is_some_and(|reveal| reveal.stop.is_some()), is_run, "run"),
             ("question.reveal.lanes", reveal.is_some_and(|reveal| reveal.has_progress_bar), is_run, "run"),

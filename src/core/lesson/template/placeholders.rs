@@ -1,8 +1,7 @@
 //! The words and tasks that the placeholders of the built-in lesson stand for.
 //!
-//! The lesson is about a payment, but a speaker can replace that with their own task, such as sending an e-mail. So the
-//! lesson file has placeholders. For example, the entry `("noun", words("charge"))` turns every `{{noun}}` into
-//! `charge`. A speaker's words can have any length, so `fit` cuts them to size.
+//! For example, the entry `("noun", words("charge"))` turns every `{{noun}}` in the [template](super) into `charge`. A
+//! speaker's words can have any length, so `fit` cuts them to size.
 //!
 //! The values come from the lesson's [`TalkSubject`]: the speaker's task or the default payment, and variations on it.
 //! Most values are words. Others are a whole task or its arguments, for the runs that the lesson simulates.

@@ -105,7 +105,7 @@ impl Crash {
         let downtime = SimDuration::ms(restarts_at.as_ms() - at.as_ms());
         Self {
             at,
-            // `MAX` is 366 days, the longest duration that a scenario allows.
+            // `MAX` is the longest duration that a scenario allows.
             resume_after: downtime.min(SimDuration::MAX),
             key: survival_of_both(self.key, other.key),
             progress: survival_of_both(self.progress, other.progress),

@@ -109,7 +109,6 @@ impl<'de> Deserialize<'de> for Delay {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let allowed = format!(r#"{}, or {{"from": "40s", "to": "2h"}}"#, SimDuration::FORM);
         let fixed = |text: &str| text.parse().map(|by| Self(MessageDelivery::Delayed(by)));
-        // A string is a fixed delay. An object is read as `DelayFields`.
         json::text_or::<D, Self, DelayFields>(deserializer, &allowed, fixed)
     }
 }
@@ -161,7 +160,6 @@ impl<'de> Deserialize<'de> for RequestDelivery {
             "refuse" => Some(Self::Refused),
             word => MessageDelivery::from_keyword(word).map(Self::Once),
         };
-        // A string must be one of the keywords. An object is read as `RequestFields`.
         json::preset_or::<D, Self, RequestFields>(deserializer, &REQUEST_WORDS, REQUEST_FORMS, from_keyword)
     }
 }

@@ -18,8 +18,7 @@ use crate::model::text::Text;
 
 /// One entry of a plan. The entry has a member (a JSON field) that names its variant: `{"call": 1, …}` is a `Call`.
 ///
-/// Only our own [`json`] reader can choose a variant in that way. It does so for any enum that is renamed to
-/// "by member".
+/// Only our own [`json`] reader can choose a variant in that way. The enum opts in by being renamed to "by member".
 #[derive(Deserialize)]
 #[serde(rename = "by member", rename_all = "camelCase", deny_unknown_fields)]
 enum Entry {

@@ -1,7 +1,7 @@
 //! Walks the source text of a document: converts it to a value under the rules of I-JSON, and finds a path in it.
 //!
-//! I-JSON (RFC 7493) forbids JSON that parsers disagree about: duplicate fields, half of a surrogate pair, and numbers
-//! that do not fit in double precision. A [`RawValue`] is the unparsed text of one value, such as `[1, 2]`.
+//! [I-JSON](super) forbids JSON that parsers disagree about. A [`RawValue`] is the unparsed text of one value, such as
+//! `[1, 2]`.
 
 use std::fmt;
 

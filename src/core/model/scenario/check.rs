@@ -79,7 +79,6 @@ impl Scenario {
             let found = format!("found {}, before the start; allowed: at least {starts_at}", crash.at);
             refuse(&agent_path(agent, "strategy.crash.at"), found);
         }
-        // `drift.args` holds the arguments that a retry changes.
         if let Some(drift) = &strategy.drift
             && let Some(invalid) = Args::first_invalid(&drift.args)
         {
@@ -147,7 +146,6 @@ impl Scenario {
             ),
         ];
 
-        // `substitute_nouns` replaces "charge" with the word for this task's effect.
         let warnings = checks
             .into_iter()
             .filter(|(applies, _)| *applies)

@@ -72,7 +72,6 @@ impl SpecParts {
         let mut errors = Vec::new();
         for (index, circumstance) in self.circumstances.iter().enumerate() {
             let kind = circumstance.kind();
-            // For example: "found agent-restarts again, allowed: each circumstance once".
             let error =
                 |problem: &str| Error::at_path(format!("whatIf[{index}]"), format!("found {} {problem}", kind.name()));
 

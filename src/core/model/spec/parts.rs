@@ -1,7 +1,7 @@
 //! The editable form of a run's input: a scenario, its circumstances, and its pinned or hashed keys.
 //!
-//! The key of a [`Policy`] is a [`KeySource`]. The strategy's own `key` field cannot express a pinned or a hashed key,
-//! and says `per-intent` for both. [`SpecParts`] therefore stores those two sources beside the scenario.
+//! A strategy [cannot express](super::policy) a pinned or a hashed key, so [`SpecParts`] stores those two sources
+//! beside the scenario.
 //!
 //! An agent *owns* its policy if it is the first, or has a strategy of its own. Every other agent shares the first
 //! one's strategy and key. With `"others": [{}, {"strategy": "naive-retry"}]`, agents 0 and 2 own their policies, and
@@ -115,7 +115,6 @@ impl SpecParts {
 
     /// Replaces an agent's key. An agent that shared a policy owns a copy afterwards.
     pub(super) fn set_key_source_of(&mut self, agent: usize, key: KeySource) {
-        // For a pinned or hashed key, this writes `per-intent` into the strategy.
         key.write_to_strategy(self.ensure_own_strategy(agent));
         self.store_or_clear_key(agent, key);
     }

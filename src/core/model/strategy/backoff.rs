@@ -100,7 +100,6 @@ struct Fields {
     factor: Factor,
     /// The maximum delay.
     #[serde(default = "default_cap", skip_serializing_if = "is_default_cap")]
-    // Saved files omit the default value. This attribute makes the schema state the default all the same.
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     cap: SimDuration,
     /// How each delay is randomised.
@@ -141,7 +140,6 @@ impl From<Fields> for Backoff {
 impl<'de> Deserialize<'de> for Backoff {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let allowed = format!(r#"{}, or {{"first": "1s", "factor": 2, "cap": "60s"}}"#, SimDuration::FORM);
-        // A string is a fixed delay. An object is read as `Fields`.
         json::text_or::<D, Self, Fields>(deserializer, &allowed, |text| text.parse().map(Self::fixed))
     }
 }

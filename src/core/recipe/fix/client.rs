@@ -3,15 +3,13 @@
 //! Every part is a candidate, and [`without_no_ops`] discards those that would change no setting. For example,
 //! `verify-then-retry` is advised to `PinKey` and to `DropLookupByArguments`. `naive-retry` has no lookup to drop.
 //!
-//! The candidates depend on the key's *lifetime*: how long the harness may resend it. Resends must end at least one
-//! timeout before the service forgets the key. With a timeout of 30 s:
+//! The candidates depend on the key's [lifetime](crate::recipe#terms). Resends must end at least one timeout before the
+//! service forgets the key. With a timeout of 30 s:
 //!
 //! | The service keeps keys | Lifetime | The client |
 //! |---|---|---|
 //! | for 5 min | 5 min - 30 s | resends the key, and reports unknown after the lifetime |
 //! | for 20 s, or not at all | 0 s | sends once, because a resend could take effect again |
-//!
-//! To *escalate* is to report unknown and ask a person.
 
 mod apply;
 mod change;
@@ -54,9 +52,7 @@ pub(crate) fn missing_recipe_parts(spec: &RunSpec) -> Vec<ClientChange> {
 pub(super) fn recipe_for_all_faults(spec: &RunSpec) -> Vec<ClientChange> {
     let mut changes = missing_recipe_parts(spec);
 
-    // `explore` also tries a failed connection. Suppose that a call for $49 cannot connect, and the client mistakenly
-    // retries with $99. The harness knows that nothing was charged, so it accepts the new amount and charges $99.
-    // Pinning does not prevent this, so tell the client to keep its arguments.
+    // `explore` also tries a failed connection, after which even a pinned key accepts new arguments.
     changes.extend(without_no_ops(spec, vec![ClientChange::KeepArguments]));
 
     // `explore` may delay a request for longer than this run does. If so, replace the person's wait with a longer one.

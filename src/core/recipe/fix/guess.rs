@@ -4,7 +4,7 @@
 //! example, if a service stores a 500 under the key and replays it, a resend only gets the same 500 again.
 //!
 //! The choice is made for the `pinned_run`: the user's run after the earlier steps of the fix have pinned its key.
-//! Those steps also set the key's *lifetime*, which is how long the harness may resend it.
+//! Those steps also set the key's [lifetime](crate::recipe#terms).
 
 use crate::model::contract::{InProgress, ReadPath, Repeat, StoredOutcomes};
 use crate::model::spec::RunSpec;

@@ -25,7 +25,7 @@ pub(super) fn wait_time_for_this_run(run: &RunSpec) -> Option<SimDuration> {
     }
 
     let longest_transit = trace.messages().filter_map(|message| request_transit_time(&trace, message)).max()?;
-    // `MAX` is 366 days, the longest wait that a scenario file can state.
+    // `MAX` is the longest wait that a scenario file can state.
     let needed = (longest_transit + run.settings().contract.processing).min(SimDuration::MAX);
     (needed > current_wait).then_some(needed)
 }

@@ -124,8 +124,8 @@ impl ServiceChange {
 
 /// Whether a delayed request can arrive after the service has forgotten its key.
 ///
-/// If the agent reports after 90 s and the horizon is 10 min, a request can arrive after 11.5 min. That is too late
-/// for a service whose *retention* (the time for which it keeps a key) is 5 min.
+/// If the agent reports after 90 s and the horizon is 10 min, a request can arrive after 11.5 min. That is too late for
+/// a service whose retention is 5 min.
 fn can_outlast_retention(run: &RunSpec) -> bool {
     let Some(retention) = run.settings().contract.retention.limit() else { return false };
 
@@ -157,11 +157,11 @@ fn can_outlast_lock(run: &RunSpec) -> bool {
     let contract = &run.settings().contract;
     let Some(lock_duration) = contract.lock.limit() else { return false };
 
-    // This is the slowest work that the safety check tries. It is normally 1.5 timeouts, such as 45 s.
+    // This is the slowest work that the safety check tries.
     let slow_work = slow_processing_time(run.settings());
 
     // A missing lock matters only if requests overlap, and requests overlap only if they take time. So a service
-    // without a lock is assumed to work for at least 2 s, and its new lock has to outlast those 2 s too.
+    // without a lock is assumed to take some time, and its new lock has to outlast that time too.
     let lacks_lock = contract.in_progress == InProgress::BothRun;
     let longest_work = if lacks_lock { slow_work.max(UNLOCKED_PROCESSING_MIN) } else { slow_work };
     longest_work >= lock_duration

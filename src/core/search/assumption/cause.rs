@@ -1,7 +1,6 @@
 //! Finds the assumptions to blame for a run's *harm*, which is a duplicate or a false report.
 //!
-//! An *assumption* is a condition for a policy's safety, such as "the network never delivers a request twice". Blame
-//! only decides which assumptions a report names, and affects no verdict. It is assigned in two ways:
+//! Blame only decides which [assumptions](super) a report names, and affects no verdict. It is assigned in two ways:
 //!
 //! - *By origin.* A duplicate with a new key, or without a key, is explained by where its request came from. For
 //!   example, a second worker's effect disproves that the operation is started only once.
@@ -37,8 +36,7 @@ pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumpti
         }
         // Two agents can have different assumptions of one kind, as when one allows a request 1 h and the other 2 h.
         for (index, assumption) in assumptions.iter().enumerate().filter(|(_, assumption)| assumption.kind == kind) {
-            // If a queue delivered the request again, "the network never delivers a request twice" would blame the
-            // wrong component. The text then names the queue's *lease*: how long it waits for a response.
+            // If a queue delivered the request again, blaming the network would name the wrong component.
             let assumption = reworded_if_queue_made_copy(assumption.clone(), run, &duplicates);
             causes.push(Cause { index, assumption });
         }
@@ -160,7 +158,7 @@ impl<'a> Resimulation<'a> {
 /// Did the network copy a request, or did a queue deliver it again?
 ///
 /// Either breaks the assumption `NoCopies`, whose text is "the network never delivers a request twice". But a queue
-/// makes its copy because no response has come within a time called its *lease*. The report should then blame the
+/// makes its copy because no response has come within its [lease](crate::model#terms). The report should then blame the
 /// lease: "It wrongly assumes that every response arrives within the queue's lease of 30 s."
 fn reworded_if_queue_made_copy(mut assumption: Assumption, run: &Trace, duplicates: &[Duplicate]) -> Assumption {
     if assumption.kind == AssumptionKind::NoCopies

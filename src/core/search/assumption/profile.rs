@@ -1,7 +1,7 @@
 //! Reduces the settings of one agent and its service to the facts that matter for safety.
 //!
 //! For example, an agent is `Keyless` if it sends no key, or if the service ignores keys. From that fact, `table.rs`
-//! derives the *assumption* "the network never delivers a request twice".
+//! derives the [assumption](super) "the network never delivers a request twice".
 
 use std::collections::BTreeSet;
 use std::mem::discriminant;

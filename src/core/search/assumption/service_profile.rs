@@ -66,7 +66,6 @@ impl ServiceProfile {
             (InProgress::Conflict | InProgress::Wait, None) => KeyLocking::Always,
         };
 
-        // `recorded` says when the service saves a key: together with the effect, after it, or before it.
         let is_hurt_by_crash = match recorded {
             KeyRecording::WithEffect => false,
             // A crash leaves an effect without its key, so a retry takes effect again.

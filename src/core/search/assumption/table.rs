@@ -1,7 +1,7 @@
 //! Lists the assumptions under which an agent is safe. `docs/reference/explore.md` shows the same rules as a table.
 //!
-//! Each rule reads the settings of one agent and its service, and returns a row if that agent is safe only under a
-//! condition. For example, an agent without keys needs "the network never delivers a request twice".
+//! Each rule reads an [`AgentProfile`], and returns an [`AssumptionRow`] if that agent is safe only under a condition.
+//! For example, an agent without keys needs "the network never delivers a request twice".
 //!
 //! The rules about time and about the service are in this file. Each other subject has a module.
 

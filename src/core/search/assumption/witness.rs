@@ -1,10 +1,8 @@
-//! Builds and simulates a *witness*: a run in which one of a policy's assumptions does not hold.
+//! Builds and simulates a [witness](super). A duplicate or a false report in one makes the verdict of the
+//! [safety check](crate::search#terms) "Not safe".
 //!
 //! For example, a policy may assume that a request without a response had no effect. A witness against that is
 //! `Witness::of_profile(profile).with_fault_on_call(1, LostResponse)`, which loses the response to call 1.
-//!
-//! The *check* is the safety check of `explore` and `advise`. A duplicate or a false report in a witness makes its
-//! verdict "Not safe".
 //!
 //! The check skips a far-fetched witness, such as a request that takes an hour. The verdict then states a condition:
 //! "Safe, if no request takes more than 1 h". The skipped witness is only an *illustration* of what could go wrong.

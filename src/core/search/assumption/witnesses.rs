@@ -1,8 +1,7 @@
 //! Lists the runs that test each assumption of a policy.
 //!
-//! For example, a policy may assume that a request without a clear response had no effect. In the witness
-//! `Witness::of_profile(profile).with_fault_on_call(1, LostResponse)`, the agent runs alone, and the response to its
-//! first request is lost. A *profile* sums up the settings of one agent and its service.
+//! Each run is a [`Witness`], in which the agent of one [profile](super::profile) runs alone. Calls count from 1. A
+//! far-fetched run is only an [illustration](super::witness), and does not affect the verdict.
 //!
 //! A witness can fail to expose a weakness, for example if the timeout is shorter than a round trip. So most
 //! assumptions have several, with the simplest first. The modules build them from the pieces at the end of this file.
@@ -41,40 +40,24 @@ const FAULTS_THAT_HIDE_AN_EFFECT: [InjectedFault; 3] = [LostResponse, ResetRespo
 /// The witnesses that test one assumption of this agent.
 pub(super) fn for_assumption(kind: AssumptionKind, profile: &AgentProfile) -> Vec<Witness> {
     match kind {
-        // Assumed: the service accepts the client's requests. This assumption is listed only if it is already false, as
-        // when a required key is missing. A run without any fault is then enough to show the problem.
+        // This assumption is listed only if it is already false, as when a required key is missing. A run without any
+        // fault is then enough to show the problem.
         AssumptionKind::RequestsAccepted => vec![Witness::of_profile(profile)],
-        // Assumed: a request without a clear response had no effect.
         AssumptionKind::NoHiddenEffect => repeats::hidden_effects(profile),
-        // Assumed: no restart or second worker starts the operation again.
         AssumptionKind::StartedOnce => repeats::second_starts(profile),
-        // Assumed: the network never delivers a request twice.
         AssumptionKind::NoCopies => vec![Witness::of_profile(profile).with_fault_on_call(1, CopyAfter(ONE_SECOND))],
-        // Assumed: every retry has the same arguments as the first request.
         AssumptionKind::SameArguments => arguments::changed_retries(profile),
-        // Assumed: a retry that changes an argument such as the amount is meant to do so.
         AssumptionKind::ChangeIntended => arguments::only_changed_retry_takes_effect(profile),
-        // Assumed: no other operation has the same arguments.
         AssumptionKind::UniqueArguments => second_operation::with_same_arguments(profile),
-        // Assumed: if the agent reports "completed", the operation has taken effect.
         AssumptionKind::CompletedIsTrue => reports::runs_without_effect(profile),
-        // Assumed: if the agent reports "failed", nothing has taken effect.
         AssumptionKind::FailedIsTrue => reports::runs_without_confirmation(profile),
-        // Assumed: if an SDK resends a request on its own, the resend can connect.
         AssumptionKind::ResendsConnect => refusals::refused_resends(profile),
-        // Assumed: no other worker runs the operation after a report of "failed".
         AssumptionKind::FailedIsFinal => reports::second_workers_after_failure(profile),
-        // Assumed: all workers on one operation make their keys in the same way.
         AssumptionKind::OneKeySource => repeats::workers_with_different_keys(profile),
-        // Assumed: every request has ended before a person decides an unknown outcome.
         AssumptionKind::PersonWaits => repeats::requests_after_person_decides(profile),
-        // Assumed: every request arrives while the service still has its key.
         AssumptionKind::RequestTime | AssumptionKind::KeyRetention => key_expiry::expired_keys(profile),
-        // Assumed: the service never processes two requests with one key at the same time.
         AssumptionKind::NoOverlap => vec![slow_service(profile, TWO_SECONDS).with_fault_on_call(1, CopyAfter(ONE_MS))],
-        // Assumed: the service's work never outlasts its lock on the key.
         AssumptionKind::LockHolds => service::expired_locks(profile),
-        // Assumed: the service never crashes between storing the key and the effect.
         AssumptionKind::NoServiceCrash => service::service_crashes(profile),
     }
 }

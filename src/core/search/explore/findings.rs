@@ -94,7 +94,6 @@ impl Findings {
 
         // A plan counts once, for the first agent whose outcome is forbidden.
         for (verdict, kind) in verdicts().zip(tally.kinds(participants)) {
-            // Find the first rule that forbids this agent's result.
             let Some(&broken_rule) = forbid.iter().find(|rule| rule.is(verdict, kind)) else { continue };
             self.forbidden += 1;
             let ends_at = settled_at(&walk.node_events);

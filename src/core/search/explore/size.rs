@@ -154,7 +154,6 @@ fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) ->
 /// One fault can make a run much longer. For example, a service may store an error under the key, and replay it to
 /// every retry. A policy with a thousand attempts then uses them all, which gives many critical delays and pauses.
 fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
-    // This search has no first fault to measure.
     if bounds.faults == 0 {
         return 0;
     }

@@ -3,7 +3,7 @@
 //! For example, the charge is made at 1 s, the agent crashes at once, and at 6 s it restarts and charges again.
 //!
 //! A strategy's `crash` field says when the agent crashes, how long the restart takes, and whether its key and its
-//! progress (the attempts so far) survive. These runs replace the time with the worst moment, and keep the other
+//! [progress](crate::model#terms) survive. These runs replace the time with the worst moment, and keep the other
 //! settings. If the strategy has no `crash` field, nothing survives.
 
 mod hint;
@@ -178,7 +178,6 @@ pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String
         (_, _, Survival::Kept) => "resumes",
     };
     let clause = format!("{} crashes after the charge, and {restart}", agent_name(scenario, agent));
-    // If the task is not a payment, replace the word "charge".
     scenario.task.effect().substitute_nouns(&clause)
 }
 

@@ -124,8 +124,6 @@ fn plans(spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
 
 /// The plans whose only fault is `hazard`, on the call or lookup with the number `target`. A late message or a copy
 /// gets one plan for each delay.
-///
-/// [`Hazard`] names every fault that can be simulated, and [`FaultKind`] only those that the user can select.
 fn plans_with_only(hazard: Hazard, target: Call, spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
     let one_plan = |kind| vec![single_fault_plan(kind, target, SimDuration::ZERO)];
     let plan_per_delay = |kind, usual_delay| {

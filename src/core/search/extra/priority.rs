@@ -25,10 +25,8 @@ impl FailureRank {
     }
 }
 
-/// Whether only a change to the service can make this run safe, because even a pinned key does not help.
-///
-/// A pinned key tolerates delays up to a *margin*. If the service keeps keys for 24 h, the recipe stops resending after
-/// 23 h, so the margin is 1 h.
+/// Whether only a change to the service can make this run safe, because even a pinned key does not help. A pinned key
+/// tolerates delays up to its [margin](crate::recipe#terms).
 ///
 /// The service has to change if any row applies:
 ///

@@ -1,10 +1,7 @@
-//! How does one retry policy do under every plan within the bounds, such as at most 3 faults in 4 calls?
+//! Runs a [sweep](crate::search#terms) of one retry policy. The [parent module](super) says when a policy passes.
 //!
-//! Such a *sweep* counts the *failures*, which are the plans with an outcome that `is_forbidden`, and keeps one as an
-//! example. If duplicates are forbidden, "response 1 is lost" is a failure of a naive retry.
-//!
-//! A policy that always gives up could avoid every failure. So the sweep also notes whether the policy completes its
-//! operation if there is no fault.
+//! A sweep counts the *failures*, which are the plans with an outcome that `is_forbidden`, and keeps one as an example.
+//! If duplicates are forbidden, "response 1 is lost" is a failure of a naive retry.
 
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -63,7 +60,6 @@ pub(in crate::search) fn run_ranked_plans<R: Ord>(
     let mut results = SweepResult::default();
     let mut faultless = FaultlessRuns::default();
 
-    // The closure gets each plan with its simulated run. `totals` holds the run's effect counts and reports.
     let skipped_plans = every_plan_while(&participants, bounds, |plan, totals, events| {
         if should_stop() {
             return ControlFlow::Break(());

@@ -3,8 +3,7 @@
 //! For example, a charge commits at 2 s, and the service's reads lag by 10 s. No event happens at 12 s, but a lookup
 //! finds the charge only from then on. So both 2 s and 12 s are listed.
 //!
-//! The search uses this list to choose delays: it tries a late lookup on both sides of 12 s. To learn which times
-//! depend on the delay, it compares the lists of two runs whose delays differ by 1 ms.
+//! The search uses this list to [choose delays](super): it tries a late lookup on both sides of 12 s.
 
 use crate::model::contract::Contract;
 use crate::model::fault::{FaultPlan, LookupOutcome, RequestDelivery};
@@ -59,7 +58,7 @@ pub(super) fn collect_times(
             }
             EventKind::Sent(message) => match message.payload {
                 Payload::Request { call, .. } => {
-                    // A queue allows a limited time for the work, the *lease*, and then delivers the request again.
+                    // The end of a lease delivers the request again.
                     if let Some(fault) = plan.call(call)
                         && let RequestDelivery::Leased { lease, .. } = fault.request
                         && let Some(arrival) = message.arrives_at()

@@ -232,7 +232,6 @@ impl Tree<'_> {
 
         for (kind, probability) in possible_faults(target, chances) {
             self.visit_with_fault(plan, branch.scaled(probability), target, kind);
-            // Remove that fault again.
             plan.calls.truncate(earlier_call_faults);
             plan.lookups.truncate(earlier_lookup_faults);
         }
@@ -290,7 +289,6 @@ impl Tree<'_> {
     fn split_by_event_order(&mut self, plan: &FaultPlan, delay: RandomDelay) -> Vec<TimeRange> {
         let participants = self.participants;
         let mut trial_plan = plan.clone();
-        // The splitter calls this with each length that it wants to try, and compares the resulting events.
         let simulate_length = |length: SimDuration, events: &mut Vec<Event>| {
             // After a cancellation, leave `events` empty, so that the splitter finds nothing more to split.
             if self.stop.load(Ordering::Relaxed) {

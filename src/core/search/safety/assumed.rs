@@ -7,8 +7,8 @@
 //! | A hashed key never changes. | A reworded retry charges twice. | `failed` | "It wrongly assumes that …" |
 //! | Every retry arrives within 24 h. | No run fails for this reason. | `relied_on` | "Safe, if …" |
 //!
-//! The check simulates only plausible witnesses, such as that reworded retry. It skips far-fetched ones, such as a
-//! request that is a day late. That is why the second assumption has no failing run.
+//! The second assumption has no failing run, because its [witness](crate::search::assumption) is far-fetched, and the
+//! check skips it.
 //!
 //! *The file's run* is the user's scenario file (`file_spec`) simulated as written, with its own fault.
 //!

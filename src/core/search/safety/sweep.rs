@@ -1,7 +1,6 @@
 //! Runs the safety check for `retryscope advise`, the command that recommends a fix for a retry policy.
 //!
-//! The check searches every plan within the bounds. It then adds [`ExtraRuns`], such as an agent crash, or an
-//! [exhaustion](crate::search#terms).
+//! The [check](super) has two parts: the search within the bounds, and the [`ExtraRuns`].
 //!
 //! Both parts go into one [`SweepResult`], which holds one failure to show to the user, and totals over the plans:
 //!
@@ -27,7 +26,6 @@ use crate::trace::OutcomeKind;
 
 /// Checks for a duplicate or any false report. Each simulated plan is added to `progress`.
 pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress: &AtomicU64) -> SweepResult {
-    // The search calls this once for each plan, and stops if it returns true.
     let count_plan_and_poll_stop = || {
         progress.fetch_add(1, Ordering::Relaxed);
         stop.load(Ordering::Relaxed)
@@ -80,7 +78,6 @@ impl ExtraRuns {
             let scenario = run.trace.scenario();
             let plan = &scenario.fault.plan;
 
-            // A run has one outcome for each agent.
             for outcome in run.outcomes.iter().copied().filter(|outcome| is_forbidden(*outcome)) {
                 let rank = FailureRank::of(scenario, plan, outcome);
                 if example_rank.is_none_or(|lowest| rank < lowest) {
@@ -104,7 +101,6 @@ impl ExtraRuns {
                 continue;
             }
 
-            // The totals include the most calls in any run, and how many runs end in outcomes such as "unknown".
             let calls = exhaustion::MessageCount::of(&run.trace).calls;
             let run_has_outcome = |outcome| run.outcomes.contains(&outcome);
             result.count_plan(calls, run_has_outcome);

@@ -35,7 +35,6 @@ impl Failure {
             Trigger::LateRequests | Trigger::Witness => self.describe_causes(describe_abridged),
             Trigger::Rewording => format!("the key is hashed; {}", self.describe_causes(describe_abridged)),
 
-            // In these runs, the agent's crash is the cause.
             Trigger::Crash(agent) => crash::describe(self.spec.settings(), agent),
             Trigger::LateRestart(agent) => crash::describe_late_restart(self.spec.settings(), agent),
         }

@@ -69,10 +69,9 @@ impl PlanWalk<'_> {
     /// Fails if a run has so many events that the search for its stretches reaches
     /// [`CROSSINGS_MAX`](crate::search::instants::CROSSINGS_MAX).
     ///
-    /// Suppose that request 1 is late, and the client times out at 30 s. An arrival at 10 s gives the same order of
-    /// events as one at 20 s, but an arrival at 40 s does not. So the possible times are split into
-    /// [stretches](crate::search#terms), and only the two ends of each stretch are tried. With several late messages,
-    /// that covers every order of arrival, but not every combination of milliseconds.
+    /// The possible times are split into [stretches](crate::search#terms), and only the two ends of each stretch are
+    /// tried. With several late messages, that covers every order of arrival, but not every combination of
+    /// milliseconds.
     pub(super) fn branch_on_late_arrivals(
         &mut self,
         node: &PlanNode,
@@ -95,7 +94,6 @@ impl PlanWalk<'_> {
                 continue;
             }
 
-            // To find the stretches, `range_splitter` calls this with several arrival times, and compares the events.
             let mut trial_plan = node.plan.clone();
             let simulate_arrival = |at: Time, trial_events: &mut Vec<Event>| {
                 target.set_fault(&mut trial_plan, kind, at - delay_start);
@@ -162,7 +160,6 @@ impl PlanWalk<'_> {
         next_pause: Option<JitteredPause>,
         children: &mut Vec<PlanNode>,
     ) {
-        // What the client can see during an outage, such as a 503.
         let outage_responses = &self.bounds.outages;
         if outage_responses.is_empty() || !node.plan.outages.is_empty() {
             return;
@@ -263,7 +260,6 @@ impl PlanWalk<'_> {
         let event_index = pause.event_index as usize;
         let start = PauseStart { event_index, at: self.node_events[event_index].at };
 
-        // The splitter finds the stretches by simulating several lengths, and comparing their `trial_events`.
         let earliest_and_latest_end = (start.at + pause.shortest, start.at + pause.longest);
         let simulate_pause = |end: Time, trial_events: &mut Vec<Event>| {
             // After a cancellation, leave the events empty, so that the splitter finishes at once.

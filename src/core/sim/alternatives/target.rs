@@ -1,7 +1,6 @@
 //! Finds, changes and describes the part of a fault plan that controls one message.
 //!
-//! A plan has entries for calls and lookups, by number. For example, "response 2" is controlled by the `response` field
-//! of the entry for call 2. Its target is `Response(2)`.
+//! A plan has entries for calls and lookups, by number. The [parent module](super) has an example of such a target.
 
 use super::AlternativeKind;
 use crate::model::fault::{Call, Copies, MessageDelivery, RequestDelivery};

@@ -126,7 +126,6 @@ impl RemedyTester<'_> {
         candidate.check().ok()?;
 
         let prepared = Prepared::new(&candidate);
-        // This simulates the candidate, and keeps only its counts.
         let tally = self.simulator.count(&candidate).ok()?;
         let kind = tally.worst(&prepared);
         // Outcomes are ordered from best to worst. An honest unknown does no harm, so it still counts as a remedy.
@@ -250,7 +249,6 @@ fn candidates(trace: &Trace) -> Vec<Change> {
     changes.extend([Survival::Kept, Survival::Lost].map(Change::CrashKey));
     changes.extend([Survival::Kept, Survival::Lost].map(Change::CrashProgress));
 
-    // Drop no-ops and repeats.
     let mut distinct: Vec<Change> = Vec::new();
     for change in changes {
         let mut other = strategy.clone();
@@ -267,7 +265,6 @@ fn candidates(trace: &Trace) -> Vec<Change> {
 fn timeouts(trace: &Trace) -> Vec<SimDuration> {
     let timeout = trace.scenario().strategy.timeout.as_ms();
     let starts = times_of(trace, |what| matches!(what, EventKind::AttemptStarted { .. }));
-    // `ArrivedToNobody` is a response that arrives after the agent has stopped waiting.
     let arrivals = times_of(trace, |what| matches!(what, EventKind::Arrived(_) | EventKind::ArrivedToNobody(_)));
     let waits = ordered_pairs(&starts, &arrivals).map(|(start, arrival)| arrival - start);
 

@@ -2,8 +2,8 @@
 //!
 //! For example, the strategy's backoff is 1 s, but the response says `Retry-After: 5`. The harness then waits 5 s.
 //!
-//! A crash can make the harness forget its earlier attempts. The backoff and the limit on attempts then start over,
-//! so both count only the `remembered_attempts`.
+//! A crash can make the harness lose its [progress](crate::model#terms). The backoff and the limit on attempts then
+//! start over, so both count only the `remembered_attempts`.
 
 use crate::model::draw::{self, Stream};
 use crate::model::strategy::Verify;

@@ -132,7 +132,6 @@ impl Live {
         self.recorder.begin_step(call, task);
 
         let fault_plan = self.faults.simulator_plan();
-        // This table tells the service which calls have equal or similar arguments.
         let args_classes = &self.interner.args_classes;
         let seed = self.scenario.seed;
         let mut run = Run::new(&participants, args_classes, fault_plan, seed, &mut self.simulator, &mut self.recorder);

@@ -1,7 +1,7 @@
 //! Released API that the lab no longer uses: old names, and the upstream heuristics that `evidence::Ledger` replaces.
 //!
-//! The heuristics guess which request caused which effect in a real service, the *upstream*. This file holds their
-//! state, and each submodule makes one kind of guess.
+//! The heuristics guess which request caused which effect in the [upstream](super). This file holds their state, and
+//! each submodule makes one kind of guess.
 
 mod hidden_duplicates;
 mod late_effects;

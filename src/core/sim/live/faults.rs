@@ -1,8 +1,8 @@
 //! Decides which calls of real clients get a fault.
 //!
 //! A [`Fault`] is a name, such as `lost-ack`, and a plan. The plan's list `calls` has one *entry* for each call that
-//! goes wrong. For example, `lost-ack` has an entry that loses the response to call 1. A plan can also list *outages*,
-//! the periods in which the service is down.
+//! goes wrong. For example, `lost-ack` has an entry that loses the response to call 1. A plan can also list
+//! [outages](crate::model#terms).
 //!
 //! A *schedule* can move an entry: `Every(3)` applies it to calls 3, 6 and so on. A fault can also be *armed*: chosen
 //! during the run, for the next call only.

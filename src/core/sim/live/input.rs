@@ -31,7 +31,6 @@ impl Live {
             return Err(Full);
         }
 
-        // The simulator knows keys and arguments only by number.
         let key = key.map(|text| self.interner.intern_key(text, &mut self.recorder.trace));
         let args = self.interner.intern_args(args, &mut self.recorder.trace);
         let call = u32::try_from(self.simulator.calls.len() + 1).unwrap_or(u32::MAX);

@@ -38,7 +38,7 @@ impl Live {
             return self.serve_closed_intent(call, due);
         }
 
-        // Handle the request as usual. If a confirmation makes a charge, that closes its intent.
+        // If a confirmation makes a charge, that closes its intent.
         let charge = self.process_request(call, due);
         if let (Some(intent), Some(charge)) = (intent, charge) {
             self.closed_intents.insert(intent, ClosedIntent::Charged(charge));

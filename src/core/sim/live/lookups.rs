@@ -18,7 +18,6 @@ impl Live {
         if self.is_full() {
             return Err(Full);
         }
-        // The simulator knows keys and customers by number. The interner translates the client's names.
         let interned_query = self.interner.lookup_for(query);
         let attempt = self.attempts[agent.index()];
 
@@ -52,8 +51,8 @@ impl Live {
 
     /// Lets the simulator send or answer a lookup, and queues `LookupLost` if the lookup or its result is lost.
     fn run_lookup_step(&mut self, lookup: MessageId, action: impl FnOnce(&mut Run<'_, LiveRecorder>)) {
-        // `self.recorder` writes the trace. Tell it what the client will get, because the simulator itself finds only
-        // the oldest match. There are no matches yet if the lookup is only being sent.
+        // Tell the recorder what the client will get, because the simulator itself finds only the oldest match. There
+        // are no matches yet if the lookup is only being sent.
         self.recorder.client_lookup_result = self.open_lookups.get(&lookup).map(|open| {
             let Found { count, first: first_page } = &open.found;
             LookupSummary { first_match: first_page.first().copied(), has_several_matches: *count > 1 }
@@ -69,7 +68,6 @@ impl Live {
     /// Runs a query against the first `visible_count` charges.
     fn run_query(&self, query: &Query, visible_count: u32) -> Found {
         let interned_query = self.interner.lookup_for(query);
-        // The store needs this table to find the customer of each charge.
         let args_classes = &self.interner.args_classes;
         let mut matches: Vec<_> =
             self.simulator.store.matching_charges(args_classes, visible_count, interned_query).collect();

@@ -42,7 +42,7 @@ impl EventValidator<'_> {
         let scheduled_at = event.what.until();
         check_scheduled_time(scheduled_at, event.at)?;
 
-        // First check the message that the event is about. `any_event!` matches the variants that it lists.
+        // First check the message that the event is about.
         if let Some(id) = event.what.message() {
             match event.what {
                 EventKind::Sent(message) => self.check_new_message(&message, event.at)?,
@@ -74,8 +74,7 @@ impl EventValidator<'_> {
                 }
             }
             EventKind::Replayed { charge, .. } | EventKind::Read { found: charge, .. } => self.check_charge(charge),
-            // These events have nothing more to check. `agent_event!` matches events such as a backoff, and
-            // `wire_event!` matches the sending or arrival of a message.
+            // These events have nothing more to check.
             any_event!(Refused | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed)
             | any_event!(TimedOut | LookupTimedOut | Reported | Ended)
             | agent_event!()

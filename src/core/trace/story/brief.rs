@@ -44,15 +44,12 @@ const fn importance(event: &Event) -> u8 {
         EventKind::Arrived(_) => 2,
         EventKind::Sent(_) => 3,
         EventKind::AttemptStarted { .. } => 4,
-        // A response arrives after the agent has stopped waiting for it.
         EventKind::ArrivedToNobody(_) => 5,
-        // `Began`: the service starts to process a request.
         EventKind::TimedOut { .. }
         | EventKind::LookupTimedOut { .. }
         | EventKind::Began { .. }
         | EventKind::Resending { .. }
         | EventKind::NothingToRead { .. } => 6,
-        // `Read`: the service answers a lookup. `Held`: a request waits behind another with its key.
         EventKind::Read { .. } | EventKind::ReadFailed { .. } | EventKind::Held { .. } | EventKind::Unheard { .. } => 7,
         EventKind::Replayed { .. } | EventKind::Refused { .. } | EventKind::Failed { .. } | EventKind::Remembered => 8,
         EventKind::HarnessCrashed { .. }

@@ -144,7 +144,6 @@ impl<'de> Deserialize<'de> for ParsedPolicy {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let preset =
             |name: &str| Some(Self { policy: Policy::named(name)?, is_preset: true, misplaced_pin_option: None });
-        // The error for an unknown name lists the presets, and ends with `OTHERWISE`: "an object".
         json::preset_or::<D, Self, StrategyFile>(deserializer, &Policy::names(), Policy::OTHERWISE, preset)
     }
 }

@@ -1,7 +1,6 @@
 //! Makes a [`ClientChange`] in the editable [`SpecParts`] of a run, so that the advice can be simulated.
 //!
-//! A pinned key's *lifetime* is how long the harness may resend it. To *escalate* is to report unknown and ask a
-//! person.
+//! The recipe defines [lifetime and escalate](crate::recipe#terms).
 
 use serde_json::Value;
 

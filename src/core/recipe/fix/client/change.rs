@@ -1,6 +1,5 @@
-//! The changes that a fix can ask of a client, and the sentence of advice for each.
-//!
-//! A pinned key's *lifetime* is how long the harness may resend it.
+//! The changes that a fix can ask of a client, and the sentence of advice for each, in
+//! [the recipe's terms](crate::recipe#terms).
 
 use super::sends_stable_keys;
 use crate::model::SimDuration;

@@ -1,8 +1,4 @@
-//! What a client has to assume about the arguments of its calls, such as that no retry changes them.
-//!
-//! The verdict of `explore` names the conditions under which the user's client is safe: "Safe, if …". Each rule here
-//! returns one such condition as an [`AssumptionRow`], if this client needs it. The rules read an [`AgentProfile`],
-//! which sums up one client and its service.
+//! What a client has to [assume](super) about the arguments of its calls, such as that no retry changes them.
 
 use super::AssumptionRow;
 use crate::model::Text;

@@ -1,5 +1,4 @@
-//! What an agent with a pinned key has to assume about requests that cannot connect. `explore` states such an
-//! assumption in its verdict: "Safe, if …". Each assumption is returned as an [`AssumptionRow`], if the agent needs it.
+//! What an agent with a pinned key has to [assume](super) about requests that cannot connect.
 //!
 //! A key's record starts as *ready*: nothing has taken effect, and any worker may send the operation. Sending ends that
 //! state. But a request that cannot connect has had no effect, so the harness marks the record as ready again. Some

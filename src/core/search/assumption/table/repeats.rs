@@ -1,7 +1,5 @@
-//! What an agent has to assume if the service cannot recognise every repeat of its request.
+//! What an agent has to [assume](super) if the service cannot recognise every repeat of its request.
 //!
-//! The verdict of `explore` names the conditions under which the user's agent is safe: "Safe, if …". Each rule here
-//! returns one such condition as an [`AssumptionRow`], if this agent needs it.
 //! That depends on the agent's `key_scope`, which says which requests share a key:
 //!
 //! | Scope | One key for | Covers copies of a request | Covers all attempts | Covers a second worker |
@@ -12,7 +10,7 @@
 //! | `Worker` | one worker's attempts | yes | yes | no |
 //! | `Operation` | all workers' attempts | yes | yes | yes |
 //!
-//! A *retry* is a new attempt by the harness. An SDK below the harness may also *resend* a request within one attempt.
+//! A *retry* is a new attempt by the harness, unlike a [resend](crate::model#terms).
 //!
 //! An agent *sends once* if it knows that the service takes no keys. Its record then blocks any retry after a timeout.
 

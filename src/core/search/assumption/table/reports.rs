@@ -1,8 +1,5 @@
-//! What an agent has to assume if it guesses its report. For example, to report "failed" after a timeout is to assume
-//! that "nothing has taken effect after a timeout".
-//!
-//! The verdict of `explore` names the conditions under which the user's agent is safe: "Safe, if …". Each rule here
-//! returns one such condition as an [`AssumptionRow`], if this agent needs it.
+//! What an agent has to [assume](super) if it guesses its report. For example, to report "failed" after a timeout is to
+//! assume that "nothing has taken effect after a timeout".
 
 use super::AssumptionRow;
 use crate::model::strategy::Reaction;

@@ -1,13 +1,9 @@
-//! Does the user's retry policy survive a retry with other arguments?
+//! The [witnesses](super) in which a retry has other arguments.
 //!
 //! For example, a hashed key assumes that the arguments never change. If "March invoice" is charged, the response is
 //! lost, and the model retries with "Invoice for March", the retry gets a new key and charges again.
 //!
 //! Arguments can change in two ways: the model rewords its call, or the strategy has a drift, such as a new timestamp.
-//!
-//! This file builds such runs as witnesses, for the one agent that `profile` describes. A duplicate or a false report
-//! in a witness makes the verdict of `explore` "Not safe". A far-fetched witness does not affect the verdict, and is
-//! only shown as an *illustration*. Calls count from 1.
 
 use super::{FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_THAT_PREVENT_AN_EFFECT, with_restart};
 use crate::model::circumstance::Circumstance;

@@ -1,11 +1,7 @@
-//! Does the user's retry policy survive a service that forgets a key?
+//! The [witnesses](super) in which the service forgets a key.
 //!
 //! For example, a service keeps keys for 24 h, so the policy assumes that every retry arrives within that time. If the
 //! agent crashes after a charge and resends its key a day later, the service charges again.
-//!
-//! This file builds such runs as witnesses. By default, a duplicate or a false report in one makes the verdict of
-//! `explore` "Not safe". A far-fetched witness does not affect the verdict, and only illustrates a risk.
-//! Calls count from 1.
 
 use super::{saturating_sub, time_until_agent_crash, with_restart_after_downtime};
 use crate::model::{AgentId, SimDuration};

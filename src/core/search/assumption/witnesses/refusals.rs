@@ -1,4 +1,4 @@
-//! Can an SDK's refused resend mislead an agent with a pinned key?
+//! The [witnesses](super) in which an SDK's refused resend misleads an agent with a pinned key.
 //!
 //! Each witness in this file starts in the same way:
 //!
@@ -8,7 +8,7 @@
 //!    to be sent as if for the first time.
 //!
 //! Three kinds of harm can follow, one for each `then_` function. Some witnesses add a second worker, which not every
-//! system has, so they only illustrate a risk. Harm in any other run makes the verdict of `explore` "Not safe".
+//! system has, so they only illustrate a risk.
 
 use super::{
     FAULTS_THAT_HIDE_AN_EFFECT, ONE_MS, processing_within_timeout, refusals_that_prove_no_effect, slow_service,

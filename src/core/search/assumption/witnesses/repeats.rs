@@ -1,11 +1,7 @@
-//! Does the user's retry policy survive a repeat of the operation: by a retry, a restart, another worker or a person?
+//! The [witnesses](super) in which a retry, a restart, another worker or a person repeats the operation.
 //!
 //! For example, a naive retry assumes that a request without a response had no effect. If the first request charges and
 //! its response is lost, the retry charges again.
-//!
-//! This file builds such runs as witnesses. By default, a duplicate or a false report in one makes the verdict of
-//! `explore` "Not safe". A far-fetched witness does not affect the verdict, and only illustrates a risk.
-//! Calls count from 1.
 
 use super::{
     FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_THAT_PREVENT_AN_EFFECT, ONE_MS, ONE_SECOND, longest_plausible_processing,
@@ -81,8 +77,8 @@ pub(super) fn requests_after_person_decides(profile: &AgentProfile) -> Vec<Witne
     // could pass such a test, so the run is only an illustration.
     let just_after_decision = late_by(longest_run_duration(profile) + wait + ONE_SECOND).for_illustration_only();
 
-    // The safety check shortens this delay to the longest that it searches, which is 1 h by default. A policy can
-    // therefore pass if the person waits longer. The output of `explore` calls this run "every request being late".
+    // The safety check shortens this delay to the longest that it searches. A policy can therefore pass if the person
+    // waits longer. The output of `explore` calls this run "every request being late".
     let as_late_as_search_allows = late_by(SimDuration::MAX).reported_as(Trigger::LateRequests);
     vec![just_after_decision, as_late_as_search_allows]
 }

@@ -1,10 +1,7 @@
-//! Can the user's agent be led into a false report?
+//! The [witnesses](super) that lead an agent into a false report.
 //!
 //! For example, an agent that reports "failed" after its last timeout assumes that nothing has taken effect. If the
 //! requests arrived and only the responses were lost, that report is false.
-//!
-//! This file builds such runs as witnesses. A duplicate or a false report in one makes the verdict of `explore`
-//! "Not safe". Calls count from 1.
 
 use super::{
     FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_THAT_PREVENT_AN_EFFECT, ONE_MS, longest_plausible_processing,

@@ -1,11 +1,8 @@
-//! Can the user's retry policy mistake one operation for another?
+//! The [witnesses](super) in which a policy may mistake one operation for another.
 //!
 //! For example, a hashed key assumes that no other operation has the same arguments. If a customer places two equal
 //! orders, both get one key. The service charges only the first, but the agent reports both as "completed". Likewise,
 //! if one order's request is lost, a lookup by arguments can find the other's charge.
-//!
-//! This file builds such runs as witnesses. If a plausible witness ends in a duplicate or a false report, the verdict
-//! of `explore` is "Not safe". A far-fetched witness never affects the verdict.
 //!
 //! Calls are numbered from 1 in the order of sending, across both operations.
 

@@ -1,10 +1,6 @@
-//! Does the user's retry policy survive a service whose lock expires, or which crashes, in the middle of a request?
+//! The [witnesses](super) in which the service crashes, or its lock expires, in the middle of a request.
 //!
 //! For example, a service makes a charge, and crashes before it has stored the key. The retry then charges again.
-//!
-//! This file builds such runs as witnesses. By default, a duplicate or a false report in one makes the verdict of
-//! `explore` "Not safe". A far-fetched witness does not affect the verdict, and only illustrates a risk.
-//! Calls count from 1.
 
 use super::{
     ONE_MS, ONE_SECOND, longest_plausible_processing, round_trip, slow_service, with_restart, with_second_worker_at,

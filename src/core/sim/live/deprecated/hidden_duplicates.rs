@@ -1,8 +1,7 @@
 //! Deprecated: looks for signs of a duplicate that the count of a real service's effects does not show.
 //!
-//! Here, [`Live`] follows a proxy that forwards a real client's requests to the service. A *call* is one such request,
-//! with any copies of it. Calls that look like attempts at one operation form a task. A task is *charged* once an
-//! effect has been counted for any of its calls.
+//! Here, [`Live`] follows a proxy that forwards a real client's requests to the service. It groups
+//! [calls](crate::sim::live) into tasks. A task is *charged* once an effect has been counted for any of its calls.
 //!
 //! The three public methods are released, so they keep their old names.
 //!

@@ -1,8 +1,8 @@
-//! Deprecated: records the response of a real service, the *upstream*, and guesses the request's effects.
+//! Deprecated: records the response of the [upstream](crate::sim::live), and guesses the request's effects.
 //!
 //! The *caller* is the proxy that uses this API. It may count the service's effects, for example by listing the orders
 //! after each response. An order that appears only in a later count is a *late effect*. `self.heuristics` keeps the
-//! *candidates*: the requests that may still have such an effect.
+//! [candidates](super::late_effects) for such an effect.
 //!
 //! For example, `POST /orders` succeeds. If the count rises by 1, the ledger gains a charge. If the count stays the
 //! same, the ledger gains nothing, and the request becomes a candidate.
@@ -58,7 +58,6 @@ impl Live {
     /// could not count this time.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn served(&mut self, request: MessageId, counted_effects: Option<u32>, outcome: UpstreamOutcome) -> bool {
-        // A request shares its `call` number with any copies that the network has made of it.
         let Some(call) = self.end_forwarding(request) else { return false };
         let effects = match counted_effects {
             Some(count) => Effects::Known(count),

@@ -1,9 +1,9 @@
-//! Deprecated: explains why the agent retried. Each reason becomes one *link* in a chain of causes.
+//! Deprecated: explains why the agent retried. Each reason becomes one link in a [chain of causes](super).
 //!
 //! For example, `verify-then-retry` under `late-commit` gets two: "Timed out" for attempt 1, and "Lookup too early",
 //! because request 1 was still in flight when the lookup read the ledger.
 //!
-//! A chain leads back in time from one charge, made at `self.committed_at`. Its links are sorted by time afterwards.
+//! The links are sorted by time afterwards. The chain leads back from one charge, made at `self.committed_at`.
 
 use super::{Chain, LinkKind};
 use crate::model::Time;

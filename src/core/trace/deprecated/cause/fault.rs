@@ -1,7 +1,7 @@
 //! Deprecated: finds the fault that led to a charge.
 //!
-//! A [`Chain`] explains one charge, and looks for no cause after its commit (`committed_at`). Each *link* is one
-//! cause, and the last link names the fault: "The network loses response 1. This is the lost-ack fault."
+//! A [`Chain`] explains one charge, and looks for no cause after its commit (`committed_at`). Its last link names the
+//! fault: "The network loses response 1. This is the lost-ack fault."
 
 use super::{Chain, Link, LinkKind};
 use crate::model::{SimDuration, Time};
@@ -121,7 +121,6 @@ impl<'a> Chain<'a> {
             (Some(original_at), Some(copy_at)) => copy_at.since(original_at),
             _ => SimDuration::ZERO,
         };
-        // A lease is how long a queue waits for a response before it delivers the request again.
         let reason = match self.trace.lease_of(copy) {
             Some(lease) => format!(": no response came within the lease of {}", lease.human()),
             None => String::new(),
