@@ -3,6 +3,8 @@
 //! [`causes`] says why a run ends as it does, [`fix`] what would prevent that, and [`what_if`] what a change does to
 //! it. [`details`] lists its settings, and [`code`] shows them as pseudocode. [`wording`] has the words that they
 //! share.
+//!
+//! Start reading at [`causes`]. The core defines [the terms](retryscope_core::model#terms).
 
 pub(crate) mod causes;
 pub(crate) mod code;

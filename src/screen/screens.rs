@@ -3,6 +3,8 @@
 //! A screen is given what it needs, and returns what should happen next as a [`reply::ScreenReply`]. Screens do not
 //! import each other, except that a challenge uses the editor and the game.
 //!
+//! To read the code, start with [`reply`] and the small screen [`details`], and then [`run::view`].
+//!
 //! A folder has no `state` module if the screen remembers only an index, or if its state is defined outside `screens`.
 
 pub(crate) mod reply;

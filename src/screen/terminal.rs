@@ -5,6 +5,8 @@
 //!
 //! At start-up, *queries* ask the terminal whether its background is light, whether it is limited to ASCII, and whether
 //! it can draw a line in double size. The replies arrive later as input, and the event loop passes them on.
+//!
+//! Start reading at [`run`], and then `event_loop.rs`. `runtime.rs` connects the app to its files.
 
 mod double_lines;
 mod event_loop;

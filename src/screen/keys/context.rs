@@ -3,7 +3,8 @@
 //! A *context* is a screen or a mode, such as `Run` or `Typing`, or a group of keys that several of them share. For
 //! example, the run screen has the keys of `Clock`, `Run` and `Anywhere`.
 //!
-//! The shared groups are `Anywhere`, `Clock`, `Playback` and `SearchAndMap`.
+//! The shared groups are `Anywhere`, `Clock` (a run, What if and Compare), `Playback` (a lesson page and the summary)
+//! and `SearchAndMap`.
 
 /// The context of a key press. Its `strum` string is the heading above its keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]

@@ -1,7 +1,7 @@
 //! The text of a lesson page: headline, sentences, links and presenter notes.
 //!
-//! Most functions add sections to a [`TextBlock`], which is later fitted to the available rows. A section's priority
-//! says whether it may be dropped. An *expandable* section has a short form, and a longer one that is used if it fits.
+//! Most functions add sections to a [`TextBlock`], which is later [fitted](crate::widgets::text_block) to the available
+//! rows. An *expandable* section has a short form, and a longer one that is used if it fits.
 
 mod comparison;
 mod question;
@@ -80,8 +80,7 @@ pub(crate) fn text_while_playing(
     let mut text = TextBlock::default();
     text.allows_tall_headline = allows_tall_headline;
     let appearance = input.view.appearance;
-    // The run may have a *stop*, at which it waits for the speaker. The headline has no background before the stop,
-    // is highlighted at the stop, and is grey afterwards.
+    // The headline has no background before the stop, is highlighted at the stop, and is grey afterwards.
     match input.stop {
         StopProgress::NotReached => headline::add_quiet(&mut text, appearance, sentence, columns),
         StopProgress::Waiting => headline::add(&mut text, appearance, sentence, columns),

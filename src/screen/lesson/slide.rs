@@ -1,4 +1,4 @@
-//! The *slides* of a lesson, which are the pages that show no run.
+//! Draws the [slides](retryscope_core::lesson) of a lesson.
 //!
 //! The page's staging decides the layout:
 //!
@@ -8,7 +8,7 @@
 //! | `Diagram` | A checklist of what each party to an operation must provide |
 //! | `Code` | A listing of code, or a recipe |
 //!
-//! A *recipe* shows numbered steps, and a table of *decisions* that says what to do after each kind of response.
+//! [`recipe`] has a sketch of a recipe.
 
 mod chart;
 mod recipe;

@@ -1,8 +1,7 @@
 //! The data that a workshop saves, and the data that it sends to the audience's phones.
 //!
 //! A *workshop's* host leads an audience through a quiz, the lesson, the game's levels and a second quiz. The host's
-//! screen is the *projector*. Each question has two *rounds* of voting, before and after a discussion.
-//! The server stores votes under a *round number*, which identifies both the question and the round.
+//! screen is the *projector*. The server stores votes by [round number](super::voting).
 //!
 //! Questions and votes go through [`Ballot`](super::voting::Ballot). Everything else that the phones need is in a
 //! [`Broadcast`]. A [`Checkpoint`] lets the workshop resume after a restart.

@@ -22,8 +22,8 @@ pub struct Pace {
     pub(super) caption_hold: Duration,
     /// The hold in which the viewer compares a retry's key with the earlier key.
     ///
-    /// A lesson page can stop in the middle of its run, and wait for the speaker. If a request with a key is sent at
-    /// that stop, this hold comes just before the request arrives.
+    /// If a request with a key is sent at a page's [stop](crate::lesson#terms), this hold comes just before the request
+    /// arrives.
     pub(super) key_comparison_hold: Duration,
     /// The hold at the end.
     pub(super) lead_out: Duration,

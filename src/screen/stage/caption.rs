@@ -7,8 +7,6 @@
 //! | 00:00 | The job is one charge: acme $49.00. The first response will be lost. |
 //! | 00:02 | The charge exists, but the agent does not know. The response is lost. |
 //! | 00:31 | The agent tries again. |
-//!
-//! `snapshot` is the state of the run at the clock's time.
 
 mod moment;
 
@@ -148,7 +146,6 @@ fn about_outcome(scene: &Scene<'_>) -> Caption {
     }
 
     let Explanation { headline, detail, .. } = RunHistory { trace, snapshot }.explain();
-    // A caveat is a problem that the count does not show, such as a single charge of the wrong amount.
     let style = if scene.caveat().is_some() { WITH_CAVEAT } else { outcome_style(trace.worst()) };
     // The detail of a duplicate is about keys, so a lesson omits it until the lesson has introduced keys.
     if snapshot.is_duplicate() && !scene.mentions_keys {
@@ -179,7 +176,6 @@ fn for_incomplete_outcome(scene: &Scene<'_>) -> Caption {
 /// that arrived late. Without a duplicate, the detail is unchanged.
 fn with_duplicating_request(scene: &Scene<'_>, detail: String) -> String {
     let Scene { trace, snapshot, .. } = scene;
-    // `nth` counts the effects of one operation from 1.
     let Some(duplicate) = snapshot.ledger.iter().rfind(|effect| effect.nth > 1) else { return detail };
     // An effect has no request if it existed before the run.
     let Some(request) = duplicate.request else { return detail };
@@ -194,7 +190,6 @@ fn with_duplicating_request(scene: &Scene<'_>, detail: String) -> String {
     let is_known_to_store_keys = !scene.is_real_client() && trace.scenario().contract.stores_keys();
     match (original.key, duplicate.key) {
         (None, None) if is_known_to_store_keys => format!("Without an idempotency key, {name} made {result}."),
-        // The strategy makes a new key per attempt.
         (Some(Key::Attempt(..)), Some(Key::Attempt(..))) if is_known_to_store_keys && original.key != duplicate.key => {
             format!("The requests had different keys, so {name} made {result}.")
         }
@@ -220,7 +215,6 @@ fn mistaken_agent(scene: &Scene<'_>) -> Option<AgentId> {
     let Scene { trace, snapshot, .. } = scene;
     let just_before = snapshot.at.as_ms().checked_sub(1).map(|ms| Snapshot::at(trace, Time::from_ms(ms)));
     trace.agents().find(|&agent| {
-        // The *gap* is the difference between the agent's belief and the ledger.
         let is_wrong = snapshot.gap_of(agent) == Gap::Wrong;
         let was_wrong = just_before.as_ref().is_some_and(|before| before.gap_of(agent) == Gap::Wrong);
         is_wrong && (!was_wrong || snapshot.ended || scene.is_real_client())

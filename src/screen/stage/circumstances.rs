@@ -1,6 +1,6 @@
 //! The words that name the circumstances in force, such as a restart or a reworded retry.
 //!
-//! `input.grid` holds a run for each pair of a strategy and a fault. The circumstances apply to all of those runs.
+//! The circumstances apply to every run of the [grid](crate::runs::grid).
 
 use ratatui::text::Line;
 use retryscope_core::internal::names;

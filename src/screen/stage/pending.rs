@@ -70,7 +70,6 @@ fn is_agent_working(trace: &Trace, snapshot: &Snapshot<'_>, agent: AgentId) -> b
 fn is_service_processing(trace: &Trace, snapshot: &Snapshot<'_>) -> bool {
     let mut recent =
         (0..event_count_until(trace, snapshot.at)).rev().take(RECENT_ITEMS_MAX).filter_map(|index| trace.event(index));
-    // `Began` says that the service has started work on a request, and when that work will end.
     recent.any(|event| matches!(event.what, EventKind::Began { until, .. } if until > snapshot.at))
 }
 

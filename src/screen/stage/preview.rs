@@ -1,5 +1,5 @@
-//! Draws a small picture of a run inside another screen. The picture has the stage and, if there is room, the status:
-//! the line with the agent's report and the count of effects.
+//! Draws a small picture of a run inside another screen. The picture has the stage and, if there is room, the
+//! [status](super::status).
 
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};

@@ -3,8 +3,8 @@
 //! For example, the user presses a key that quits. The [`Inbox`] delivers an `InboxMessage::Key`, the program answers
 //! `ControlFlow::Quit(0)`, and the loop returns the exit status 0.
 //!
-//! The inbox also delivers signals, and the terminal's replies to the *start-up queries*, such as whether its
-//! background is light. The trait `Program` is released, so its newer methods are in [`ProgramExtensions`].
+//! The inbox also delivers signals, and the terminal's replies to the [start-up queries](super). The trait `Program` is
+//! released, so its newer methods are in [`ProgramExtensions`].
 
 use std::time::{Duration, Instant};
 

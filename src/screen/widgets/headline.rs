@@ -38,7 +38,6 @@ fn add_in_style(block: &mut TextBlock, appearance: Appearance, headline: &str, c
     if !block.allows_tall_headline {
         return block.add(SectionPriority::Required, compact);
     }
-    // The block uses the padded lines if it has room, and otherwise the compact ones.
     block.add_expandable(SectionPriority::Required, compact, padded_lines(headline, columns, style));
 }
 

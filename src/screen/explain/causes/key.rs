@@ -89,8 +89,7 @@ impl RunHistory<'_> {
         if self.has_lost_key_in_crash(original, duplicate) {
             return "the key was lost in the crash, so the retry looked like a new task";
         }
-        // `Key::Run` lasts until the agent starts over. A crash was ruled out above, which leaves a *repeated turn*: a
-        // later step failed, so the agent ran the whole operation again.
+        // `Key::Run` lasts until the agent starts over. A crash was ruled out above, which leaves a repeated turn.
         if matches!(keys, (Some(Key::Run(..)), Some(Key::Run(..)))) {
             return "the repeated turn made a new key, so it looked like a new task";
         }
@@ -116,7 +115,7 @@ impl RunHistory<'_> {
         let between = self.events_after(first).take_while(|event| event.what != EventKind::Sent(*second));
         let mut key_losses =
             between.filter(|event| matches!(event.what, EventKind::HarnessResumed { key_kept: false, .. }));
-        // An agent that repeats its turn, because a later step failed, has the same event without a crash.
+        // An agent that repeats its turn has the same event without a crash.
         key_losses.any(|loss| !steps::repeats_turn(self.trace, loss.agent, loss.at))
     }
 }

@@ -38,7 +38,6 @@ impl RunHistory<'_> {
             let count = trace.scenario().task.effect().counted(self.snapshot.charged());
             return Explanation::without_causes(format!("The ledger holds {count}, and no report was observed."));
         }
-        // A caveat is a reason to doubt an outcome that looks right, such as a request that is still in flight.
         if let Some(caveat) = caveat::of_run(trace) {
             let [headline, detail] = caveat.sentences(trace);
             return Explanation { headline, detail, causes: Vec::new() };
@@ -273,7 +272,6 @@ impl<'a> RunHistory<'a> {
     }
 
     fn requests_since(self, agent: AgentId, at: Time) -> impl Iterator<Item = &'a Message> {
-        // A request with `copy_of` was made by the network, and not sent by the agent.
         self.trace.sent_since(at).filter(move |message| {
             message.agent == agent && matches!(message.payload, Payload::Request { copy_of: None, .. })
         })

@@ -106,7 +106,7 @@ impl RunHistory<'_> {
     }
 
     fn explain_redelivery(self, request: &Message, copy: MessageId) -> Repeat {
-        // Only a request that goes through a queue has a lease: the time after which the queue delivers it again.
+        // Only a request that goes through a queue has a lease.
         let lease = self.trace.lease_of(request);
         let copies_sent_until = match lease {
             // A queue may have gone on making copies, up to the time on screen.
@@ -166,9 +166,8 @@ impl<'a> RunHistory<'a> {
         let mut repeat = self.explain_interval(first, &first_interval);
 
         // Other requests can lie between the two. For example, request 1 charges, its retry is lost, and a restart
-        // sends request 3, which charges again. Give a second reason if the initiator has changed. An initiator is the
-        // agent (with or without a lookup), its SDK, a restart, a repeated turn or a person. Also give one if only the
-        // later lookup was stale, because a fresh one would have prevented the duplicate.
+        // sends request 3, which charges again. Give a second reason if the initiator has changed. Also give one if
+        // only the later lookup was stale, because a fresh one would have prevented the duplicate.
         let has_stale_lookup = |interval: &Interval<'_>| {
             interval
                 .lookup_end
@@ -278,8 +277,8 @@ impl<'a> RunHistory<'a> {
 
     /// Why an agent that had restarted sent its request again.
     ///
-    /// A restart follows a crash, or is a *repeated turn*: a later step failed, and the agent runs the operation again.
-    /// Only an agent with a pinned key keeps a record of its request across a restart.
+    /// A restart follows a crash, or is a repeated [turn](retryscope_core::model#terms). Only an agent with a pinned
+    /// key keeps a record of its request across a restart.
     fn restart_clause(self, restart: &Event, request_name: &str, key_expired_early: bool) -> String {
         let agent = agent_name(self.trace, restart.agent);
         let repeats_turn = steps::repeats_turn(self.trace, restart.agent, restart.at);
@@ -308,7 +307,6 @@ impl<'a> RunHistory<'a> {
         let Some(pin) = self.trace.spec().key_source_of(duplicate.agent).pin_options() else { return false };
         let contract = &self.trace.scenario().contract;
         let limit = if contract.stores_keys() { contract.retention.limit() } else { Some(SimDuration::ZERO) };
-        // Without a limit, the service keeps its keys for ever.
         let Some(retention) = limit else { return false };
 
         let time_between = original.at.max(duplicate.at).since(original.at.min(duplicate.at));

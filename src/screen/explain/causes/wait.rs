@@ -189,7 +189,6 @@ impl<'a> RunHistory<'a> {
                     let clause = format!("the service was down when {name} arrived");
                     Some(RequestObstacle::new(event.at, at_service, ObstacleKind::DroppedInOutage, clause))
                 }
-                // The service works on the request, or holds it behind another with the same key.
                 EventKind::Began { .. } | EventKind::Held { .. } if is_about_request => {
                     Some(self.still_working(request, timeout, &name, &waited))
                 }

@@ -131,11 +131,10 @@ fn effect_and_key(contract: &Contract) -> Vec<Statement<ServiceLineId>> {
 pub(super) fn current_line(trace: &Trace, now: Time) -> Option<ServiceLineId> {
     let actions = trace.service_actions(now).iter().rev().take(ACTIONS_SEARCHED);
     let mut events = actions.filter_map(|action| Some(action.event(trace)?.what));
-    // Lookups do not run this handler. `any_event!(A | B)` matches those variants, whatever their fields.
+    // Lookups do not run this handler.
     let latest = events.find(|event| !matches!(event, any_event!(Read | ReadFailed)))?;
 
     match latest {
-        // The service requires a key and got none, or accepts no keys and got one.
         EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. } => Some(ServiceLineId::Validate),
         EventKind::Refused { refusal: Refusal::KeyReused, .. } => Some(ServiceLineId::Mismatch),
         EventKind::Refused { refusal: Refusal::InProgress, .. } | EventKind::Held { .. } => {
@@ -151,8 +150,7 @@ pub(super) fn current_line(trace: &Trace, now: Time) -> Option<ServiceLineId> {
             Some(if saves_key_after_effect { ServiceLineId::Save } else { ServiceLineId::Effect })
         }
         any_event!(Began | Committed | Failed) => Some(ServiceLineId::Effect),
-        // The listing has no line for any other refusal or event. Each of the last three macros matches a whole group
-        // of events.
+        // The listing has no line for any other refusal or event.
         any_event!(Refused | Unheard | Read | ReadFailed | Stood | Ended)
         | attempt_event!()
         | agent_event!()

@@ -1,7 +1,7 @@
 //! The facts about a finished run on which the "What if" screen bases its sentences.
 //!
 //! A run can have several agents. Here, "the agent" is the first one, `AgentId::default()`, and "the operation" is its
-//! operation. A *copy* is a request that the network has delivered a second time.
+//! operation. The core defines a [copy](retryscope_core::model#terms).
 //!
 //! Some checks find out whether something mattered, by simulating the run again without it. For example, a run with a
 //! pinned key loses its first request, and ends with one charge. The run also ends with one charge if the service
@@ -241,7 +241,6 @@ impl<'a> RunFacts<'a> {
         let snapshot = Snapshot::at(self.trace, self.trace.end());
         let history = RunHistory { trace: self.trace, snapshot: &snapshot };
         let first_request = self.requests_of_first_agent().next()?;
-        // An interval is what the agent did between one request and the next.
         history.intervals_after(first_request).next().map(|interval| interval.initiator)
     }
 

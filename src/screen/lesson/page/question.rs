@@ -7,8 +7,7 @@
 //!   3 Two      ████····   6  ████████  14
 //! ```
 //!
-//! A single user picks an option. An audience votes instead, by phone or by raising hands. The two bars are its
-//! [rounds](crate::lesson#terms) of voting.
+//! The two bars are an audience's [rounds](crate::lesson#terms) of voting.
 //!
 //! A question's *premise* is the text that sets it up. A short screen drops text of low priority first.
 

@@ -10,7 +10,7 @@
 //! ```
 //!
 //! The values are in large type if there is space, and each bar is as thick as that type. A *font* is the size of one
-//! letter in cells: [`FULL_LETTER_SIZE`] is 8×8, [`QUARTER_LETTER_SIZE`] 4×4 and [`NORMAL`] 1×1.
+//! letter in cells, such as [`FULL_LETTER_SIZE`].
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect, Size};

@@ -1,6 +1,5 @@
-//! The part of a lesson's state that outlives the program: its page and its answers. The server keeps phone votes.
-//!
-//! A *poll* holds the votes on one question, or the option that a single user has picked.
+//! The part of a lesson's state that outlives the program: its page and its [polls](crate::lesson#terms). The server
+//! keeps phone votes.
 
 use serde::{Deserialize, Serialize};
 

@@ -29,7 +29,6 @@ impl LessonState {
         let code = match &staging.code {
             Some(Code::Own(listing)) => CodeView::from_lesson_listing(listing),
             Some(Code::Service) => CodeView::for_service(trace, snapshot, self.previous_contract(&scenario.contract)),
-            // The page asks for the harness, or gets it by default.
             requested_code => {
                 let shows_diff = requested_code.is_some() || self.gets_automatic_diff(&policy);
                 let diff_base = if shows_diff { self.latest_run_with_other_policy(&policy) } else { None };

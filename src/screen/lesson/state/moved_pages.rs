@@ -1,5 +1,5 @@
 //! Resumes a saved workshop after its lesson has been edited, so that the pages have moved. The save file has the votes
-//! and a *checkpoint*, which holds the open page and the state of each question. Pages and beats count from 0.
+//! and a [checkpoint](super::checkpoint). Pages and beats count from 0.
 //!
 //! The questions are still the same, so they serve as landmarks. For example, a workshop was saved at its third
 //! question on page 15, and an earlier page is then deleted. It resumes on page 14, where that question now is.
@@ -27,8 +27,7 @@ impl QuestionBeats {
     /// The number under which a round's votes belong after the questions have moved from `self` to `new_beats`. `None`
     /// if either list lacks the round's question.
     ///
-    /// A question has two *rounds* of voting, with the numbers `2 * beat` and `2 * beat + 1`. If the questions move
-    /// from `[2, 5]` to `[2, 4]`, the numbers 10 and 11 therefore become 8 and 9.
+    /// For example, if the questions move from `[2, 5]` to `[2, 4]`, the round numbers 10 and 11 become 8 and 9.
     pub fn moved_round(&self, old_number: u32, new_beats: &Self) -> Option<u32> {
         // The rounds of a quiz belong to no beat of the lesson, and keep their numbers.
         let Some((old_beat, first_or_second)) = beat_of_round(old_number) else { return Some(old_number) };

@@ -1,7 +1,7 @@
 //! Turns the pages of a lesson, and finds the page that closes it.
 //!
 //! Pages follow in order, except on a [detour](super::chapters). Paging out of that, in either direction, leads to the
-//! *closing page*: the main lesson's last summary, or its very last page if it has no summary.
+//! [closing page](crate::lesson#terms).
 //!
 //! A lesson has up to two *parts*: the main lesson, and the advanced chapters. Each may have several summaries or none.
 

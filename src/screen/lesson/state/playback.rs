@@ -1,8 +1,4 @@
-//! How the current page plays: its start, its setup sentence, its stop and its progress bar.
-//!
-//! The *setup sentence* introduces the run while it plays. The *stop* is a point at which the run waits for the
-//! speaker; `has_planned_stop` says whether the page has one, and `speaker_stop` says when. A *still* is a page on
-//! which nothing moves.
+//! How the current page plays: its start, its [setup sentence and stop](crate::lesson#terms), and its progress bar.
 
 use std::time::Duration;
 
@@ -107,8 +103,8 @@ impl LessonState {
         let range = if is_still {
             PlaybackRange::between(end, end)
         } else {
-            // Playback normally *holds*, or waits briefly, at events such as a charge. If the page hides a column,
-            // such as the ledger, a hold would give the charge away. So hold only at events that the agent sees.
+            // Playback normally holds at events such as a charge. If the page hides a column, such as the ledger, a
+            // hold would give the charge away. So hold only at events that the agent sees.
             let hides_a_column = !staging.hide.is_empty();
             PlaybackRange { start, end, holds_only_at_agent_events: hides_a_column, stop: self.speaker_stop(runs) }
         };

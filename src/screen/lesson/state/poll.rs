@@ -1,8 +1,8 @@
 //! Answers to a lesson's questions, and the resulting score.
 //!
-//! A single user *picks* an option. A *room*, which is an audience, raises hands or votes by phone. A room may vote in
-//! two *rounds*, before and after a discussion, so each option has a pair of counts. For example, the hands
-//! `[[12, 4], [6, 14]]` mean that the first option fell from 12 to 4, and the second rose from 6 to 14.
+//! A room raises hands or votes by phone, in up to two [rounds](crate::lesson#terms), so each option has a pair of
+//! counts. For example, the hands `[[12, 4], [6, 14]]` mean that the first option fell from 12 to 4, and the second
+//! rose from 6 to 14.
 //!
 //! There is one [`Poll`] for each beat. The [`Score`] adds up the polls whose answers have been revealed. If the second
 //! option above is right, that poll adds 6 right votes of 18 before the discussion, and 14 of 18 after it.

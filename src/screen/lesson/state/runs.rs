@@ -1,7 +1,7 @@
 //! The run that each page of a lesson shows.
 //!
-//! A beat names a run, and the simulated time at which its page ends. A beat with a question has a second page, which
-//! *reveals* the answer. That page has its own end time, and may show another run.
+//! A [beat](retryscope_core::lesson) names a run, and the simulated time at which its page ends. An answer page has its
+//! own end time, and may show another run.
 //!
 //! Each run is stored twice. The beat has it as a `Scenario`. The beat's staging has the complete `RunSpec`. This
 //! module prefers the spec. But a user of the library can open a lesson without any staging, through

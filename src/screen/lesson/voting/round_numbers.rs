@@ -1,10 +1,10 @@
 //! Under which number does the voting server keep a question's votes?
 //!
-//! A question has two *rounds* of voting: 0 before a discussion, and 1 after it. The *round number* is
-//! 2 × beat + round, so the question at beat 3 has the numbers 6 and 7.
+//! A question has two [rounds](crate::lesson#terms), 0 and 1. The *round number* is 2 × beat + round, so the question
+//! at beat 3 has the numbers 6 and 7.
 //!
-//! A workshop's two quizzes share a server with its lesson, so each adds an offset. In the first quiz, beat 3 has the
-//! numbers 1,000,006 and 1,000,007. For a lesson, or a quiz outside a workshop, `workshop_quiz` is `None`.
+//! A workshop's two quizzes share a server with its lesson, so each adds an offset. For a lesson, or a quiz outside a
+//! workshop, `workshop_quiz` is `None`.
 
 use crate::lesson::state::{FIRST_ROUND, LessonState, SECOND_ROUND};
 use crate::lesson::workshop::{CorrectAnswer, WorkshopQuiz, round_numbers_of};

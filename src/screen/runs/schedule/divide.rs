@@ -8,9 +8,9 @@
 //! Each is a [`Segment`], whose length comes from the [`Pace`]. The *lead-in* and *lead-out* are the first and last
 //! holds.
 //!
-//! A lesson page can also have a *stop*, at which it waits for the speaker. Suppose that it stops when a retry is sent.
-//! After the speaker goes on, the retry pauses in flight, so that the audience can compare its key with the key of the
-//! first request:
+//! A lesson page can also have a [stop](crate::lesson#terms). Suppose that it stops when a retry is sent. After the
+//! speaker goes on, the retry pauses in flight, so that the audience can compare its key with the key of the first
+//! request:
 //!
 //! ```text
 //! 00:31 retry sent              keys compared          00:33 retry arrives
@@ -103,7 +103,6 @@ fn movements(instant: &PlaybackInstant, next: &PlaybackInstant, pace: &Pace, lat
         |from: Time, to: Time| scaled(pace.message_crossing, to.since(from).as_ms().into(), latency.as_ms().into());
     let steady = |clock_from: Time, clock_to: Time| Segment {
         kind: SegmentKind::Steady,
-        // The clock on screen rounds down to whole seconds. After an event at 2.5 s, this keeps it from showing 2 s.
         last_event_at: instant.at,
         clock_from,
         clock_to,

@@ -46,7 +46,7 @@ pub(super) fn in_range(runs: &[&Trace], pace: &Pace, range: PlaybackRange) -> Ve
             instants.push(PlaybackInstant::of_event(run, event, pace));
         }
 
-        // A *step* is an action of the harness or of a person. It can happen at a time that has no event.
+        // A step of the harness or of a person can happen at a time that has no event.
         for step in steps::all(run).iter().filter(|step| (range.start..=range.end).contains(&step.at)) {
             let is_decision = matches!(step.kind, StepKind::PersonDecides { .. });
             let hold_duration = if is_decision { pace.turning_point_hold } else { Duration::ZERO };
@@ -60,7 +60,6 @@ pub(super) fn in_range(runs: &[&Trace], pace: &Pace, range: PlaybackRange) -> Ve
         }
     }
 
-    // Merge the instants that have the same time.
     instants.sort_by_key(|instant| instant.at);
     let groups = instants.chunk_by(|one, other| one.at == other.at);
     groups.filter_map(|group| group.iter().copied().reduce(PlaybackInstant::merged)).collect()
@@ -80,7 +79,6 @@ impl PlaybackInstant {
     }
 
     fn of_event(run: &Trace, event: &Event, pace: &Pace) -> Self {
-        // `nth` counts the effects of one operation from 1.
         let is_duplicate = |index: usize| run.ledger().get(index).is_some_and(|effect| effect.nth > 1);
         let hold_duration = match event.what {
             EventKind::Committed { charge, .. } if is_duplicate(charge.index()) => pace.duplicate_hold,

@@ -102,7 +102,7 @@ pub(super) fn fit_to_pace(segments: &mut [Segment], pace: &Pace) {
     let length_of = |kinds: &[SegmentKind]| -> Duration {
         segments.iter().filter(|segment| kinds.contains(&segment.kind)).map(|segment| segment.length).sum()
     };
-    // The holds at both ends are never scaled. Nor is the `Stop`, at which a lesson page waits for the speaker.
+    // The holds at both ends are never scaled. Nor is the `Stop`.
     let fixed = length_of(&[SegmentKind::LeadInOrOut, SegmentKind::Stop]);
     let holding = length_of(&[SegmentKind::Event, SegmentKind::Caption]);
     let moving = length_of(&[SegmentKind::Steady, SegmentKind::FastForward]);

@@ -31,7 +31,6 @@ pub(crate) fn type_key(state: &mut AdviceState, key: &KeyEvent) -> bool {
 pub(crate) fn act(state: &mut AdviceState, action: Action, window_size: Option<Size>) -> ScreenReply {
     let shows_questions = state.page() == Page::Questions;
     match action {
-        // `Open` is the Enter key.
         Action::Open if state.typed_retention().is_some() => state.apply_typed(),
         Action::Open => advance(state, window_size),
         Action::Tab(_) => state.start_typing(),

@@ -1,8 +1,9 @@
 //! The state of the Advice screen: a questionnaire about the user's client and service, followed by advice on them.
 //!
 //! The answers are stored as a `RunSpec`. For example, the answer "24 hours" sets the *retention* of that run's
-//! service: how long the service keeps a key. A background search looks for a *counterexample*: faults under which the
-//! user's client goes wrong. The *fix* is the set of changes that make that client safe, such as sending a key.
+//! service: how long the service keeps a key. A background search looks for a
+//! [counterexample](retryscope_core::search#terms). The *fix* is the set of changes that make that client safe, such as
+//! sending a key.
 //!
 //! The user can leave the screen and come back. The answers are kept unless the user has switched to another run in the
 //! meantime. Choosing another fault does not count as a switch.

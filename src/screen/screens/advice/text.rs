@@ -23,8 +23,6 @@ pub(crate) fn clipboard_text(state: &AdviceState) -> Option<String> {
     let mut checklist = vec!["Checklist:".to_owned()];
     checklist.extend(advice.client_precautions().iter().map(|item| format!("[ ] {item}")));
     let answers = all_questions().into_iter().filter(|question| is_relevant(question, spec)).map(|question| {
-        // The questions are written about a charge. `substitute_nouns` puts in the effect of the user's task, such as
-        // an email.
         let question_text = spec.base_scenario().task.effect().substitute_nouns(&question.ask);
         format!("{question_text}\n  {}", answer_text_in(&question, spec))
     });

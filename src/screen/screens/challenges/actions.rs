@@ -43,7 +43,6 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
             challenges.next_hint();
             ScreenReply::Handled
         }
-        // `Check` submits a fix or, in a game, claims that the level cannot be won.
         Action::Check => submit(challenges, edit, spawner),
         // A game handles `PageForward` itself.
         Action::PageForward if challenges.game_on_screen().is_none() => {
@@ -81,7 +80,6 @@ pub(crate) fn refusal_reason(challenges: &Challenges, action: Action) -> Option<
     match action {
         // In the field editor, the player could inject faults that are not among the listed tricks.
         Action::Tab(_) if level.rules().lists_tricks() => Some("This level is played with its buttons."),
-        // With `Check`, the player claims that the level cannot be won.
         Action::Check if level.challenge().kind == Kind::Read => Some("A diagnosis always has a solution."),
         Action::Hint if level.challenge().hints.is_empty() => Some("This challenge has no hints."),
         _ => game::refusal_reason(state, action),

@@ -8,7 +8,6 @@ use crate::screens::reply::{NavigationTarget, ScreenReply};
 
 pub(crate) fn act(compare: &mut Compare, action: Action, grid: &Grid) -> ScreenReply {
     let selected_cell = compare.base();
-    // Each arm either returns early, or builds a new comparison.
     *compare = match action {
         Action::Move(_) | Action::Nth(_) => {
             let runs = &mut compare.runs;

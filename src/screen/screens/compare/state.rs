@@ -1,7 +1,7 @@
 //! The state of the Compare screen: every strategy under one fault, or one strategy under every fault.
 //!
-//! The *grid* has a *cell* for each pair of a strategy and a fault. Each compared run is a [`Row`], although the screen
-//! draws the runs side by side.
+//! The runs come from the [grid](crate::runs::grid). Each compared run is a [`Row`], although the screen draws the runs
+//! side by side.
 
 use rayon::prelude::*;
 use retryscope_core::internal::names;

@@ -46,7 +46,6 @@ pub(crate) fn draw(
 
     let columns = width_inside_margins(body).min(COLUMNS_MAX);
     let all = &content.paragraphs;
-    // Scrolling stops at the last paragraph.
     let visible = &all[first_visible_paragraph.min(all.len().saturating_sub(1))..];
     let mut paragraphs = Vec::new();
     for (topic, text) in visible {

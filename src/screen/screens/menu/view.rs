@@ -62,7 +62,6 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cursor: usize, input: &Men
     let selected_screen = (cursor < screen_count).then_some(cursor);
     let selected_chapter = cursor.checked_sub(screen_count);
 
-    // A menu without a lesson has no chapters to list.
     let Some(lesson) = input.contents.lesson else {
         let rows_needed_below = screen_count;
         let body = chrome::draw_headline(frame, body, appearance, input.contents.headline, rows_needed_below);

@@ -1,6 +1,6 @@
 //! Actions in the list of questions from the audience. Its state is the selected row.
 //!
-//! Each question is the title of a *prepared answer*: an advanced chapter, which follows the main talk.
+//! Each question is the title of a [prepared answer](crate::lesson#terms).
 
 use crate::frame::input::StatusMessage;
 use crate::keys::Action;

@@ -1,5 +1,4 @@
-//! The list of the *advanced chapters*, which are optional and follow the main talk. In the built-in lesson, each
-//! answers a question from the audience.
+//! The list of the [advanced chapters](crate::lesson#terms).
 //!
 //! ```text
 //!  Questions from the audience

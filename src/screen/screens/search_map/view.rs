@@ -1,5 +1,4 @@
-//! Two tabs about many variations of the open run. Search tries combinations of faults. Map plots the outcome over two
-//! settings, one on each axis. `Evidence` is the state of both tabs.
+//! Draws the [Search and Map tabs](super::state).
 //!
 //! ```text
 //! ─ Many runs  verify then retry ───────────────────────────── 40 %, Esc stops ─  bar

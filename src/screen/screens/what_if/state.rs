@@ -108,8 +108,8 @@ impl Variation {
         let change = question.change(grid.current_run(), &grid.circumstances(), rewording)?;
         let spec = grid.spec_after(&change);
         let (tally, outcome) = spec.outcome_with(&mut Simulator::default()).map_err(|_| NoRunReason::TooLarge)?;
-        // A caveat is a problem that the count does not show, such as a request still in flight. Finding one takes a
-        // full trace, so only runs with an honest outcome are checked. The others are wrong anyway.
+        // Finding a caveat takes a full trace, so only runs with an honest outcome are checked. The others are wrong
+        // anyway.
         let caveat = if outcome.is_honest() { spec.simulate().ok().as_ref().and_then(caveat::of_run) } else { None };
         let ending = RunEnding::new(spec.settings(), &tally, outcome, caveat);
         Ok(Self { change, spec, ending })

@@ -74,7 +74,6 @@ impl Why {
             said: None,
         };
 
-        // Fill in the causes and the fix.
         let last_charge = snapshot.ledger.len().saturating_sub(1);
         why.explain_charge(trace, last_duplicate.unwrap_or(last_charge));
         why

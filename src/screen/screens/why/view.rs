@@ -98,7 +98,6 @@ fn build_text(
     if explanation.causes.is_empty() {
         text.add(SectionPriority::Required, headline::lines(appearance, &explanation.headline, columns));
         text.add_optional_space();
-        // A caveat is a problem that the number of charges does not show, such as a request that is still in flight.
         // If the run has a caveat, `explanation.detail` describes it.
         if scene.caveat().is_some() {
             text.add(SectionPriority::Required, indented(appearance, &explanation.detail, columns));

@@ -8,7 +8,7 @@
 //!
 //! Each text is a [`Label`], which defines *forms* and *ranks*. A method that takes a `label` appends to it.
 //!
-//! The Why screen numbers the causes of the outcome. An entry that shows a cause gets that *cause number*.
+//! An entry that shows a cause of the outcome gets its [cause number](super::numbers).
 
 mod waits;
 
@@ -32,7 +32,6 @@ impl Stage<'_> {
         for (row_index, row) in self.rows_in_view() {
             if let Some(label) = self.agent_label(row_index, row) {
                 let label = self.grey_unless_in_focus(label, row_index);
-                // The rows of a pinned key's saved record are drawn inside a box.
                 let is_drawn_in_box = self.try_draw_record_row(frame, row_index, row, &label);
                 if !is_drawn_in_box {
                     let label = self.with_cause_numbers(label, row_index, Pane::Agent);
@@ -49,7 +48,6 @@ impl Stage<'_> {
     /// The label of a row's entry, if the clock has reached the entry and it is worth showing.
     fn agent_label(&self, row_index: usize, row: &Row) -> Option<Label> {
         let cell = row.agent_cell.filter(|cell| cell.at <= self.scene.revealed_until())?;
-        // An entry with a cause number is always shown.
         let is_numbered = self.lowest_cause_number_in(row_index, Pane::Agent).is_some();
         if self.only_repeats_arrow(cell) && !is_numbered { None } else { self.entry_label(row, cell) }
     }
@@ -58,8 +56,8 @@ impl Stage<'_> {
     fn only_repeats_arrow(&self, cell: Cell<AgentEntry>) -> bool {
         let AgentEntry::Received(id) = cell.entry else { return false };
         let trace = self.scene.trace;
-        // A `Notice` is a one-way notification. If a lookup found several effects, `more` is set. The entry then adds
-        // `and more`, which the arrow does not say.
+        // If a lookup found several effects, `more` is set. The entry then adds `and more`, which the arrow does not
+        // say.
         let arrow_says_all =
             matches!(trace.message(id).payload, Payload::Notice { .. } | Payload::Finding { more: false, .. });
         // With several agents, the entry also says who receives the message.

@@ -236,12 +236,6 @@ impl Stage<'_> {
 
     /// The remark in a row, if it has one. `passing` are the lanes that pass this row.
     ///
-    /// ```text
-    /// ┝━━┓ req 1 no key   │   the departure
-    /// │  ┃ 90 s in flight │   the remark
-    /// │  ┗━━ request 1 ━━▶│   the lane turns to the receiver
-    /// ```
-    ///
     /// In a game, the player delays a message by holding it back. The remark then goes through three states:
     ///
     /// 1. `held for 30 s`, while the player holds the message.

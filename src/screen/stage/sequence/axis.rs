@@ -89,7 +89,6 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let gutter = self.columns.gutter();
         let title = if usize::from(gutter.width) > "Timeline".len() { "Timeline" } else { "Time" };
-        // `Pane::Ladder` is this axis.
         let style = if self.scene.is_pane_highlighted(Pane::Ladder) {
             appearance.filled(StyleRole::HIGHLIGHT)
         } else {

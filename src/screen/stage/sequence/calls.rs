@@ -90,7 +90,6 @@ fn changed_arguments(previous: &Args, args: &Args) -> Vec<ChangedArgument> {
 /// The arguments by name. The fields of an object are listed one by one, so `{"card": {"id": 7}}` gives `card.id`. An
 /// MCP call wraps its own arguments in an object called `arguments`, whose fields get no prefix.
 fn flattened_arguments(args: &Args) -> BTreeMap<String, String> {
-    // `Text::new` escapes any hidden characters in a client's names.
     let field = |name: &str, value| (Text::new(name).to_string(), value_text(name, value, args));
     let mut fields = BTreeMap::new();
     for (name, value) in args.map() {

@@ -53,7 +53,7 @@ impl Stage<'_> {
         time_columns: u16,
     ) -> LedgerEntryText {
         let text_columns = line_columns.saturating_sub(time_columns);
-        // `nth` counts an operation's effects from 1. It is 0 for an effect from before the run.
+        // An effect from before the run has the number 0.
         match charge.nth {
             0 => self.pre_existing_entry(charge, text_columns),
             1 => self.first_effect_entry(row_index, charge, text_columns),
@@ -266,7 +266,6 @@ impl Stage<'_> {
         let is_known_to_honour_keys = trace.knows_contract() && trace.scenario().contract.stores_keys();
         let is_caused_by_new_key = is_duplicate && !is_key_reused && is_known_to_honour_keys;
 
-        // The prefixes are alternatives, longest first. If room is short, the lowest `FieldRank` is dropped first.
         let prefix: &[&str] = if is_caused_by_new_key { &["with new", "with"] } else { &["with"] };
         let label = self.empty_label().with_optional(FieldRank::Medium, StyleRole::Text, prefix.iter().copied());
         let label = self.with_stored_key_chip(label, row_index, key);

@@ -55,7 +55,7 @@ impl Stage<'_> {
     /// At most `capacity` bars, for the effects whose entries have scrolled out of view.
     fn bars_from_above_view(&self, capacity: usize) -> Bars {
         let ledger = self.scene.trace.ledger();
-        // `nth` counts an operation's effects from 1. Effects from before the run have 0, come first and get no bars.
+        // Effects from before the run have `nth` 0, come first and get no bars.
         let pre_existing = ledger.partition_point(|effect| effect.nth == 0);
         let made_in_run = &ledger[pre_existing..];
 

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! An entry has one or two lines. Their text comes from [`effect`](super::effect) for an effect, and otherwise from
-//! [`words`]. Each line is a [`Label`], which shortens itself to fit.
+//! [`words`]. Each line is a [`Label`].
 //!
 //! An entry ends with its [time](Stage::entry_time), unless the axis already shows that time.
 
@@ -92,8 +92,8 @@ impl Stage<'_> {
             return None;
         }
 
-        // The words share their line with the time. On the Why screen, which numbers the causes of an outcome, they may
-        // also share it with such a number. Each `+ 1` is the space before one of those.
+        // The words share their line with the time. On the Why screen, they may also share it with a cause number. Each
+        // `+ 1` is the space before one of those.
         let number_columns =
             if self.lowest_cause_number_in(row_index, Pane::Ledger).is_some() { CAUSE_NUMBER_COLUMNS + 1 } else { 0 };
         let columns = self.ledger_text_area(row_index).width.saturating_sub(number_columns);

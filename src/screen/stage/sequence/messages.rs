@@ -3,8 +3,8 @@
 //! For example, a request reads `req 1 no key`, and its response `charged: ch_1`. Each text is a [`Label`], which
 //! defines *forms* and *ranks*.
 //!
-//! A slow message has two rows: its `Arrow::Departure` and its `Arrow::Landing`. An *outbound* message goes from the
-//! agent to the service.
+//! A slow message has two rows: its `Arrow::Departure` and its `Arrow::Landing`. See
+//! [the terms of the stage](super#terms).
 
 use retryscope_core::internal::names::{self, MessageNames};
 use retryscope_core::trace::{Key, Message, MessageId, Payload, Response, Trace};
@@ -32,7 +32,7 @@ pub(super) fn is_sdk_resend(trace: &Trace, request: &Message) -> bool {
 
 /// Whether a message vanishes on its way. A request whose connection is refused never arrives either, but is not lost.
 pub(super) fn is_lost(trace: &Trace, message: &Message) -> bool {
-    // A message is *unseen* if a log recorded only its departure or only its arrival. That does not prove a loss.
+    // An unseen message is not known to be lost.
     if message.arrives_at().is_some() || trace.is_unseen(message.id) {
         return false;
     }
@@ -67,7 +67,6 @@ impl Stage<'_> {
             Payload::Response { answer: Response::Success { .. }, .. } => StyleRole::Response,
             // An error borrows the colour of lost messages.
             Payload::Response { .. } | Payload::LookupFailed { .. } => StyleRole::Lost,
-            // A `Notice` is a one-way message about a call, such as its progress.
             Payload::Request { .. } | Payload::Lookup { .. } | Payload::Finding { .. } | Payload::Notice { .. } => {
                 StyleRole::Request
             }

@@ -13,8 +13,8 @@
 //!            2 charges          1 charge
 //! ```
 //!
-//! A [`Diagram`] is a list of rows, and a [`Stage`] draws one. Each run has a diagram, and so does the axis, which has
-//! only times and is drawn in the *gutter* at the left. All have the same rows.
+//! Each run has a [`Diagram`], and so does the axis, which has only times and is drawn in the *gutter* at the left. All
+//! have the same rows.
 
 mod rows;
 mod words;
@@ -123,8 +123,8 @@ const fn stage_rows(area: Rect) -> Rect {
 
 /// The width of the time axis, whose margins depend on `area_width`:
 ///
-/// - Below 70 columns (`MARGINS_FROM_WIDTH`), the axis has no margins.
-/// - From 70 to 99, it gives two columns of its margins to the runs.
+/// - Below [`MARGINS_FROM_WIDTH`], the axis has no margins.
+/// - From there to 99 columns, it gives two columns of its margins to the runs.
 /// - From 100, it keeps its full margins.
 fn gutter_width(axis_diagram: &Diagram, longest: &Scene<'_>, area_width: u16) -> u16 {
     const FULL_MARGINS_FROM_WIDTH: u16 = 100;
@@ -210,7 +210,6 @@ fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
         fill(frame, row, " ", style);
         (count_forms_with_outcome(scene, kind), style)
     } else if let Some(caveat) = scene.caveat() {
-        // A count that looks right but misleads gets a *caveat* in place of an outcome:
         // `? 1 charge: not the one intended`
         (count_forms_with_caveat(scene, caveat), appearance.style(WITH_CAVEAT.role))
     } else {

@@ -3,7 +3,7 @@
 //! The Why screen lists the *causes* of an outcome. If the first is a lost response, the arrow of that response gets a
 //! `1` on a coloured background, a *badge*.
 //!
-//! A cause is located by its row and its `Pane`: Agent, Wire (the In flight column) or Ledger.
+//! A cause is located by its row and its [pane](crate::stage#terms).
 
 use ratatui::Frame;
 use ratatui::layout::Rect;

@@ -48,7 +48,6 @@ impl Stage<'_> {
         for (index, row) in self.rows_in_view() {
             let line = self.row_area(text, index);
             if let Some(label) = self.person_label(row) {
-                // On the Why screen, a decision that caused the outcome gets its number from the list of causes.
                 let words = self.with_person_cause_numbers(label, index).fit_to_width(text.width).into_line();
                 write_line(frame, line, &words);
                 if let Some(target) = self.target_of_person_arrow(row) {
@@ -75,7 +74,6 @@ impl Stage<'_> {
     fn person_label(&self, row: &Row) -> Option<Label> {
         let trace = self.scene.trace;
         let now = self.scene.revealed_until();
-        // A `Wait` row has no event. It only shows time passing since the previous event.
         if let RowKind::Wait(WaitRow { from: previous_event_at, .. }) = row.kind {
             return self.person_wait_label(row, previous_event_at);
         }

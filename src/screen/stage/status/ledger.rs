@@ -1,7 +1,7 @@
 //! The status bar below the Ledger pane, which counts the effects: `2 charges, $98.00`.
 //!
-//! The [`CountState`] decides its colour and its words. Each list of texts holds alternatives, of which the bar shows
-//! the first that fits. A tall bar, the *banner*, repeats its point in block letters, from a second list.
+//! The [`CountState`] decides its colour and its words. It has one list of [alternative texts](super), and a second for
+//! the banner.
 
 use retryscope_core::internal::Currency;
 use retryscope_core::internal::caveat::Caveat;

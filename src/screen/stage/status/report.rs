@@ -1,4 +1,4 @@
-//! The status bar below the Agent pane, which says what the agents have reported.
+//! The [status bar](super) below the Agent pane, which says what the agents have reported.
 //!
 //! | Situation | Longest text |
 //! |---|---|
@@ -7,8 +7,6 @@
 //! | Two operations differ | `Reported: invoice-7 completed, invoice-8 nothing yet` |
 //! | A person has decided | `Reported: unknown; the person chose "failed"` |
 //! | The ledger contradicts "failed" | `Reported: failed`, followed by the label of a false failure |
-//!
-//! Each list of texts holds alternatives, of which the bar shows the first that fits.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +23,6 @@ use crate::widgets::lines::join_values;
 use crate::widgets::outcome::{outcome_style, report_style};
 
 pub(super) fn status_bar(scene: &Scene<'_>) -> StatusBar {
-    // An agent that has not reported has `None`.
     let reports: Vec<Option<Report>> =
         scene.agents_so_far().map(|agent| scene.snapshot.report_of(agent).map(|(_, report)| report)).collect();
     let missing = missing_report_text(scene);

@@ -121,9 +121,7 @@ fn line_of_unsent_call(trace: &Trace, reported_at: Time) -> Option<HarnessLineId
     let last_step_of_harness = steps::at(trace, first_agent, reported_at)
         .rfind(|step| !matches!(step.kind, StepKind::WaitsForPerson(_) | StepKind::PersonDecides { .. }))?;
     match last_step_of_harness.kind {
-        // A material argument, such as the amount, differs from the saved one.
         StepKind::BlocksChangedCall(_) => Some(record::line_of_blocked_change(spec)),
-        // The service may have forgotten the key.
         StepKind::BlocksRepeat => Some(record::line_of_blocked_repeat(spec)),
         StepKind::ReturnsStoredResult(RecordState::Completed) => Some(HarnessLineId::RecordCompleted),
         StepKind::ReturnsStoredResult(_) => Some(record::line_of_stored_failure(spec)),
@@ -171,7 +169,6 @@ fn exit_of_strategy_alone(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit
             })
         }
         ActionSubject::Other(index) => match trace.event(index)?.what {
-            // The harness found a success in its cache, and returned before sending.
             EventKind::Remembered => Some(Exit { line: HarnessLineId::Cache, reaction: Reaction::Completed }),
             EventKind::NothingToRead { .. } => Some(after_failed_lookup),
             _ => None,

@@ -92,7 +92,6 @@ pub(super) fn longer_timeout(before: RunFacts<'_>, after: RunFacts<'_>) -> Optio
     if after.has_timeout() && after.longest_delay() > after.trace.scenario().strategy.timeout {
         return Some(format!("The delay of {delay} is still longer than the timeout of {timeout}."));
     }
-    // Nothing changed, so there is nothing to explain.
     if ends_as_before {
         return None;
     }

@@ -32,7 +32,6 @@ const FRAME_ROWS: u16 = 2;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState, advice: &SpecAdvice) {
     let sentences = sentences(state, advice);
     let shown = visible_sentences(state, &sentences, area);
-    // A terminal user presses Enter. A player in a browser taps the button "next page".
     let control = input.control_name("Enter", "next page");
     let prompt = if shown.end < sentences.len() {
         format!("{control} shows more.")

@@ -12,7 +12,8 @@
 //! | Sets a run's faults in the editor, instead of making moves | `grade_run` | At once |
 //! | Submits a fix, or claims that no faults can break the strategy | `submit` | After a background search |
 //!
-//! Each grade ends up in `record_grade`. A win is *optimal* if it is at par, which another background search finds.
+//! Each grade ends up in `record_grade`. Whether a win is [optimal](super) depends on the par, which another background
+//! search finds.
 
 use retryscope_core::challenge::{Challenge, Grade, Kind};
 use retryscope_core::internal::challenge::{Game, Trick};

@@ -59,7 +59,6 @@ pub(crate) fn draw(
     let table_heading_rows = 1;
     let table_rows = challenges.iter_with_status().len() + table_heading_rows;
 
-    // Take the largest QR code that fits, if any.
     let fits = |qr: &Vec<Line<'_>>| {
         let fits_beside_table = qr[0].width() + TABLE_COLUMNS_MIN <= width_inside_margins(body);
         let leaves_row_for_headline = qr.len() + who_can_join.len() < body.height.into();

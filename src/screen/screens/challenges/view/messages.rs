@@ -88,7 +88,6 @@ pub(super) fn guidance(view: &ViewInput<'_>, challenge: &Challenge, open: &OpenC
 }
 
 fn key_instructions(view: &ViewInput<'_>, challenge: &Challenge) -> String {
-    // A terminal names the key, and a seat names the button.
     let submit = view.control_name("=", "submit");
     let mut sentences = match challenge.kind {
         Kind::Break => vec![format!("Press {submit} if you think it is impossible.")],

@@ -1,4 +1,4 @@
-//! Changes to the editor's *document*: a run as JSON, in which presets are written out with all their settings.
+//! Changes to the editor's [document](super), in which presets are written out with all their settings.
 
 use std::collections::BTreeSet;
 

@@ -71,7 +71,6 @@ fn argument_rows(material: &Row, document: &Value) -> Vec<Row> {
         depth: material.depth + 1,
         value: Some(listed.is_none_or(|listed| listed.iter().any(|item| item == name)).into()),
         accepts: yes_or_no(),
-        // Toggling a `Member` row adds its name to the `material` list, or removes the name.
         kind: RowKind::Member(name.clone()),
         ..Row::default()
     };

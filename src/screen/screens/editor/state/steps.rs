@@ -145,10 +145,7 @@ pub(super) fn parse_typed(row: &Row, text: &str) -> Value {
     if takes_numbers && let Ok(number) = text.parse::<u64>() { number.into() } else { text.into() }
 }
 
-/// The objects and lists that the user has edited.
-///
-/// For example, the user changes the timeout of `naive-retry`, and then steps to another preset. The strategy field now
-/// offers `naive-retry-edited` too, so the edits are not lost.
+/// The objects and lists that the user has edited, which stay among the values of their fields.
 #[derive(Debug, Default)]
 pub(super) struct CustomValues {
     /// The values of each field, under that field's path, such as `/strategy`.

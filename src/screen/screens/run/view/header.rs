@@ -6,7 +6,7 @@
 //! | A lesson page | From the lesson | No |
 //! | An *observed* run, which was recorded from a real client | The run's name | No |
 //!
-//! The *selectors* list the strategies and faults that the user can pick. A *band* is a horizontal strip of the screen.
+//! The [parent module](super) has a sketch, and defines a *band*.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;

@@ -1,5 +1,5 @@
-//! The run screen is a stack of horizontal *bands*. This file draws the band above the stage. It holds a caption or a
-//! lesson page's text, and a code listing if one is asked for.
+//! Draws the [band](super) above the stage. It holds a caption or a lesson page's text, and a code listing if one is
+//! asked for.
 //!
 //! ```text
 //!  Code beside the text          Code below the text

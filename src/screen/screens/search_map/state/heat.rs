@@ -5,8 +5,8 @@
 //! beyond which a retry causes a duplicate. The cells are simulated in the background, and the cursor selects one of
 //! them.
 //!
-//! A cell is *blank* (`None`) if its run has too many events, or has a *caveat*: a problem that the number of charges
-//! does not show, such as a request that is still in flight when the run ends.
+//! A cell is *blank* (`None`) if its run has too many events, or has a [caveat](crate::stage#terms), such as a request
+//! that is still in flight when the run ends.
 
 mod axis;
 

@@ -57,7 +57,6 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
     let appearance = input.appearance;
     let heat = &state.heat;
     let Some(map) = &heat.task.latest else { return Rect::ZERO };
-    // A map is uniform if all its runs have one outcome, or all have some kind of duplicate.
     if let Some(kinds) = heat.uniform_outcomes() {
         // Draw nothing until all runs are simulated, because a later one may still differ.
         let is_complete = heat.task.is_result_complete();

@@ -1,6 +1,5 @@
-//! Draws the Search tab. The search simulates the current strategy under every combination of faults, and looks for a
-//! *forbidden* outcome, such as "a duplicate". It also checks some [extra runs](retryscope_core::search#terms), such as
-//! one with a crash.
+//! Draws the [Search tab](crate::screens::search_map::state::search). The search also checks some
+//! [extra runs](retryscope_core::search#terms), such as one with a crash.
 //!
 //! ```text
 //! ▸Faults per run  [2]                                      settings
@@ -58,8 +57,6 @@ struct SearchStatus {
 /// Draws the tab. Returns the unused area below it.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, search: &Search, input: &ViewInput<'_>) -> Rect {
     let appearance = input.appearance;
-    // The label says "charge", which `substitute_nouns` replaces if the scenario is about something else, such as an
-    // email.
     let (label, _outcomes) = search.forbids();
     let forbidden_label = input.trace().scenario().task.effect().substitute_nouns(label);
 
@@ -118,7 +115,6 @@ fn draw_results(
     let mut sections = vec![details, chart, notes];
     sections.retain(|section| !section.is_empty());
     let text_rows: usize = sections.iter().map(Vec::len).sum();
-    // The headline gets blank rows around it only if `text_rows` still fit below.
     let below_headline = chrome::draw_headline(frame, area, appearance, &headline, text_rows);
 
     let gaps = sections.len().saturating_sub(1);

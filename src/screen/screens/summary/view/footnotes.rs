@@ -129,7 +129,6 @@ fn add_advice(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, scree
         let warning = "With this service, a key alone does not prevent every duplicate.";
         text.add(SectionPriority::High, wrap_styled(appearance, StyleRole::WARNING, warning, columns));
     } else if let Some(hashed_versus_pinned) = rewording::line(input, columns) {
-        // The usual case, as in the example at the top of this file.
         text.add(SectionPriority::Required, [hashed_versus_pinned]);
         text.add_optional_space();
         let closing = best_fit(appearance, &CLOSING, columns);
@@ -185,8 +184,7 @@ fn add_service(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, scre
 
     if !input.view.is_lesson_page() {
         let scenario = &input.view.grid.base;
-        // For example: "The same idempotency key reused for another amount: charged again." If the effect is not a
-        // charge, `substitute_nouns` adapts the wording.
+        // For example: "The same idempotency key reused for another amount: charged again."
         let key_reuse_sentence = scenario.task.effect().substitute_nouns(&key_reuse(&scenario.contract));
         let lines = wrap_styled(input.view.appearance, StyleRole::Dim, &key_reuse_sentence, columns);
         text.add(SectionPriority::Required, lines);

@@ -157,8 +157,7 @@ impl Stage<'_> {
         // Any part of the label may be dropped to make it fit.
         let label = label.with_all_fields_optional();
 
-        // The Why screen numbers each cause of the outcome. A message's number is part of its label, unless the message
-        // never arrives. `Pane::Wire` is the In flight column.
+        // A message's cause number is part of its label, unless the message never arrives.
         let (label, cells_for_number) = if never_arrives(message) {
             (label, self.draw_cause_number_beyond_line(frame, row_area, row_index, message))
         } else {

@@ -181,11 +181,9 @@ impl<'a> UnalignedRun<'a> {
         match (row.agent_entry(), row.arrow) {
             // This is the row that reads "model rewords".
             (Some(AgentEntry::CallHeading { .. }), _) => detail != Detail::WithoutUnreadOrRewording,
-            // The agent reads a quick response.
             (Some(AgentEntry::Received(id)), Some(Arrow::SingleRow(_))) => {
                 !matches!(self.trace.message(id).payload, Payload::Finding { .. })
             }
-            // A quick response arrives unread.
             (None, Some(Arrow::SingleRow(id))) if self.diagram.unread_messages.contains(&id) => detail == Detail::Usual,
             _ => true,
         }

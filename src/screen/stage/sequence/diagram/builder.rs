@@ -1,8 +1,8 @@
 //! Turns events into rows.
 //!
-//! Three sources are merged in time order: the trace's events, the *steps* of a harness with a pinned key (such as
-//! saving its record), and *changes* in the service that no event records (a key expires, or an outage starts). Related
-//! events share a row: if a request is not delayed, it is in one row with its attempt and the resulting charge.
+//! Three sources are merged in time order: the trace's events, the [steps](crate::stage#terms) of a harness with a
+//! pinned key, and *changes* in the service that no event records (a key expires, or an outage starts). Related events
+//! share a row: if a request is not delayed, it is in one row with its attempt and the resulting charge.
 //!
 //! | Events | Row |
 //! |---|---|
@@ -153,7 +153,6 @@ impl<'a> DiagramBuilder<'a> {
             EventKind::Reported(report) => self.add_report(cell, report),
             // The end gets a row only to explain why some messages never land: `run ends without 1 message`.
             EventKind::Ended { never_landed: 0 } => {}
-            // These events go in the Ledger column.
             any_event!(Stood | Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard)
             | any_event!(Read | ReadFailed | Ended) => self.add_service_event(event),
         }

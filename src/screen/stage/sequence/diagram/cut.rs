@@ -1,4 +1,4 @@
-//! Cuts a diagram between two events of one instant, at the *stop* where a lesson page waits for the speaker.
+//! Cuts a diagram between two events of one instant, at a lesson page's [stop](crate::lesson#terms).
 //!
 //! A row of the diagram has up to three *parts*: the agent's entry, a message's arrow and the ledger's entry. The row
 //! has a time, and each entry is in a `Cell` with a time of its own. All of this can happen at 00:31:
@@ -103,14 +103,12 @@ fn is_agent_entry_pending(scene: &Scene<'_>, cell: Cell<AgentEntry>, events_befo
     if cell.at != scene.snapshot.at {
         return false;
     }
-    // A *step* is a decision of the harness or a person, such as blocking a repeat. The trace lists steps apart from
-    // its events, and each step says how many events came before it.
+    // Each step says how many events came before it.
     if let AgentEntry::HarnessWithholds(step) | AgentEntry::PersonDecides { step, .. } = cell.entry {
         // If the page stops directly after 5 events, a step that follows 5 or more events is pending.
         return step.events_before as usize >= events_before_stop;
     }
 
-    // Any other entry is pending if it shows a pending event.
     let mut pending_events = scene.pending_events().filter(|event| event.agent == cell.agent);
     pending_events.any(|event| match (cell.entry, event.what) {
         (AgentEntry::Attempt { number, .. }, EventKind::AttemptStarted { attempt, .. }) => number == attempt,

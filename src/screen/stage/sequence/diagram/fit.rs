@@ -1,6 +1,6 @@
 //! Lays out a run for a stage of a given height.
 //!
-//! First each event gets a row. Then the rows are *spread*: waits and blank rows are inserted, as a [`Spacing`] says.
+//! First each event gets a row. Then the rows are [spread](super::spread), as a [`Spacing`] says.
 //!
 //! For example, if a run has 6 event rows and the stage has 20 rows, the spacing may add up to 14. If even
 //! [`Spacing::COMPACT`] adds too many, the stage scrolls.

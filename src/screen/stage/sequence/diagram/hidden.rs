@@ -2,8 +2,6 @@
 //!
 //! A lesson page can hide a pane, such as the Ledger. A blank row in place of a charge would still give it away: the
 //! axis would show its time, and the highlight of the current row would pause on it.
-//!
-//! A row's arrow is in the In flight column (`Pane::Wire`).
 
 use retryscope_core::lesson::Pane;
 

@@ -10,7 +10,7 @@
 //!                      00:31 attempt 2
 //! ```
 //!
-//! Fillers also make room for an entry's second line, and for [`Cards`], the boxes that show keys in large type.
+//! Fillers also make room for an entry's second line, and for [`Cards`].
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Payload;
@@ -156,7 +156,7 @@ fn has_second_agent_line(row: &Row) -> bool {
 }
 
 fn has_card(diagram: &Diagram, row: &Row, input: LayoutInput<'_>) -> bool {
-    // A card would hide a lane, the vertical line down which a slow message runs. So one lane turns off every card.
+    // A card would hide a lane, so one lane turns off every card.
     if input.options.highlight != Highlight::LargeKeys || !diagram.lanes.is_empty() {
         return false;
     }

@@ -84,9 +84,8 @@ impl Axis {
         let duration = end.since(Time::ZERO);
         let total_columns = u64::from(columns);
 
-        // The tail gets the columns that the run does not need. The run needs `MESSAGE_COLUMNS` (12) for each typical
-        // gap between events, so that a message has room for its label. A run of 10 s with a typical gap of 2 s
-        // therefore needs 60 columns.
+        // The tail gets the columns that the run does not need. The run needs `MESSAGE_COLUMNS` for each typical gap
+        // between events, so that a message has room for its label.
         let needed_columns = duration.as_ms() * MESSAGE_COLUMNS / intervals.typical_gap.as_ms();
         let tail_columns = total_columns.saturating_sub(needed_columns).clamp(tail_columns_min, TAIL_MAX);
 
@@ -172,7 +171,7 @@ impl Axis {
 /// The end of an axis that covers a run and at least `min_duration`.
 fn axis_end(idle: &IdlePeriods, min_duration: SimDuration) -> Time {
     match idle.last().max(Time::ZERO + min_duration) {
-        // A run that takes no time still needs an axis of some length. `WHOLE_MIN` is 10 s.
+        // A run that takes no time still needs an axis of some length.
         Time::ZERO => Time::ZERO + WHOLE_MIN,
         end => end,
     }

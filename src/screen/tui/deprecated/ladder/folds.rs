@@ -1,9 +1,8 @@
 //! Chooses which gaps of a horizontal time axis to compress, and by how much.
 //!
-//! A *fold* is a long gap between two events, drawn narrower than the scale would make it. An *interval* is any period
-//! that is drawn, such as a message, an attempt or a wait. Folding must keep the run's intervals *in order*: a longer
-//! interval is never narrower than a shorter one. For example, if an attempt of 30 s takes 20 columns, a folded wait of
-//! 90 s needs at least 20 too.
+//! Such a gap is a [fold](super::axis). An *interval* is any period that is drawn, such as a message, an attempt or a
+//! wait. Folding must keep the run's intervals *in order*: a longer interval is never narrower than a shorter one. For
+//! example, if an attempt of 30 s takes 20 columns, a folded wait of 90 s needs at least 20 too.
 //!
 //! Scales are tried from the largest down. At each, the folds start as narrow as their labels allow and are widened
 //! until the intervals are in order. The first scale at which they fit wins. An axis without folds is always in order.

@@ -2,8 +2,7 @@
 //!
 //! No screen draws this timeline any more, but its `Axis` is released.
 //!
-//! A *gap* is a stretch of time in which nothing starts or ends. The axis may *fold* a long gap, which draws it
-//! narrower than its scale. Even so, a wait of 90 s must not look shorter than an attempt of 30 s.
+//! A *gap* is a stretch of time in which nothing starts or ends. The axis may [fold](super::folds) a long gap.
 //!
 //! A very long run is only approximated, from its [`IdlePeriods`]: its longest gaps between events.
 

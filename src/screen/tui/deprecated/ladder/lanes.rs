@@ -113,7 +113,6 @@ impl Lane {
             EventKind::NothingToRead { .. } => mark(Glyph::Lookup, FAILURE_COLOUR),
             // The agent finds a saved success, and sends nothing: `•`.
             EventKind::Remembered => mark(SAVED_SUCCESS_GLYPH, StyleRole::Good),
-            // Each macro expands to a group of variants.
             attempt_event!() | wire_event!() | ledger_event!() | service_event!() | EventKind::Ended { .. } => {}
         }
     }
@@ -198,7 +197,6 @@ pub fn ledger(trace: &Trace, axis: &Axis, visible_until: Time) -> Lane {
         let word = |word: String, role| Mark::word(event.at, word, role);
         let symbol = |glyph, role| Mark::symbol(event.at, glyph, role);
         marks.push(match event.what {
-            // The service starts to process a request.
             EventKind::Began { until: work_end, .. } => {
                 lane.add_stretch(event.at, work_end, Glyph::Working, StyleRole::Response);
                 continue;

@@ -8,7 +8,6 @@ use crate::theme::StyleRole;
 
 /// The style of a message. A lost message stands out, and so does a delayed request or response.
 pub fn role(trace: &Trace, message: &Message) -> StyleRole {
-    // A message is *unseen* if a recorded run observed only one of its ends.
     if trace.is_unseen(message.id) {
         return StyleRole::Dim;
     }
@@ -34,9 +33,7 @@ pub fn role(trace: &Trace, message: &Message) -> StyleRole {
 
 /// The messages to draw, of those that were sent by `until`, in order.
 ///
-/// A long run has too many messages to draw. [`Axis::thinned`] therefore divides the axis into buckets, and takes a
-/// sample of a few messages from each bucket. To find the messages of a bucket, it needs a function that counts the
-/// messages up to a given time.
+/// A long run has too many messages to draw, so [`Axis::thinned`] takes a sample.
 pub(super) fn visible_messages<'a>(trace: &'a Trace, axis: &Axis, until: Time) -> impl Iterator<Item = &'a Message> {
     /// The width of a bucket in Braille dots, of which a column has two.
     const BUCKET_DOTS: usize = 1;

@@ -1,7 +1,8 @@
 //! The code listing above the stage of the run screen: its size, and whether it goes beside the text or below it.
 //!
-//! The listing shares a horizontal *band* with the text. For example, in a band of 120 columns, a strategy's code of 50
-//! columns goes beside the text. In a band of 80, it would leave the text too narrow, so it goes below.
+//! The listing shares a [band](crate::screens::run::view) with the text. For example, in a band of 120 columns, a
+//! strategy's code of 50 columns goes beside the text. In a band of 80, it would leave the text too narrow, so it goes
+//! below.
 
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};

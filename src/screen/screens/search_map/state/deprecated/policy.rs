@@ -52,7 +52,6 @@ impl Policies {
         if self.cached_scenario.as_ref() != Some(scenario) {
             self.switch_to(scenario);
         }
-        // The task is due if it has never run, or was cancelled by `mark_for_restart`.
         if self.task.is_due() {
             self.start(scenario.clone());
         }
@@ -177,7 +176,6 @@ pub const fn key_and_verify(n: usize) -> (KeyPolicy, Verify) {
 
 /// Whether two scenarios differ only in what the grid varies: the contract, and the strategy's key, lookup and name.
 fn have_same_grid(a: &Scenario, b: &Scenario) -> bool {
-    // Copy the varied settings from `b` into `a`, and compare.
     let Strategy { name, key, verify, .. } = b.strategy.clone();
     let strategy = Strategy { name, key, verify, ..a.strategy.clone() };
     *b == Scenario { strategy, contract: b.contract.clone(), ..a.clone() }
@@ -197,7 +195,6 @@ fn scenario_of_cell(base: &Scenario, n: usize, contract: &Contract) -> Scenario 
 /// Searches for faults that cause a duplicate or a false "completed".
 fn search(scenario: &Scenario, publisher: &Publisher<Vec<Page>>) -> Findings {
     let mut search = Exploration::new(scenario, bounds(), Forbid::USUAL.to_vec());
-    // `advance` does the next part of the search, and returns whether any work remains.
     while !publisher.is_stopped() && search.advance(SEARCH_CHUNKS_PER_STEP, || publisher.is_stopped()) {}
     search.findings().clone()
 }

@@ -155,7 +155,6 @@ fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: 
             continue;
         };
 
-        // The label is aligned to the right, one column away from the cells.
         let label = axis_label(&map.y, index);
         let x = row.x + (row.width - 1).saturating_sub(capped_u16(width(&label)));
         write_clipped(frame, (x, row.y), &label, row.width.into(), appearance.style(role));

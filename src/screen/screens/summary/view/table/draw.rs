@@ -87,7 +87,6 @@ impl SummaryTable {
         let [left, right] =
             [self.columns.strategies.start, self.columns.strategies.end].map(|strategy| self.left_of(strategy));
         let [top, bottom] = [self.rows.faults.start, self.rows.faults.end].map(|fault| self.top_of(fault));
-        // The pitch is the width of a cell together with one line.
         let verticals = (left..=right).step_by(self.columns.pitch.into());
         for x in verticals.clone() {
             self.draw_line(frame, appearance, Rect::new(x, top, 1, bottom - top), UP | DOWN);

@@ -79,7 +79,6 @@ impl DiagramBuilder<'_> {
         };
         self.call_states[agent.index()].attempt = number;
 
-        // First the rows of the model's call, if it gets any.
         let rows_before_call = self.rows.row_count();
         let text = match sent_args {
             Some(args) => {
@@ -94,7 +93,6 @@ impl DiagramBuilder<'_> {
         };
         let call_has_rows = self.rows.row_count() > rows_before_call;
 
-        // Then the row of the attempt.
         let cell = Cell { at, agent, entry: AgentEntry::Attempt { number, key, text } };
         if call_has_rows {
             self.rows.continue_exchange(cell);

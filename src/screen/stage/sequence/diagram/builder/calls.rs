@@ -1,5 +1,5 @@
-//! Follows the model's tool calls through the *steps* of the harness, such as receiving a call or blocking it, and
-//! decides which calls the stage quotes. A trace keeps its steps apart from its events.
+//! Follows the model's tool calls through the [steps](crate::stage#terms) of the harness, and decides which calls the
+//! stage quotes.
 //!
 //! The words of a call usually do not matter. But if the model writes "March invoice", and rewords its retry as "Bill
 //! for March", those words explain the run, so both calls are *quoted*.

@@ -7,8 +7,8 @@
 //!
 //! Here `start_exchange` adds the row, `send_to_service` gives it the arrow, and `push_ledger` fills in the charge.
 //!
-//! Only a *quick* message crosses in one row. A slow one runs down a vertical *lane*, and lands in a later row. So does
-//! a quick request if something else happens before it arrives:
+//! Only a *quick* message crosses in one row. A slow one runs down a [lane](crate::stage::sequence#terms), and lands in
+//! a later row. So does a quick request if something else happens before it arrives:
 //!
 //! ```text
 //! 00:00  attempt 1  ├──┐             │           `Arrow::Departure`

@@ -1,7 +1,7 @@
-//! Finds the Braille dots that a message passes in the *band*, the strip between the agent above and the service below.
+//! Finds the Braille dots that a message passes in the [band](super).
 //!
-//! A cell is 2 dots wide and 4 high. Every `x` and `y` counts dots from the top left, and time runs to the right. For
-//! example, in a band of two rows, a request leaves at `y` 0 and arrives at `y` 7. Its response runs from 7 back to 0.
+//! For example, in a band of two rows, a request leaves at `y` 0 and arrives at `y` 7. Its response runs from 7 back to
+//! 0.
 //!
 //! A *step* is a vertical distance from the sender, in dots. Both of those messages go from step 0 to step 7.
 

@@ -1,4 +1,4 @@
-//! Places the marks of a *lane*, one row of a horizontal timeline, so that their words do not overlap.
+//! Places the marks of a [lane](super) so that their words do not overlap.
 //!
 //! A [`Mark`] labels an instant with a glyph, a word or both. For example, a timeout (`t`) and attempt 2 may both
 //! belong in column 12. The timeout stays there, and the `2` moves to column 13:
