@@ -14,7 +14,6 @@ mod lookup;
 mod outcome;
 mod repeats;
 mod retry;
-mod shortcut;
 mod wait;
 
 use retry::Repeat;

@@ -8,15 +8,50 @@
 //! │ harness BLOCKS the repeat      │
 //! ```
 //!
+//! If the key is pinned, and the [model](super::model)'s retry is reworded or scripted, the record is drawn as a box:
+//!
+//! ```text
+//! │ model writes "March invoice"   │                  RecordRow::Call
+//! │ ┏━ harness saves ━━ key 25D8 ┓ │                  RecordRow::Top
+//! │ ┃ acme  $49  "March invoice" ┃ │                  RecordRow::Saved
+//! │ ┗━ under invoice-7 ━━━━━━━━━━┛ │                  RecordRow::Bottom
+//! │ harness then sends it          ├── key 25D8 ──▶
+//! │ ◷ timed out                    │
+//! │ model "Bill for March" ignored │                  RecordRow::Call
+//! │ harness resends the saved call ├── key 25D8 ──▶
+//! │   acme  $49  "March invoice"   │
+//! ```
+//!
 //! Each text is a [`Label`], which defines *forms* and *ranks*.
 
+use ratatui::Frame;
+use ratatui::layout::{Margin, Rect};
+use retryscope_core::internal::DisplayedArgument;
 use retryscope_core::internal::steps::{HarnessStep, RecordState, StepKind};
-use retryscope_core::model::AgentId;
+use retryscope_core::model::task::Args;
+use retryscope_core::model::text::width;
+use retryscope_core::model::{AgentId, ArgsId, Time};
 use retryscope_core::trace::Key;
 
-use super::Stage;
-use super::label::{FieldRank, Label};
+use super::diagram::{AgentEntry, AttemptText, ModelCall, RecordRow, Row};
+use super::label::{FieldRank, Label, argument_forms};
+use super::{Stage, row_options};
 use crate::theme::StyleRole;
+use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
+use crate::widgets::geometry::split_at_column;
+use crate::widgets::lines::{capped_u16, first_fitting, write_clipped, write_line};
+use crate::widgets::pane::fill;
+
+/// The widest record. The rest of a wider column stays empty.
+const BOX_COLUMNS_MAX: u16 = 56;
+/// The columns of both sides of the box, with their padding.
+const BOX_SIDES_COLUMNS: usize = 4;
+/// The piece of line between a corner and the text on an edge, as in `┗━ under`. It keeps the box recognisable.
+const EDGE_INDENT: u16 = 1;
+/// The columns that are reserved for the words before an operation ID.
+const COLUMNS_BEFORE_ID: usize = 10;
+/// An operation ID is not shortened to less than this.
+const ID_COLUMNS_MIN: usize = 10;
 
 impl Stage<'_> {
     /// Adds `model wants a charge`, or `model asks again` for a repeat. The call's arguments are not shown.
@@ -82,10 +117,175 @@ impl Stage<'_> {
         }
     }
 
-    pub(super) fn with_harness_prefix(&self, label: Label) -> Label {
+    fn with_harness_prefix(&self, label: Label) -> Label {
         // With several agents, the row already starts with the agent's name, so the word `harness` matters less.
         let rank = if self.scene.trace.agents().len() > 1 { FieldRank::Low } else { FieldRank::High };
         label.with_optional(rank, StyleRole::Title, ["harness"])
+    }
+
+    /// Whether the record is the subject of this lesson page.
+    pub(super) fn is_about_record(&self) -> bool {
+        self.compares_calls() && row_options(self.scene).draws_record_box
+    }
+
+    /// The text of a row of the box, or of the model's call.
+    pub(super) fn record_label(&self, agent: AgentId, at: Time, row: RecordRow) -> Label {
+        match row {
+            RecordRow::Call(call) if self.is_replaced_by_record(agent, at, call) => {
+                self.ignored_call_label(agent, call)
+            }
+            RecordRow::Call(call) => self.one_row_call_label(agent, call),
+            RecordRow::Top(_) => self.empty_label().with_required(StyleRole::Title, ["harness saves", "saves"]),
+            RecordRow::Saved(args) => self.saved_arguments_label(agent, args),
+            RecordRow::Bottom => {
+                let id = self.fitted_operation_id(agent);
+                self.empty_label()
+                    .with_required(StyleRole::Text, [format!("in its database, under {id}"), format!("under {id}"), id])
+            }
+        }
+    }
+
+    /// Adds the text of an attempt that sends the record.
+    pub(super) fn sends_boxed_record_label(&self, label: Label, was_just_saved: bool) -> Label {
+        let label = self.with_harness_prefix(label);
+        if was_just_saved {
+            label.with_required(StyleRole::Text, ["then sends it", "sends"])
+        } else {
+            label.with_required(StyleRole::Title, ["resends the saved call", "resends"])
+        }
+    }
+
+    /// Whether the harness has resent its record in place of the reworded `call` that the model wrote at `at`.
+    fn is_replaced_by_record(&self, agent: AgentId, at: Time, call: ModelCall) -> bool {
+        let next_attempt = self.next_drawn_attempt(agent, at);
+        let resends_record = matches!(next_attempt, Some(AttemptText::SendsBoxedRecord { is_new: false, .. }));
+        resends_record && self.model_changed_wording(agent, call)
+    }
+
+    /// The agent's first attempt at or after `from`. `None` if playback has not reached such an attempt.
+    fn next_drawn_attempt(&self, agent: AgentId, from: Time) -> Option<AttemptText> {
+        let period = from..=self.scene.revealed_until();
+        self.diagram.rows.iter().filter_map(|row| row.agent_cell).find_map(|cell| match cell.entry {
+            AgentEntry::Attempt { text, .. } if cell.agent == agent && period.contains(&cell.at) => Some(text),
+            _ => None,
+        })
+    }
+
+    /// The agent's operation ID, short enough to follow a word or two in the Agent column.
+    pub(super) fn fitted_operation_id(&self, agent: AgentId) -> String {
+        let columns = usize::from(self.columns.agent_text().width).saturating_sub(COLUMNS_BEFORE_ID);
+        self.shortened_operation_id(agent, columns.max(ID_COLUMNS_MIN))
+    }
+
+    /// `acme  $49  "March invoice"`. The row starts with the [main value](super::effect). Unless that value is the
+    /// wording, the wording comes last. It is the only argument that is always drawn.
+    ///
+    /// If room is short, it goes to the first argument, then to the full wording, and then to the rest.
+    pub(super) fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
+        let saved = self.scene.trace.args(args);
+        // The record holds what the model wrote for attempt 1.
+        let wording_forms = self.quoted_wording_forms(agent, ModelCall { attempt: 1, args });
+
+        // The wording must not be drawn twice. It is found by its text, because a script need not name the argument.
+        let is_wording = |argument: &DisplayedArgument| {
+            wording_forms.first().is_some_and(|wording| looks_like_wording(&argument.value, wording))
+        };
+        let mut other_arguments = self.arguments_from_main_value(agent, saved);
+        let starts_with_wording = other_arguments.first().is_some_and(is_wording);
+        other_arguments.retain(|argument| !is_wording(argument));
+
+        let mut forms_per_argument =
+            other_arguments.iter().map(|argument| self.saved_argument_forms(argument, saved)).peekable();
+        let shortest_first_argument = forms_per_argument.peek().and_then(|forms| forms.last());
+        let first_argument_columns = shortest_first_argument.map_or(0, |form| width(form) + " ".len());
+
+        // The label gets only one form of the wording. Given a choice, it would shorten the wording to keep `$49`.
+        let (leading_wording, trailing_wording) = if starts_with_wording {
+            (self.fitted_wording(&wording_forms, 0), None)
+        } else {
+            (None, self.fitted_wording(&wording_forms, first_argument_columns))
+        };
+
+        let mut label = self.empty_label().with_required(StyleRole::RECORD, leading_wording);
+        for forms in forms_per_argument {
+            label = label.with_optional(FieldRank::High, StyleRole::Text, forms);
+        }
+        label.with_required(StyleRole::RECORD, trailing_wording)
+    }
+
+    /// The usual forms of an argument, and also `$49` for `$49.00`.
+    fn saved_argument_forms(&self, argument: &DisplayedArgument, saved: &Args) -> Vec<String> {
+        let mut forms = argument_forms(self.scene.appearance, argument);
+        if saved.amount_cents().is_some()
+            && let Some(without_cents) = argument.value.strip_suffix(".00")
+        {
+            forms.push(without_cents.to_owned());
+        }
+        forms
+    }
+
+    /// The longest form that leaves `reserved_columns` of the box free. Failing that, the longest form that fits in the
+    /// box at all, and failing that, the shortest form.
+    fn fitted_wording<'f>(&self, forms: &'f [String], reserved_columns: usize) -> Option<&'f String> {
+        let box_columns = self.columns.agent_text().width.min(BOX_COLUMNS_MAX);
+        let inner_columns = usize::from(box_columns).saturating_sub(BOX_SIDES_COLUMNS);
+        let beside_reserved = forms.iter().find(|form| width(form) + reserved_columns <= inner_columns);
+        let alone = first_fitting(forms, inner_columns);
+        beside_reserved.or(alone).or(forms.last())
+    }
+
+    /// Draws the diagram's row `index` if it is part of the box, and returns whether it is.
+    pub(super) fn try_draw_record_row(&self, frame: &mut Frame<'_>, index: usize, row: &Row, label: &Label) -> bool {
+        let appearance = self.scene.appearance;
+        let line = self.row_area(self.columns.agent_text(), index);
+        let line = Rect { width: line.width.min(BOX_COLUMNS_MAX), ..line };
+        let inside = line.inner(Margin::new(1, 0));
+        // The text has a space on each side.
+        let text_columns = inside.width.saturating_sub(2);
+        let [_, on_edge] = split_at_column(inside, EDGE_INDENT);
+
+        match row.agent_entry() {
+            Some(AgentEntry::Record(RecordRow::Top(key))) => {
+                self.draw_record_edge(frame, line, DOWN);
+
+                // The key is fitted first, beside the shortest title. The title then takes the remaining columns.
+                let shortest_title = capped_u16(label.required_columns());
+                let key_label = match key {
+                    Some(key) => self.with_key_chip(self.empty_label(), FieldRank::High, key),
+                    None => self.empty_label(),
+                };
+                let key_text = key_label.fit_to_width(text_columns.saturating_sub(EDGE_INDENT + shortest_title));
+                let key_columns = capped_u16(key_text.width());
+                let title = label.clone().fit_to_width(text_columns.saturating_sub(EDGE_INDENT + key_columns));
+                write_line(frame, on_edge, &title.padded().into_line());
+                let key_area = Rect { x: inside.right() - key_columns, width: key_columns, ..inside };
+                write_line(frame, key_area, &key_text.into_line());
+            }
+            Some(AgentEntry::Record(RecordRow::Saved(_))) => {
+                let side = appearance.line_symbol(Stroke::Heavy, UP | DOWN);
+                for x in [line.x, inside.right()] {
+                    write_clipped(frame, (x, line.y), side, 1, appearance.style(StyleRole::RECORD));
+                }
+                write_line(frame, inside, &label.clone().fit_to_width(text_columns).padded().into_line());
+            }
+            Some(AgentEntry::Record(RecordRow::Bottom)) => {
+                self.draw_record_edge(frame, line, UP);
+                let text = label.clone().fit_to_width(text_columns.saturating_sub(EDGE_INDENT));
+                write_line(frame, on_edge, &text.padded().into_line());
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    /// Draws a horizontal edge. The corners of the top edge point `DOWN`, and those of the bottom edge point `UP`.
+    fn draw_record_edge(&self, frame: &mut Frame<'_>, line: Rect, corner_direction: u8) {
+        let appearance = self.scene.appearance;
+        let style = appearance.style(StyleRole::RECORD);
+        fill(frame, line, appearance.line_symbol(Stroke::Heavy, LEFT | RIGHT), style);
+        for (x, side) in [(line.x, RIGHT), (line.right() - 1, LEFT)] {
+            write_clipped(frame, (x, line.y), appearance.line_symbol(Stroke::Heavy, corner_direction | side), 1, style);
+        }
     }
 }
 
@@ -116,4 +316,14 @@ pub(super) const fn forms_for_step_without_request(step: StepKind) -> &'static [
         | StepKind::PersonDecides { .. }
         | StepKind::RunsAgain => &[],
     }
+}
+
+/// Whether an argument's value is the same text as the wording. Either may have been cut, the wording with `…` and the
+/// value with `...`, so it is enough that one starts with the other.
+///
+/// A known limit is that the value `acme` matches the wording "acme invoice", and is then left out of the row.
+fn looks_like_wording(value: &str, wording: &str) -> bool {
+    let wording = wording.trim_matches(['"', '…']);
+    let value = value.trim_matches('"');
+    !wording.is_empty() && (value.starts_with(wording) || wording.starts_with(value.trim_end_matches("...")))
 }

@@ -11,12 +11,10 @@
 //! Each frame takes three steps. `new` wraps the text, `reserve_rows` tells the screen's layout how many rows the band
 //! needs, and `draw` fits the content into the rows that the band got.
 
-mod listing;
-
-use listing::{Listing, Placement};
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect, Size};
 use ratatui::text::Line;
+use retryscope_core::internal::lesson::SNIPPET_LINES_MAX;
 
 use super::layout::{Band, BandAreas, MinimumHeights};
 use super::{RunInput, narration};
@@ -24,12 +22,20 @@ use crate::explain::code::CodeView;
 use crate::frame::annotations::AnnouncementTopic;
 use crate::lesson::page;
 use crate::stage::scene::Scene;
+use crate::theme::Appearance;
+use crate::widgets::code;
 use crate::widgets::geometry::{content_area, split_at_column};
 use crate::widgets::lines::{capped_u16, skip_rows, write_all, write_paragraph};
 use crate::widgets::text_block::TextBlock;
 
 /// The blank columns on each side of the text.
 const TEXT_MARGIN: u16 = 1;
+
+/// The columns that the text keeps if code stands beside it.
+const TEXT_COLUMNS_MIN: u16 = 62;
+const CODE_COLUMNS_USUAL: u16 = 78;
+/// The blank columns between the text's margin and the code.
+const CODE_GAP: u16 = 1;
 
 pub(super) struct TextBand {
     block: TextBlock,
@@ -118,4 +124,71 @@ fn code_to_show(input: &RunInput<'_>, scene: &Scene<'_>) -> Option<CodeView> {
         return None;
     }
     input.state.code(input.page.lesson_on_screen(), input.view.grid, &scene.snapshot)
+}
+
+/// The code listing, with its size and its place. For example, in a band of 120 columns, a strategy's code of 50
+/// columns goes beside the text. In a band of 80, it would leave the text too narrow, so it goes below.
+struct Listing {
+    code: CodeView,
+    size: Size,
+    placement: Placement,
+}
+
+#[derive(Clone, Copy)]
+enum Placement {
+    BesideText,
+    BelowText,
+}
+
+impl Listing {
+    fn lay_out(mut code: CodeView, band_columns: u16, is_lesson_page: bool) -> Self {
+        // A lesson page wraps wide lines, but only in a short listing. A long one would leave no rows for the stage.
+        if is_lesson_page && code.lines.len() <= SNIPPET_LINES_MAX {
+            let columns =
+                usize::from(band_columns.saturating_sub(2 * TEXT_MARGIN)).saturating_sub(code::MARKER_COLUMNS);
+            code.lines = code.lines.iter().flat_map(|line| code::break_wide_line(line, columns)).collect();
+        }
+
+        // Outside a lesson, the code changes whenever the user picks another strategy. A minimum width keeps the text
+        // beside the code from moving each time.
+        let has_minimum_width = !is_lesson_page;
+        let size = code::size(&code, has_minimum_width);
+
+        // On a lesson page, a listing that is still short after wrapping goes below the text. Any other listing goes
+        // beside the text if it fits there.
+        let prefers_below = is_lesson_page && usize::from(size.height) <= SNIPPET_LINES_MAX;
+        let fits_beside = size.height > 0 && TEXT_COLUMNS_MIN + size.width <= band_columns;
+        let placement = if prefers_below || !fits_beside { Placement::BelowText } else { Placement::BesideText };
+        Self { code, size, placement }
+    }
+
+    const fn space_beside_text(&self) -> Size {
+        match self.placement {
+            Placement::BesideText => Size::new(self.size.width + CODE_GAP, self.size.height),
+            Placement::BelowText => Size::ZERO,
+        }
+    }
+
+    const fn rows_below_text(&self) -> u16 {
+        match self.placement {
+            Placement::BesideText => 0,
+            Placement::BelowText => self.size.height,
+        }
+    }
+
+    fn rows_together_with_text(&self, text_rows: u16) -> u16 {
+        match self.placement {
+            Placement::BesideText => text_rows.max(self.size.height),
+            Placement::BelowText => text_rows + self.size.height,
+        }
+    }
+
+    fn draw(&self, frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
+        // No row is reserved for the listing's title. It gets one only if the area has a row to spare.
+        let height = area.height.min(self.size.height + 1);
+        // A listing that is cut off shows the number of hidden lines at its right edge. Limit the width, so that
+        // this number stays near the code in a wide window.
+        let width = area.width.min(self.size.width.max(CODE_COLUMNS_USUAL));
+        code::draw(frame, Rect { height, width, ..area }, appearance, &self.code);
+    }
 }
