@@ -194,8 +194,7 @@ impl Trace {
         if self.observed().is_some() { took <= latency + latency + ON_TIME_MARGIN } else { took == latency }
     }
 
-    /// The request's lease, if the fault plan delivers it through a queue. The lease is how long the queue waits for a
-    /// response before it delivers the request again.
+    /// The request's [lease](crate::model#terms), if the fault plan delivers it through a queue.
     pub fn lease_of(&self, request: &Message) -> Option<SimDuration> {
         let Payload::Request { call, .. } = request.payload else { return None };
         match self.scenario().fault.plan.call(call)?.request {

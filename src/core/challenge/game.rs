@@ -37,8 +37,8 @@ pub struct Game {
     challenge: Arc<ChallengeSpec>,
     /// The run without any move.
     start: RunSpec,
-    /// The player's decision about each message so far. A *slot* is the message's position in the fault plan. For
-    /// example, `Response(1)` is the response to call 1, and its fate may be `Lost`.
+    /// The player's decision about each message so far. For example, `Response(1)` is the response to call 1, and its
+    /// fate may be `Lost`.
     fates: BTreeMap<PlanSlot, MessageFate>,
     /// The held messages.
     hands: [Option<PlanSlot>; HANDS],

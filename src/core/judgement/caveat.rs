@@ -32,8 +32,8 @@ pub struct LateRequest {
     pub outcome: Option<OutcomeKind>,
 }
 
-/// The caveat of a simulated run, if it has one. A run that is wrong anyway has none, and nor has an *observed* run,
-/// which was recorded from a real client.
+/// The caveat of a simulated run, if it has one. A run that is wrong anyway has none, and nor has an
+/// [observed](crate::trace) run.
 pub fn of_run(trace: &Trace) -> Option<Caveat> {
     if trace.observed().is_some() || Judgement::of_outcome(trace.worst()) == Judgement::Wrong {
         return None;

@@ -161,7 +161,7 @@ impl RunSpec {
     }
 
     /// The circumstances that are not simulated, because they would add an agent beyond [`Scenario::AGENTS_MAX`], as
-    /// `second-worker` does in a file with eight agents. Such a run never counts as a pass.
+    /// `second-worker` does in a file that has that many. Such a run never counts as a pass.
     pub fn unsimulated_circumstances(&self) -> Vec<&Circumstance> {
         let is_full = self.settings.others.len() + 1 >= Scenario::AGENTS_MAX;
         match self.parts() {

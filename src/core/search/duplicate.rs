@@ -100,8 +100,8 @@ fn origin_between(one: &Message, other: &Message, new_starts: &[NewStart]) -> Du
     between.map_or(DuplicateOrigin::Retry(one.agent), |start| start.origin)
 }
 
-/// Each time that a person had the operation run again, or an agent resumed without its key or its *progress*, which
-/// is its memory of the attempts so far.
+/// Each time that a person had the operation run again, or an agent resumed without its key or its
+/// [progress](crate::model#terms).
 fn new_starts(run: &Trace) -> Vec<NewStart> {
     let decisions = steps::all(run).iter().filter(|step| step.kind == StepKind::RunsAgain);
     let mut starts: Vec<NewStart> =

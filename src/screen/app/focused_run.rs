@@ -91,8 +91,6 @@ impl App {
     }
 
     /// Opens the run under the cursor of the "Compare" screen or the summary.
-    ///
-    /// For example, Enter on "Compare" at 30 s opens the selected run at 30 s.
     pub(super) fn open_run_under_cursor(&mut self) {
         // A cell has no run if its simulation has exceeded the event limit.
         if self.cell_under_cursor().is_some_and(|cell| self.grid().run(cell).is_none()) {

@@ -97,8 +97,8 @@ impl Crash {
         self.at <= other.restarts_at() && other.at <= self.restarts_at()
     }
 
-    /// Joins two overlapping crashes. If either loses the key, so does the result. The same goes for `progress`, the
-    /// agent's memory of its attempts.
+    /// Joins two overlapping crashes. If either loses the key, so does the result. The same goes for
+    /// [progress](crate::model#terms).
     fn merged(&self, other: &Self) -> Self {
         let at = self.at.min(other.at);
         let restarts_at = self.restarts_at().max(other.restarts_at());

@@ -146,8 +146,6 @@ pub(crate) fn sends_stable_keys(spec: &RunSpec) -> bool {
 }
 
 /// The timeout to advise. `None` if every agent waits long enough for a request without faults.
-///
-/// If the service needs 45 s and the timeout is 30 s, even a request without faults times out.
 fn needed_timeout(spec: &RunSpec) -> Option<SimDuration> {
     let processing = spec.settings().contract.processing;
     let latency = spec.settings().network.latency;

@@ -13,8 +13,7 @@ use crate::model::{Contract, SimDuration};
 
 #[derive(Debug)]
 pub(super) struct ServiceProfile {
-    /// How long the service keeps a key. `None` if keys never expire. In contrast, a pinned key's *lifetime* is how
-    /// long the harness may resend it.
+    /// How long the service keeps a key. `None` if keys never expire.
     pub(super) retention: Option<SimDuration>,
     pub(super) locking: KeyLocking,
     pub(super) refuses_changed_arguments: bool,

@@ -145,8 +145,8 @@ fn add_scheduled_times(participants: &Participants<'_>, plan: &FaultPlan, times_
     times_ms.extend(plan.outages.iter().flat_map(|outage| [outage.from.as_ms(), outage.until.as_ms()]));
 }
 
-/// The service's deadlines for a key that it has stored. After the *retention*, the service forgets the key. After the
-/// *lock*, an unfinished request no longer reserves the key. Either period can be unlimited.
+/// The service's deadlines for a key that it has stored: the ends of its retention and of its lock. Either period can
+/// be unlimited.
 fn stored_key_deadlines(contract: &Contract, stored_at: Time) -> impl Iterator<Item = Time> {
     [contract.retention.limit(), contract.lock.limit()].into_iter().flatten().map(move |period| stored_at + period)
 }

@@ -66,8 +66,8 @@ pub(super) fn narrate_send(trace: &Trace, message: &Message, event: &Event) -> S
     }
 }
 
-/// For example, "The network duplicates request 1: the copy is 2 s behind." A message queue can also send a copy, if
-/// no response comes within a time limit, its *lease*.
+/// For example, "The network duplicates request 1: the copy is 2 s behind." A message queue can also send a copy, if no
+/// response comes within its [lease](crate::model#terms).
 fn narrate_copy(trace: &Trace, copy: &Message, original: MessageId, sent_at: Time, arrives_at: Time) -> String {
     let original_label = trace.message_label(original);
     if let Some(lease) = trace.lease_of(copy) {

@@ -32,7 +32,7 @@ pub(super) struct PlaybackInstant {
 }
 
 /// The instants in time order. `range` is the part of the runs that plays. Its start and end are always included, and
-/// so is its `stop`, at which a lesson page waits for the speaker.
+/// so is its [stop](crate::lesson#terms).
 pub(super) fn in_range(runs: &[&Trace], pace: &Pace, range: PlaybackRange) -> Vec<PlaybackInstant> {
     let mut instants = vec![PlaybackInstant::empty(range.start), PlaybackInstant::empty(range.end)];
     instants.extend(range.stop.map(|stop| PlaybackInstant::empty(stop.at)));

@@ -122,7 +122,7 @@ impl Stage<'_> {
         self.effect_values(charge.agent, args)
     }
 
-    /// Beside the box of a [record](super::record), an entry starts with its main value, as the record does. The two
+    /// Beside the box of a [record](super::harness), an entry starts with its main value, as the record does. The two
     /// would otherwise look like different calls.
     fn effect_values(&self, agent: AgentId, args: &Args) -> EffectValues {
         let values = EffectValues::new(self.scene.appearance, self.scene.trace.task_of(agent).effect(), args);

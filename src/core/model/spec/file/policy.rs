@@ -34,8 +34,7 @@ pub(super) struct ParsedPolicy {
 }
 
 /// A strategy object as it is written. It repeats the fields of [`Strategy`], because with `#[serde(flatten)]`, errors
-/// would lose their positions and their suggestions. A field that is read with `present` may be omitted, but not
-/// `null`.
+/// would lose their positions and their suggestions.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct StrategyFile {

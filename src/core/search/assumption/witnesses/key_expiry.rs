@@ -10,8 +10,8 @@ use crate::search::assumption::witness::InjectedFault::{CopyAfter, LateRequest};
 use crate::search::assumption::witness::Witness;
 use crate::search::extra::Trigger;
 
-/// The runs in which a request arrives after the service has forgotten its key. The service keeps a key for its
-/// *retention*, and the harness resends a pinned key for its *lifetime*.
+/// The runs in which a request arrives after the service has forgotten its key. The recipe defines
+/// [retention and lifetime](crate::recipe#terms).
 pub(super) fn expired_keys(profile: &AgentProfile) -> Vec<Witness> {
     let Some(retention) = profile.service.retention else { return Vec::new() };
     let mut all = Vec::from(restarts_after_expiry(profile, retention));

@@ -49,7 +49,6 @@ fn repeated_resends(profile: &AgentProfile) -> Vec<Witness> {
 }
 
 /// The runs in which a restart or a second worker starts the operation again. Only the restart affects the verdict.
-/// Not every system has a second worker, so `with_second_worker_at` makes its run an illustration.
 pub(super) fn second_starts(profile: &AgentProfile) -> Vec<Witness> {
     let restart = with_restart(Witness::of_profile(profile), profile);
     let two_workers = with_second_worker_at(Witness::of_profile(profile), ONE_MS);

@@ -32,8 +32,8 @@ use crate::widgets::outcome::{OutcomeStyle, report_style};
 /// The least width inside the borders at which a request's name fits beside its key.
 const NAME_AND_KEY_COLUMNS_MIN: u16 = 28;
 
-/// The agent's side of a row: a symbol at the left edge, and words to the right of the lanes, which are the vertical
-/// lines of slow messages.
+/// The agent's side of a row: a symbol at the left edge, and words to the right of the
+/// [lanes](crate::stage::sequence#terms).
 pub(super) struct AgentSide {
     pub(super) symbol: &'static str,
     pub(super) role: StyleRole,

@@ -35,8 +35,8 @@ use crate::stage::sequence::messages::is_connection_refusal;
 pub(super) struct RowsBuilder<'a> {
     trace: &'a Trace,
     is_side_by_side: bool,
-    /// The longest time that a quick message takes. It is the network's latency, but at least 1 s in a simulation, and
-    /// at least 250 ms for a real client.
+    /// The longest time that a quick message takes. It is the run's
+    /// [wait threshold](crate::stage::sequence::diagram::wait_threshold).
     quick_travel_max: SimDuration,
     diagram: Diagram,
     /// The latest time in any row.
