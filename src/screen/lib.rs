@@ -1,6 +1,6 @@
 //! The terminal UI. It depends only on the core and platform crates, so it builds in parallel with `outside`.
 //!
-//! A module imports only those above it in this table.
+//! A module imports only those above it in this table. Start reading at `app` for input, or at `stage` for drawing.
 //!
 //! | Module | Job |
 //! |---|---|

@@ -1,5 +1,4 @@
-//! Every kind of fault that the simulator can inject. A user can select only some for a search: see
-//! [`FaultKind`](super::bounds::FaultKind).
+//! Every kind of fault that the simulator can inject. A user can select only some for a search: see [`FaultKind`].
 //!
 //! No `match` here has a wildcard. A new kind of fault therefore does not compile until it has a [`Hazard`]. If a check
 //! never injects a hazard, its report lists that hazard under "Not tested".

@@ -8,7 +8,7 @@
 //! | `Diagram` | A checklist of what each party to an operation must provide |
 //! | `Code` | A listing of code, or a recipe |
 //!
-//! [`recipe`] has a sketch of a recipe.
+//! The module [`recipe`] shows what a recipe looks like.
 
 mod chart;
 mod recipe;

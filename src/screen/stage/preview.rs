@@ -1,5 +1,5 @@
 //! Draws a small picture of a run inside another screen. The picture has the stage and, if there is room, the
-//! [status](super::status).
+//! [`status`].
 
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};

@@ -1,7 +1,7 @@
 //! The score of a lesson, and the results page of a quiz. Each question of a quiz has a topic.
 //!
-//! The results page of a [workshop](crate::lesson::workshop)'s second quiz compares the two, if both have answers. Any
-//! other results page looks like this:
+//! The results page of a [workshop](crate::lesson::workshop)'s second quiz compares it with the first, if both have
+//! answers. Any other results page looks like this:
 //!
 //! ```text
 //! A single user                       An audience

@@ -1,7 +1,7 @@
 //! Finds the Braille dots that a message passes in the [band](super).
 //!
-//! For example, in a band of two rows, a request leaves at `y` 0 and arrives at `y` 7. Its response runs from 7 back to
-//! 0.
+//! For example, in a band of two rows, a request leaves at `y` 0 and arrives at `y` 7. Its response runs from 7
+//! back to 0.
 //!
 //! A *step* is a vertical distance from the sender, in dots. Both of those messages go from step 0 to step 7.
 
