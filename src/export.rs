@@ -1,6 +1,7 @@
 //! The formats of `retryscope export`.
 //!
-//! Each is a pure function of a finished run or of its TUI screens, so the output is the same on every machine.
+//! Each is a pure function of a finished run or of its TUI screens, so the output is the same on every machine. Start
+//! reading at [`svg`], which shows how a screen becomes an image.
 //!
 //! | format | module | content |
 //! |---|---|---|

@@ -3,7 +3,8 @@
 //! - `server` accepts requests, `gate` identifies devices and limits their rate, and `routes` answers them. Start
 //!   reading at `routes`.
 //! - `ballot` keeps the votes.
-//! - `workshop` adds pictures of the lesson's pages, and `seats` gives each player their own instance of the game.
+//! - `workshop` adds *stills*, which are pictures of the lesson's pages, and `seats` gives each player their own
+//!   instance of the game.
 //! - `handout` offers the whole lesson as a download, once the talk has reached its summary.
 //! - `autosave` saves a workshop to disk, and resumes it after a restart.
 //!

@@ -103,7 +103,6 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
         app.update(Some(Action::Advise));
         return terminal::run_tui(runtime_with_saving(app), &options.display);
     }
-    // Refuse a search that would take too long.
     if !SpecAdvice::is_affordable(&spec) {
         return Err(input::prefix_with_file_name(file.map(PathBuf::as_path), &format!("strategy: {TOO_LONG}")).into());
     }

@@ -185,7 +185,6 @@ impl ExportArgs {
         {
             return RunSpec::from_scenario(case).simulate().map_err(|error| error.to_string());
         }
-        // `run_for_screen` is like `run`, but replaces `--strategy pinned-intent-key` with `pinned-key`.
         if self.format.shows_screen() { self.run_selection.run_for_screen() } else { self.run_selection.run() }
     }
 

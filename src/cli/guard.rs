@@ -1,7 +1,6 @@
 //! The `guard` command, with `guard list` and `guard resolve`.
 //!
-//! The guard is a proxy that stops an MCP client's retries from repeating a write. It saves calls in a database, the
-//! *journal*. If a call's outcome is unknown, a person checks the service and *resolves* the call.
+//! [`retryscope_outside::guard`] has the proxy itself, and defines its terms.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};

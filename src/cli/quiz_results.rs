@@ -121,8 +121,8 @@ fn write_to_state_dir(stem: &str, content: &str) -> Option<PathBuf> {
     Some(path)
 }
 
-/// The newest `quiz-before*.json` of the last 12 hours in the current folder. Files that cannot be read are skipped.
-/// A workshop that skips its first quiz compares its second quiz with these results.
+/// The newest `quiz-before*.json` in the current folder, if it is within [`FIRST_QUIZ_AGE_MAX`]. Files that cannot be
+/// read are skipped. A workshop that skips its first quiz compares its second quiz with these results.
 pub(super) fn recent_first_quiz() -> Option<EarlierQuiz> {
     let mut files: Vec<_> =
         fs::read_dir(".").ok()?.flatten().filter_map(|entry| time_and_name_if_candidate(&entry)).collect();

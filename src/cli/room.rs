@@ -1,4 +1,4 @@
-//! `--room`: starts the *room*, a web server that the audience's phones join.
+//! `--room`: starts the [room](crate::room), which the audience's phones join.
 //!
 //! | Command | Function | The phones |
 //! |---|---|---|

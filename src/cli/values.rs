@@ -137,8 +137,7 @@ impl SetOptions {
         // For compatibility, `all` means every preset except the newer `pinned-key` and `hashed-key`.
         let names_selected_by_all = Strategy::names();
         let policies: Vec<Policy> = distinct_presets(&self.strategies, &names_selected_by_all);
-        // This drops the kind of key, which a `Strategy` cannot hold. But each strategy keeps its unique name, such as
-        // "hashed-key", so its preset and key are found again when a run is built.
+        // This drops the kind of key, which is restored later: see `strategy_parser`.
         policies.into_iter().map(|policy| policy.strategy).collect()
     }
 

@@ -3,6 +3,9 @@
 //! Each run, or each page of a lesson, is a `<section>` of plain HTML, which can be read without the script. The script
 //! (`assets/export`) shows one section at a time, and plays its pre-rendered frames below it. The Content Security
 //! Policy blocks the network and all other scripts, as a second defence after escaping.
+//!
+//! Start reading at `runs`, and then at `lesson`. Both store their frames in a [film](super::film). A *slide* is a
+//! lesson page without a stage, such as a title or a chart, and has no animation.
 
 mod clips;
 mod figure;

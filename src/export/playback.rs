@@ -25,8 +25,8 @@ const FAST_FORWARD_INTERVAL: Duration = Duration::from_millis(170);
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Frame {
     pub(super) position: PlaybackPosition,
-    /// Whether the clock shows the same time as in the previous frame. It advances only at an event or a *tick* (a
-    /// whole simulated second).
+    /// Whether the clock shows the same time as in the previous frame. It advances only at an event or a
+    /// [tick](super::stops).
     pub(super) is_between_ticks: bool,
     /// Whether a lesson page waits here for the speaker.
     pub(super) waits_for_speaker: bool,

@@ -1,8 +1,32 @@
 //! An MCP proxy that never silently repeats a write whose outcome the client may not know. See
 //! `docs/reference/guard.md`.
 //!
-//! From the bottom up:
+//! Start reading at `coordinator`, which follows one call and its retry, and then at `decision`.
 //!
+//! # Terms
+//!
+//! - A *guarded* write, such as `send_email`, is checked for repeats. Most other messages, including reads and
+//!   idempotent writes, are *relayed*: passed on unchanged, with the client's id.
+//! - A *call* is one guarded write. It has a record in the *journal*, which all guards of a user share.
+//! - A *request* is one message from the client. A *send* is one message to the server, under an id of the guard's own.
+//!   A call can have several of each, because clients retry, and `--trust-keys` lets the guard *resend* a call under
+//!   its first idempotency key.
+//! - A *repeat* is a request with the same arguments as an earlier call. A *replay* answers it with that call's stored
+//!   result.
+//! - A stored result is *outdated*, and is not replayed, once another write may have undone it. After `create(a)` and
+//!   `delete(a)`, the stored "created" must not answer another `create(a)`.
+//! - A *blocking call* is an earlier call that keeps a request from being sent. The request is either *withheld* with a
+//!   *warning*, and normally sent if the client asks again, or *refused* until a person *resolves* the blocking call,
+//!   by saying whether it took effect.
+//! - A reply that invites a retry, such as "disk full", starts a *warning period*, in which a repeat needs a warning,
+//!   because the call may have taken effect despite the error. A later write that may have fixed the cause ends the
+//!   period early, as "create folder" does for "write file".
+//! - A *task* is MCP's background job. The server answers a call with the task's id, its *handle*, and the client polls
+//!   for the result.
+//!
+//! # Modules, from the bottom up
+//!
+//! - `options`, `error`: the command line, and the errors.
 //! - `environment`: tells sets of environment variables apart without storing their values.
 //! - `record`: a journalled call and its state changes. Pure.
 //! - `decision`: what to do with a new call, given the earlier ones. `decision::sharing` has the one rule for answering

@@ -1,5 +1,12 @@
-//! HTTP for the network tools and the audience's server: bodies, errors, a client, a listener and the formats that they
-//! read.
+//! HTTP for the network tools and the audience's server. Start reading at [`body`], which says what a handler returns.
+//!
+//! | Modules | Job |
+//! |---|---|
+//! | `body`, `buffer`, `error` | Read bodies within limits, and build responses |
+//! | `listener`, `connection`, `broken` | Accept connections, detect disconnects, and break off responses |
+//! | `client`, `tls` | Send requests |
+//! | `encoding`, `zstd`, `form`, `multipart`, `sse` | Decode bodies |
+//! | `key`, `reference`, `syntax` | Read idempotency keys, relative URLs, and HTTP on the command line |
 
 mod body;
 pub(crate) mod broken;

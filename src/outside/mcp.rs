@@ -2,6 +2,13 @@
 //!
 //! The protocol is implemented here because the tools must withhold responses, repeat requests and drop sessions, which
 //! the official SDK does not allow.
+//!
+//! MCP names its revisions by date. Up to 2025-11-25, a session starts with a *handshake*, the `initialize` request.
+//! Revision 2026-07-28 is *stateless*: each request carries the version and the capabilities in its `_meta` field.
+//!
+//! - `message` reads another program's messages, and `outcome` judges a tool's response. Start reading at `message`.
+//! - `client` builds requests, and `rpc` builds a server's responses.
+//! - `pipes` and `http` are the transports, and `pending` matches responses to their requests.
 
 pub(crate) mod client;
 pub(crate) mod http;

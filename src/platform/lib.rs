@@ -1,6 +1,7 @@
 //! Operating-system support for retryscope. This crate is internal: its API can change in any release.
 //!
-//! The `unix` and `windows` folders implement the same modules, so no other crate needs a `cfg` for the target.
+//! The `unix` and `windows` folders implement the same modules, so no other crate needs a `cfg` for the target. Start
+//! reading at a module's file in `unix`.
 //!
 //! - [`input`]: keys, clicks and pasted text.
 //! - [`terminal`]: terminal size, output and modes.

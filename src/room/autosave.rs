@@ -1,7 +1,7 @@
 //! Saves a running workshop to disk, so that the same command resumes it, even after a crash.
 //!
-//! A background thread takes a [`Snapshot`] of the room four times a second, and writes it if it has changed. The room
-//! is locked only while the snapshot is copied, so neither the host's key presses nor the votes wait for the disk.
+//! A background thread takes a [`Snapshot`] of the room every [`SAVE_INTERVAL`], and writes it if it has changed. The
+//! room is locked only while the snapshot is copied, so neither the host's key presses nor the votes wait for the disk.
 //!
 //! The module `file` reads and writes the files, and `resume` restores one of them at the next start.
 //! `lesson` identifies the lesson of a file, and `first_format` handles the files of version 0.1.5.

@@ -4,10 +4,10 @@
 //! |---|---|
 //! | `GET /question` | The open question, a slide or an answer. Phones poll this once a second |
 //! | `POST /vote` | Casts or changes a vote in the open [round](super) |
-//! | `GET /page` | The *still*: a picture of the lesson page that is on the projector |
+//! | `GET /page` | The [still](super) of the lesson page that is on the projector |
 //! | `GET /room` | What the host is doing (`talk`, `vote`, `review` or `levels`), so that phones can follow |
 //! | `POST /seat` | Plays the game |
-//! | `GET /lesson.html` | The *handout*: the whole lesson as a download |
+//! | `GET /lesson.html` | The [`handout`] |
 
 use std::net::IpAddr;
 use std::sync::LazyLock;

@@ -1,8 +1,8 @@
 //! The parts of a room that only a workshop has: pictures of the projector's page, the seats, and quiz scores.
 //!
-//! The projector animates a lesson page, but phones show a *still*: a picture of the animation at its start, at its
-//! pause for the speaker, or at its end. The audience takes one quiz before the lesson and one after it, and each phone
-//! then shows its owner's two scores.
+//! The projector animates a lesson page, but phones show a [still](super) of the animation at its start, at its pause
+//! for the speaker, or at its end. The audience takes one quiz before the lesson and one after it, and each phone then
+//! shows its owner's two scores.
 
 use std::collections::HashMap;
 use std::net::IpAddr;

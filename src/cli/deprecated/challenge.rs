@@ -1,6 +1,4 @@
 //! The released options of `challenge`.
-//!
-//! They remain so that code written for earlier releases compiles. The program parses into newer, private types.
 
 use std::path::PathBuf;
 

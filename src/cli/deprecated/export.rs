@@ -1,6 +1,4 @@
 //! The released options of `export`, and the former names of the functions with which the TUI saves files.
-//!
-//! They remain so that code written for earlier releases compiles. The program parses into newer, private types.
 
 use std::path::PathBuf;
 

@@ -1,8 +1,8 @@
-//! Draws *figures*: backgrounds, box-drawing characters, blocks and arrowheads.
+//! Draws [figures](super): backgrounds, box-drawing characters, blocks and arrowheads.
 //!
-//! Each cell adds *pieces*, which are rectangles or straight lines, and neighbouring pieces are merged. With cells of
-//! 12 by 24 units, `───` adds three lines of length 12, which become the SVG path `M0 12h36`. Corners and arrowheads
-//! are never merged, so they become paths at once.
+//! Each cell adds [pieces](super::piece), and neighbouring pieces are merged. With cells of 12 by 24 units, `───` adds
+//! three lines of length 12, which become the SVG path `M0 12h36`. Corners and arrowheads are never merged, so they
+//! become paths at once.
 //!
 //! A background can have round corners if no other background is beside it.
 

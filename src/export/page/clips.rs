@@ -1,6 +1,4 @@
-//! The animation of each page of a lesson. Pages that differ only in their words share one clip.
-//!
-//! A *clip* is a list of *steps*, each a frame with its caption, and the *film* holds all clips of the HTML file.
+//! The animation of each page of a lesson. Pages that differ only in their words share one [clip](crate::export::film).
 
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::lesson::Staging;

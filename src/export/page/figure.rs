@@ -1,7 +1,7 @@
 //! The *figure* of a lesson page, which is the HTML that it has besides its text and its stage.
 //!
-//! A *slide* is a page without a stage, and its figure is a large text, a bar chart, a checklist or code. Any other
-//! page may have code or a QR code.
+//! The figure of a [slide](super) is a large text, a bar chart, a checklist or code. Any other page may have code or a
+//! QR code.
 //!
 //! Code can have *steps*, which each explain one line, and *decisions*, which each say what follows a kind of response.
 
@@ -30,8 +30,8 @@ pub(super) fn of_page(app: &App) -> Option<Element> {
     }
 }
 
-/// The page's code with its numbered steps. The recipe's page also has a table of *decisions*, which says what the
-/// harness does after each kind of response. On that page, the code is collapsed below the table.
+/// The page's code with its numbered steps. The recipe's page also has a table of the harness's decisions. On that
+/// page, the code is collapsed below the table.
 fn code_figure(app: &App) -> Option<Element> {
     let staging = app.lesson_state().staging();
     let code_steps = staging.code.as_ref().map(code_steps).unwrap_or_default();

@@ -10,9 +10,8 @@
 //!   ending    the next steps, and the reader's score
 //! ```
 //!
-//! - `data-clip` selects the page's animation. A summary uses `data-summary` instead.
+//! - `data-clip` selects the page's animation, unless it is a [slide](super). A summary uses `data-summary` instead.
 //! - A *cue* is a sentence that replaces the text while the animation plays, or waits for the speaker at a *stop*.
-//! - A *slide*, such as a title or a chart, has no animation.
 
 use retryscope_core::internal::lesson::{bars, headline_while_playing, stop_of};
 use retryscope_core::internal::recipe;

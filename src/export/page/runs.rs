@@ -1,6 +1,6 @@
 //! An HTML page of one run, and an HTML page of all sixteen, which the command line calls the *matrix*.
 //!
-//! Each run is a `<section>`. Its animation is a *clip* in the `Film`, which holds the pre-rendered frames of the page.
+//! Each run is a `<section>`. Its animation is a [clip](crate::export::film).
 
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::RunSpec;

@@ -58,8 +58,8 @@ fn moments(app: &App) -> Vec<PageMoment> {
 /// Hides the page's code, moves the app's clock to `moment`, and draws the stage. If the page has no stage, this
 /// returns `None` and leaves the app unchanged.
 ///
-/// The phone reuses the HTML export's format, a `Film`, which is a list of animations called *clips*. So the result
-/// is a film with one clip of one picture.
+/// The phone reuses the HTML export's [format](crate::export::film), so the result is a film with one clip of one
+/// picture.
 fn seek_and_capture_stage(app: &mut App, moment: PageMoment) -> Option<Film> {
     if app.slide().is_some() || lesson::is_summary(app) || hides_picture(app.lesson_state().staging()) {
         return None;
@@ -78,7 +78,7 @@ fn seek_and_capture_stage(app: &mut App, moment: PageMoment) -> Option<Film> {
     Some(film)
 }
 
-/// A page at its end. The stage is not in this HTML, but a *figure*, such as a table or a chart, is:
+/// A page at its end. The stage is not in this HTML, but a [`figure`] is:
 ///
 /// ```html
 /// <section>

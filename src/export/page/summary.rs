@@ -1,7 +1,7 @@
 //! The summaries of a lesson, and the runs that their cells open.
 //!
 //! A *summary* is the table of every strategy under every fault. Each cell links to an HTML `<section>` that plays its
-//! run. To *record* a run is to draw its animation into the `Film`, which holds all pictures of the HTML file.
+//! run. To *record* a run is to draw its animation into the [film](crate::export::film).
 
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};

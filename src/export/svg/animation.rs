@@ -5,10 +5,10 @@
 //! frame.
 //!
 //! All shapes with the same interval form one *layer*, a `<g>` that CSS shows and hides. The last frame is held for
-//! 6 s, and playback starts halfway through that time, so that the first glance shows the whole run:
+//! [`LAST_FRAME_MS`], and playback starts halfway through that time, so that the first glance shows the whole run:
 //!
 //! ```text
-//! | last frame, 3 s | the run plays | last frame, 3 s | and again from the left
+//! | last frame held | the run plays | last frame held | and again from the left
 //!                   ^ intervals are measured from here
 //! ```
 
@@ -88,7 +88,6 @@ fn record(app: &mut App, frames: &[Frame], grid: GridSize, palette: &mut Palette
     let mut foregrounds = VisibilityLog::new();
     let mut captions = VisibilityLog::new();
 
-    // `Medium::Page` makes the app draw only its picture, without its own title, caption and controls.
     let original_medium = std::mem::replace(&mut app.medium, Medium::Page);
     // Of several frames within a millisecond, only the last can be seen.
     for frame in frames.chunk_by(|one, next| one.start_ms() == next.start_ms()).filter_map(<[_]>::last) {

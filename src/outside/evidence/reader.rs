@@ -2,7 +2,11 @@
 //! in what they do with each [`ResponseKind`].
 //!
 //! For example, status 200 with the body `{"error": "timed out"}` gives [`Reason::Timeout`], whose kind is
-//! `AmbiguousError`.
+//! `AmbiguousError`. The terms *ambiguous*, *ordinary* and *rejection* refer to [`ResponseKind`]. An ambiguous error
+//! may be only a [guess](Classification::is_guess). The guard blocks a retry after an ambiguous error, but normally
+//! just warns after a guess. A result is *flagged* if it is marked as an error, as by MCP's `"isError": true`.
+//!
+//! Start reading at [`classify`], which goes through a response from the outside in:
 //!
 //! - `http` and `rpc` read what the protocols define: statuses, error codes and the wording of the official SDKs.
 //! - `content` removes the wrappers around a body or a tool's result, and passes the inside to `json` or `text`.

@@ -1,6 +1,5 @@
-//! `retryscope guard` stands between an MCP client and its server. The coordinator takes a request for a guarded write
-//! from its arrival to its reply. It records each step in the journal, and then tells the *proxy*, which does the
-//! guard's I/O, what to send.
+//! Takes a [request](crate::guard) for a guarded write from its arrival to its reply. The coordinator records each step
+//! in the journal, and then tells the [proxy](super::proxy) what to send.
 //!
 //! For example, a client sends an email, times out and retries:
 //!
@@ -14,8 +13,7 @@
 //! call like request 2, or is delayed until the guard can decide. In the first two cases, it has a *binding*, which
 //! names the call that it waits for.
 //!
-//! A write that is safe to repeat, such as "delete file", skips these steps. The proxy *relays* it straight to the
-//! server, and only notifies the coordinator.
+//! A [relayed](crate::guard) write skips these steps, and the proxy only notifies the coordinator.
 
 mod admission;
 mod backlog;
@@ -160,9 +158,7 @@ impl<Message: Clone> Coordinator<Message> {
         }
     }
 
-    /// Stops the stored results from answering later requests, because a relayed write may have made them untrue. For
-    /// example, a relayed "delete file" undoes "create file", so a second "create file" must not get the stored
-    /// "created".
+    /// Marks the stored results as [outdated](crate::guard), because a relayed write may have undone them.
     ///
     /// The write can take effect at any time while it runs, so the proxy reports both its start and its end.
     pub(super) fn note_relayed_write(&mut self, store: &mut impl JournalStore) {
@@ -171,10 +167,8 @@ impl<Message: Clone> Coordinator<Message> {
         self.flush_backlog(store, Durability::SurvivesPowerLoss);
     }
 
-    /// Records that a relayed write has succeeded, which may have fixed the cause of an earlier error.
-    ///
-    /// After "write file" fails, its repeat gets a warning for 10 minutes, the *warning period*. A successful "create
-    /// folder" in the same working directory ends that period early.
+    /// Records that a relayed write has succeeded, which may have fixed the cause of an earlier error. That ends the
+    /// error's [warning period](crate::guard), if both come from the same working directory.
     pub(super) fn note_relayed_success(&mut self, store: &mut impl JournalStore, sent_at: Timestamp) {
         let update = JournalUpdate::end_warning_periods_after_write(Some(self.settings.client.directory), sent_at);
         // Losing this update only causes needless warnings.
@@ -217,9 +211,7 @@ impl<Message> PendingRequest<Message> {
         self.binding.is_some_and(|binding| binding.role == role)
     }
 
-    /// Builds the reply. `client_learns` is a fact such as "call 7 has succeeded". It goes into a receipt, which the
-    /// proxy hands back once it has written the reply. Only then does the journal record that the client knows the
-    /// fact.
+    /// Builds the reply, with a [`ReplyReceipt`] for `client_learns`.
     fn into_reply(self, answer: ReplyContent, client_learns: ClientLearns) -> ProxyAction<Message> {
         let receipt =
             ReplyReceipt { request_id: self.request_id, client_deadline: self.client_deadline, client_learns };

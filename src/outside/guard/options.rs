@@ -1,13 +1,6 @@
-//! The command-line options of `retryscope guard`, a proxy that keeps an MCP client from repeating a tool call by
-//! accident. The doc comments in [`Options`] are the text of `--help`.
+//! The command-line options of the [guard](super). The doc comments in [`Options`] are the text of `--help`.
 //!
-//! Suppose that a call creates an issue. Without any option, the guard treats the next call like this:
-//!
-//! - If the client has seen the result "created", an identical call is a new write, and is sent.
-//! - If the client has timed out, or a person has *stopped* the call, even a call with other arguments may be a retry.
-//!   The guard *withholds* such a call: it replies with a warning, and sends the call only if the client tries again.
-//! - If nothing shows whether the issue was created, as after a crash, the outcome is *unknown*. Identical calls are
-//!   refused until a person has checked.
+//! [`decision`](super::decision) shows how the guard treats a retry without any option.
 
 use std::ffi::OsString;
 

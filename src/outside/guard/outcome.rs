@@ -5,7 +5,7 @@
 //!
 //! | The tool's result | `isError` | Outcome | Did the call take effect? |
 //! |---|---|---|---|
-//! | The id of a background job | false | `BackgroundTask` | It may yet |
+//! | The id of a [task](crate::guard) | false | `BackgroundTask` | It may yet |
 //! | A request for input, such as "Confirm?" | false | `NeedsInput` | No |
 //! | "sent" | false | `Success` | Yes |
 //! | "Still running" | false | `RepliedStillRunning` | It may yet |
@@ -15,8 +15,6 @@
 //! | "Request timed out" | false | `ReadsLikeTimeout` | Unclear: without the flag, the text may be stored data |
 //! | "Request timed out" | true | `Unknown` | The timeout is real, so a person must check |
 //! | "sent", in a form that an SDK may reject | false | `SuccessButSdkMayThrow` | Yes, but the model may see an error |
-//!
-//! A *task* is MCP's background job: the server returns its id, and the client polls for the result.
 //!
 //! A cancellation is also read from its wording. For example, [`cancellation_reason`] takes "Request timed out" for a
 //! timeout, whereas `AbortError` proves nothing.
@@ -46,7 +44,6 @@ pub(super) fn classify(response: &Message, call: CallInfo<'_>, is_strict: bool) 
     match reading.kind {
         ResponseKind::Success => SendOutcome::Success,
         ResponseKind::Pending => SendOutcome::RepliedStillRunning,
-        // All the remaining kinds are errors.
         ResponseKind::Rejection | ResponseKind::OrdinaryError | ResponseKind::AmbiguousError if is_strict => {
             SendOutcome::Unknown
         }

@@ -10,6 +10,9 @@
 //! library only gets a copy of the schema, whose size and depth [`rewrite()`] has limited. It runs on a thread with a
 //! large stack. Our wrapper, [`Validator`], adds a deadline.
 //!
+//! A value is *undecidable* if the guard cannot tell what an SDK does with it. The guard then assumes that the SDK may
+//! throw.
+//!
 //! Content that is not accepted gets a second check, of its *shape*: its required fields and types. A malformed date
 //! still counts as a success, but a result without its required `id` does not prove one.
 

@@ -1,12 +1,10 @@
 //! The event loop between an MCP client on standard input and output, and a server that runs as a child process. One
 //! thread handles all messages, so they keep their order unless a call has to wait.
 //!
-//! Most messages are *relayed* unchanged. But a write such as `send_email` is *guarded*, and takes these steps:
+//! [`Proxy::submit`] passes each [guarded](crate::guard) write to the [`Coordinator`], and [`Proxy::perform`] carries
+//! out the resulting [`ProxyAction`].
 //!
-//! 1. [`Proxy::submit`] passes the request to the [`Coordinator`], which checks the journal for an earlier email.
-//! 2. The coordinator returns [`ProxyAction::Send`]. The resulting message to the server is called a *send*.
-//! 3. When the server has responded, the coordinator returns [`ProxyAction::Reply`].
-//! 4. The proxy writes the reply, and hands back its [`ReplyReceipt`], so that the result is recorded as seen.
+//! Start reading at [`serve`], and then at [`client`] and [`server`], which route the messages from each side.
 
 mod client;
 mod discovery;

@@ -1,14 +1,14 @@
-//! The journal's record of one tool call: how the call ended, and what its client knows about that.
+//! The journal's record of one [call](crate::guard): how the call ended, and what its client knows about that.
 //!
-//! A call can have several requests from the client, and several *sends* to the server. Guard processes share the
-//! journal, so a retry may come through another process. For example, a client sends an email:
+//! Guard processes share the journal, so a retry may come through another process. For example, a client sends an
+//! email:
 //!
-//! | Event | Change to the [`Record`] | A *repeat*, with the same arguments, would now |
+//! | Event | Change to the [`Record`] | A repeat would now |
 //! |---|---|---|
 //! | Process A sends the call | A is the `sending_process` | Wait for this call's result |
 //! | The client times out | `client_may_have_given_up` is set | Wait for this call's result |
 //! | It retries through process B | B is the `latest_request_process` | Wait for this call's result |
-//! | The server responds | The state is `Succeeded` | Get a *replay* of the stored result |
+//! | The server responds | The state is `Succeeded` | Get a replay of the stored result |
 //! | B replies to the client | `client_saw_result_at` is set | Be sent, as a new email |
 
 mod change;
@@ -82,7 +82,7 @@ pub(super) struct Record {
     /// Whether the call was made with `--strict`, which makes a person check every outcome that is in doubt.
     pub(super) is_strict: bool,
     pub(super) started_at: Timestamp,
-    /// The ID of the *task*, MCP's background job, that the server started for this call.
+    /// The ID of the [task](crate::guard) that the server started for this call.
     pub(super) background_task_id: Option<String>,
     /// When the server may forget the task.
     pub(super) background_task_expires_at: Option<Timestamp>,
@@ -107,8 +107,8 @@ pub(super) struct Record {
     pub(super) client_saw_result_at: Option<Timestamp>,
 
     // Whether a possible retry gets a warning.
-    /// A reply that invites a retry, such as "disk full", starts a *warning period* of 10 minutes, in which a repeat
-    /// needs a warning. This is `None` before such a reply, and is cleared if a later write may have fixed the error.
+    /// The end of the [warning period](crate::guard). This is `None` before a reply that starts one, and is cleared if
+    /// a later write may have fixed the error.
     pub(super) warning_period_ends_at: Option<Timestamp>,
     /// Who has already had a warning, in that period or after a timeout, and so normally needs no second one.
     pub(super) warnings_given: Vec<Warning>,

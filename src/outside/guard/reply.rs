@@ -1,8 +1,7 @@
 //! Writes the JSON-RPC response to a tool call, once the guard has decided on its [`ReplyContent`].
 //!
-//! The response is the server's own, a *replay* of the response to an identical earlier call, or an error that explains
-//! what happened. It must have a form that the client can read. A *task* here is MCP's background job, for which the
-//! server returns a handle:
+//! The response is the server's own, a [replay](crate::guard), or an error that explains what happened. It must have a
+//! form that the client can read, which matters for the handle of a [task](crate::guard):
 //!
 //! - An ordinary request cannot read a handle.
 //! - A request that *accepts* a task can read a handle or a result.
@@ -50,7 +49,6 @@ impl ReplyComposer<'_> {
     pub(super) fn compose(&self, content: ReplyContent) -> Reply {
         let line = match content {
             ReplyContent::ServerResponse(response) => self.with_request_id(&Message::parse(response)),
-            // A joined request has waited for an identical call to end.
             ReplyContent::JoinedCallResponse(call, response) => {
                 return self.replay(call, &Message::parse(response), "was still running");
             }
@@ -63,7 +61,6 @@ impl ReplyComposer<'_> {
             ReplyContent::RefusedUntilResolved(blocking_call) => {
                 self.error(&wording::refusal_text(&blocking_call, self.journal_path))
             }
-            // This request may be a retry, such as a reworded email. It is normally sent if the client asks again.
             ReplyContent::WithheldWithWarning(blocking_calls) => {
                 self.error(&wording::warning_text(&blocking_calls, self.journal_path))
             }

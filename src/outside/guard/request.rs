@@ -77,7 +77,6 @@ impl ToolRequest {
             arguments: text.to_owned(),
             arguments_digest: arguments_digest(&arguments, options),
             identity_digest: identity_names.and_then(|names| identity_digest(&arguments, names)),
-            // If the server has asked the user a question, such as "Confirm?", the request carries the answer.
             answer_digests: encoded_answer_digests(&params),
             key: key.map(str::to_owned),
             // This replaces the client's key if a person has twice found that a call with that key had no effect. The
@@ -111,8 +110,8 @@ impl ToolRequest {
         &self.message.meta()["progressToken"]
     }
 
-    /// Whether the client has asked to run the call as a *task*, MCP's background job (revision 2025-11-25). The client
-    /// then expects the task's handle, and cannot read a result.
+    /// Whether the client has asked to run the call as a [task](crate::guard) (revision 2025-11-25). The client then
+    /// expects the task's handle, and cannot read a result.
     pub(super) fn requires_background_task(&self) -> bool {
         self.message.json["params"]["task"].is_object()
     }

@@ -42,14 +42,13 @@ pub(super) struct CallPayload {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum RecordSelector {
     Call(CallId),
-    /// The call that started a *task*, which is MCP's background job. Task ids are not unique, so the `client` that
-    /// asks about the task helps to find the right call.
+    /// The call that started a [task](crate::guard). Task ids are not unique, so the `client` that asks about the task
+    /// helps to find the right call.
     BackgroundTask {
         task_id: String,
         client: Client,
     },
-    /// All calls that have a *warning period*. For example, for 10 minutes after a call fails,
-    /// a client that repeats the call first gets a warning.
+    /// All calls that have a [warning period](crate::guard).
     AllWithWarningPeriod,
 }
 
@@ -91,10 +90,8 @@ pub(super) trait JournalTable {
     fn save(&mut self, record: &Record) -> Result<()>;
     fn set_arguments(&mut self, id: CallId, arguments: &str) -> Result<()>;
     fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()>;
-    /// Marks the stored result of every call except `spared` as outdated, so that it is not replayed to a retry.
-    ///
-    /// This is needed because a write may undo other calls. After "light on" and "light off", another "light on" must
-    /// not get the first result.
+    /// Marks the stored result of every call except `spared` as [outdated](crate::guard), so that it is not replayed to
+    /// a retry.
     fn mark_results_outdated_except(&mut self, spared: Option<CallId>) -> Result<()>;
     fn is_process_alive(&self, process: GuardProcessId) -> bool;
 
@@ -131,14 +128,11 @@ pub(super) trait JournalTable {
 
 /// For example, the server reports that call 7, "create folder", has succeeded:
 ///
-/// 1. Call 7 may have undone an earlier "delete folder". So the stored results of other calls become *outdated*, and
-///    are no longer replayed to retries.
+/// 1. Call 7 may have undone an earlier "delete folder". So the stored results of other calls become outdated.
 /// 2. Call 7's record gets its new state, and its response is stored for a retry.
-/// 3. Call 7 may have fixed the cause of a failed "write file". A failure starts a *warning period*, in which a repeat
-///    of the failed call gets a warning instead of being sent. That period now ends.
+/// 3. Call 7 may have fixed the cause of a failed "write file". So that call's warning period ends.
 ///
-/// A server can also run a call as a background *task*, whose result the client fetches later by the task's ID. Such a
-/// call also ends if the server forgets the task.
+/// A call that runs as a task also ends if the server forgets the task.
 fn apply(journal: &mut (impl JournalTable + ?Sized), update: &JournalUpdate) -> Result<()> {
     let records = records_to_update(journal, &update.selector)?;
 

@@ -1,4 +1,4 @@
-//! Reads the server's tool definitions, and decides which tools are *guarded*: checked for repeats before each call.
+//! Reads the server's tool definitions, and decides which tools are [guarded](crate::guard).
 //!
 //! A tool is guarded unless it is known to be read-only or idempotent. For example, `set_title(text)` with
 //! `idempotentHint` is not guarded. `charge(amount, idempotencyKey)` is guarded even with that hint, because a model
@@ -6,8 +6,7 @@
 //!
 //! The user can also pass `--identity charge=invoice`, so that `charge` runs only once for each value of `invoice`.
 //!
-//! Output schemas are kept too. A client's SDK throws on a result that does not fit, and the model may then retry a
-//! call that succeeded.
+//! [Output schemas](super::output_schema) are kept too.
 
 use std::collections::HashMap;
 use std::rc::Rc;

@@ -3,8 +3,7 @@
 //! A [`Session`] builds requests and does no I/O, so a proxy can send them over the connection that it relays.
 //! [`initialize`] and [`list_tools`] run whole exchanges over any [`Channel`].
 //!
-//! MCP names its revisions by date. Up to 2025-11-25, a session starts with a *handshake*, the `initialize` request.
-//! Revision 2026-07-28 is *stateless*: each request carries the version and the capabilities in its `_meta` field.
+//! A session either starts with a [handshake](super) or is stateless.
 
 mod headers;
 
@@ -111,7 +110,6 @@ impl Session {
         let mut request =
             Request { tool: Some(name.to_owned()), ..self.build_request("tools/call", Some(id), &params) };
 
-        // The stateless revision repeats parts of the call in HTTP headers, so that gateways can route it.
         if self.is_stateless() {
             request.headers.insert("mcp-name", headers::encode_value(name));
             if let Some(tool) = definitions.iter().find(|tool| tool["name"] == name) {

@@ -3,11 +3,8 @@
 //! For example, `[{"type": "text", "text": "{\"error\": \"timed out\"}"}]` is a list of MCP content blocks, around a
 //! string, around JSON that reports a timeout.
 //!
-//! Each part gives a [`Classification`]. These sort from a success, through a plain error, to an unknown outcome such
-//! as a timeout. If two parts disagree, `max` keeps the worse one.
-//!
-//! A successful call can return data that mentions some other timeout. If that may be the case, the unknown outcome
-//! (also called *ambiguous*) is marked as a *guess*.
+//! Each part gives a [`Classification`], and `max` keeps the worst. A successful call can return data that mentions
+//! some other timeout. If that may be the case, the error is marked as a [guess](Classification::is_guess).
 
 use serde_json::Value;
 
@@ -42,7 +39,6 @@ pub(super) fn classify_text(text: &str, context: Context<'_>) -> Classification 
         return classification;
     }
     let by_wording = text::classify(text, context);
-    // An error may end with JSON that gives its cause, as in `API error: {"status": 503}`.
     trailing_json::refine(by_wording, text, context)
 }
 

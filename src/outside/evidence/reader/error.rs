@@ -1,6 +1,5 @@
-//! A text is known to report an error. What does it say about the call? An error is *ambiguous* if the call may have
-//! succeeded unseen, and *ordinary* if the call certainly failed. It is a *rejection* if the call never ran.
-//! The first step that fits gives the [`Reason`]:
+//! A text is known to report an error. Which [kind](ResponseKind) of error is it? The first step that fits gives the
+//! [`Reason`]:
 //!
 //! | Step | Example | The error is |
 //! |---|---|---|
@@ -45,7 +44,6 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
     }
 
     let reason = classify_cause(text, context);
-    // An error that looks ordinary may be a 5xx whose status a proxy has dropped.
     if may_hide_server_error(reason, text) { Reason::ErrorWithoutCause } else { reason }
 }
 
@@ -65,7 +63,6 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
         return Reason::InvalidOutput;
     }
 
-    // Read only the first and the last line. Of a very long line, read only the start and the end.
     let bytes_at_each_end_of_line = LINE_BYTES_MAX / 2;
     let lines = FirstAndLastLine::new(text, context.arguments, bytes_at_each_end_of_line);
     let message = ErrorMessage::new(&lines, context.arguments);
@@ -134,9 +131,8 @@ fn omits_http_status(text: &str) -> bool {
     if !PhraseMatches::new(&first_line).has(PhraseList::HttpBodyPrefix) {
         return false;
     }
-    // An HTML body may show a 4xx status after all, as in `<title>413 Request Entity Too Large</title>`.
-    // Only a 4xx matters, because a 5xx would leave the outcome unknown anyway.
-    // The *headlines* are the page's title and its first heading.
+    // An HTML body may show a 4xx status after all, as in `<title>413 Request Entity Too Large</title>`. Only a 4xx
+    // matters, because a 5xx would leave the outcome unknown anyway.
     let headlines = page::headlines(text);
     let mut statuses = headlines.iter().flat_map(|headline| headline.split(' ')).filter_map(phrases::error_status);
     let shows_4xx = statuses.any(|status| status < 500);

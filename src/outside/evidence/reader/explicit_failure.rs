@@ -1,7 +1,7 @@
 //! Finds the failure that a text names outright, such as "HTTP 404" or "timed out".
 //!
-//! A failure is *ambiguous* if the call may have succeeded unseen. A status is *relayed* if a tool quotes it from a
-//! request of its own.
+//! An [ambiguous](super::ResponseKind) failure outranks the others. A status in the text counts as
+//! [relayed](http::classify_relayed_status).
 
 use super::phrases::{self, PhraseList, PhraseMatches};
 use super::{Reason, http};

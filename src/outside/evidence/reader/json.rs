@@ -1,7 +1,6 @@
 //! Does a JSON response say that its call has failed?
 //!
-//! Each part of the JSON gets a [`Classification`], which has a precise `reason`, such as `Timeout`, and a broad
-//! `kind`, such as success or error. `max` keeps the worst. These rows go from best to worst:
+//! Each part of the JSON gets a [`Classification`], and `max` keeps the worst. These rows go from best to worst:
 //!
 //! | JSON | Reason |
 //! |---|---|
@@ -20,9 +19,8 @@
 //! | `{"id": 7, "message": "timed out"}` | `Confirmed` | Beside the message, which is then ignored |
 //! | `{"jobs": [{"id": 1, "status": "failed"}]}` | `Confirmed` | In an item of a nested list, which is then skipped |
 //!
-//! A timeout is an *ambiguous* error: the call may have succeeded unseen, so the guard blocks a retry. But the words
-//! may be stored data that a successful call has returned. So an ambiguous error is marked as a *guess*, about which
-//! the guard normally just warns, if it is:
+//! The words of a timeout may be stored data that a successful call has returned. So an [ambiguous](super) error is
+//! marked as a [guess](Classification::is_guess) if it is:
 //!
 //! - only mentioned: `{"message": "timed out"}`;
 //! - in a list: `[{"error": "timed out"}]`;

@@ -36,8 +36,6 @@ impl FirstAndLastLine {
 
         let clean = |line: &str| {
             let shortened = keep_ends(line, bytes_per_end).into_owned();
-            // If the call sent the title "Login timed out", those words are removed from "Created Login timed out".
-            // They stay if they are the whole response, because the tool may really have timed out.
             let without_echoes = arguments.remove_echoes(shortened, whole_response);
             mask_identifiers(&without_echoes)
         };

@@ -1,8 +1,6 @@
 //! A tool has responded in free text. Do the first words announce an error, as in "Failed to pay: no funds", or a
-//! success, as in "Created ticket: Login failed"? Only the *label* counts: up to four space-separated tokens, before
-//! any colon.
-//!
-//! Each [`PhraseList`] is a section of `assets/phrases.txt`.
+//! success, as in "Created ticket: Login failed"? Only the *label* counts: up to [`LABEL_TOKENS_MAX`] space-separated
+//! tokens, before any colon.
 
 use super::lines::{QuotesToRemove, mask_quotations};
 use super::phrases::{PhraseList, PhraseMatches};

@@ -1,17 +1,8 @@
 //! Tests the classifier of responses. Each `read_*` helper puts a text into one form of response, and returns its
-//! [`Reason`].
+//! [`Reason`]. [`Reason::kind`] lists the reasons of each kind.
 //!
-//! Each reason has a kind:
-//!
-//! | Kind | The call | Reasons, for example |
-//! |---|---|---|
-//! | `Success` | Shows no sign of an error | `NoSignOfError`, `Confirmed` (by an id or "done"), `CreatedPendingObject` |
-//! | `Pending` | Has not finished | `Accepted`, `StillRunning`, `KeyInUse` |
-//! | `Rejection` | Provably had no effect | `InvalidRequest`, `RefusalStatus`, `InputRequired` |
-//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `LooksLikeRefusal` (by words like "no such") |
-//! | `AmbiguousError` | May have succeeded unseen | `Timeout`, `Disconnect`, `ServerError`, `Unreadable` |
-//!
-//! `InternalError` and `ToolReports4xx` are ordinary errors too, while `InvalidOutput` and `Killed` are ambiguous.
+//! `read_flagged` and `read_unflagged` classify a text as an MCP result of the tool `pay`, `read_logged` as a result in
+//! a log, and `read_http` as an HTTP body.
 
 mod doubts;
 mod limits;

@@ -1,7 +1,8 @@
-//! A tool or a service has responded in free text. Did the call succeed, fail, or end *ambiguously*, so that it may
-//! have succeeded unseen? The words can mislead, because a successful call may return data about some other timeout.
+//! A tool or a service has responded in free text. Did the call succeed, fail, or end
+//! [ambiguously](super::ResponseKind)? The words can mislead, because a successful call may return data about some
+//! other timeout.
 //!
-//! A text's *opening* is up to four words before any colon. The first row that fits decides:
+//! A text's first words are its [`Opening`]. The first row that fits decides:
 //!
 //! | The text | For example | Result |
 //! |---|---|---|
@@ -13,9 +14,8 @@
 //! | Opens with a word such as "created", "sent" or "placed" | "Order placed" | `Confirmed` |
 //! | Is anything else | "3 rows" | `NoSignOfError` |
 //!
-//! An ambiguous error outranks a definite one, because a retry may then cause a duplicate. The guard blocks that retry.
-//! But if the words may be mere data, as in the third row, the error is marked as a *guess*, and the guard normally
-//! just warns.
+//! An ambiguous error outranks a definite one, because a retry may then cause a duplicate. But if the words may be mere
+//! data, as in the third row, the error is marked as a [guess](Classification::is_guess).
 
 use super::context::Context;
 use super::lines::{
@@ -37,7 +37,6 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Classification {
 }
 
 fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
-    // Something around the text, such as `"isError": true`, has flagged it. It only remains to say which error it is.
     if context.is_inside_error {
         return error::classify(text, context).into();
     }

@@ -39,6 +39,5 @@ pub(super) fn refine(by_wording: Classification, message: &str, context: Context
     let is_about_this_call = text::reports_error(message, context);
     let by_body = if is_about_this_call { by_body } else { by_body.into_guess_if_ambiguous() };
 
-    // Keep the worse of the two: an unknown outcome outranks an ordinary error.
     by_wording.max(by_body)
 }

@@ -1,6 +1,5 @@
-//! A client's request to run a tool has reached the guard. Should it be sent, wait, or be answered at once? This file
-//! gets that decision, and records it in the journal of calls. All of [`next_step`] runs in one transaction, so no
-//! other guard can act in between.
+//! Decides whether a [request](crate::guard) is sent, waits, or is answered at once, and records that in the journal.
+//! All of [`next_step`] runs in one transaction, so no other guard can act in between.
 //!
 //! For example, call 7 is `create(a)`. Its client times out, and requests `create(a)` again:
 //!
@@ -14,11 +13,11 @@
 //! | has an unknown outcome | `RefuseUntilResolved` | `Reply` that a person must check call 7 |
 //! | has an unknown outcome, with `--trust-keys` | `Resend` | `Send` it under call 7's key |
 //!
-//! After `delete(a)`, call 7's "created" may no longer be true, so it cannot answer the request. The option
-//! `--trust-keys` says that the server honours idempotency keys.
+//! After `delete(a)`, call 7's result is [outdated](crate::guard). The option `--trust-keys` says that the server
+//! honours idempotency keys.
 //!
-//! A request that has been sent, or has joined a call, has a [`CallBinding`], which names the call that it waits for.
-//! That call may end without a usable response, as when the server dies. The request then needs a second decision.
+//! A request that has been sent, or has joined a call, has a [`CallBinding`]. Its call may end without a usable
+//! response, as when the server dies. The request then needs a second decision.
 
 mod new_write;
 mod obstacles;
@@ -90,9 +89,7 @@ fn check_awaited_call(journal: &dyn JournalTable, binding: CallBinding, now: Tim
         return Ok(AwaitedCallStatus::StillRunning);
     }
 
-    // The request may be barred from sharing the call's response. For example, if `delete(a)` came between the two
-    // `create(a)`, the response "created" may no longer be true. Such a request has waited only so that its warning can
-    // say how the call ended.
+    // A request that may not share the call's response has waited only so that its warning can say how the call ended.
     if binding.sharing == ResultSharing::Denied {
         return Ok(AwaitedCallStatus::NoUsableResponse);
     }
@@ -157,8 +154,6 @@ impl<Message> Admission<'_, Message> {
     }
 
     /// Makes the request wait for the earlier call. `sharing` says whether the request then gets that call's result.
-    /// For example, sharing is denied for `set_light(on)` if `set_light(off)` came in between, because "the light is
-    /// on" may no longer be true.
     fn join(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<AdmissionStep> {
         self.register_as_latest_request(earlier, sharing).map(AdmissionStep::Join)
     }
@@ -179,7 +174,6 @@ impl<Message> Admission<'_, Message> {
             response => ReplyContent::Replay(binding.call_label(), response),
         };
 
-        // Once the reply is written, the journal will record that this result has reached the client.
         let delivered_result = binding.what_client_learns(earlier.current_state);
         Ok(AdmissionStep::Reply(answer, delivered_result))
     }
@@ -216,7 +210,7 @@ impl<Message> Admission<'_, Message> {
     /// - `Denied` means that the success could mislead. If `set_light(off)` has run since call 7, the light may be off.
     ///   The guard then uses the outcome in a warning: "Call 7 has succeeded. Ask again if you want another write."
     ///
-    /// The journal also stores the result for later retries. Marking it as *outdated* keeps it from answering them.
+    /// The journal also stores the result for later retries. Marking it as outdated keeps it from answering them.
     fn resend(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<AdmissionStep> {
         let mut record = earlier.record.clone();
         record.is_resent = true;
@@ -241,12 +235,12 @@ impl<Message> Admission<'_, Message> {
         // The call is running again, so an old response such as "timed out" must not pass for that of this send.
         self.journal.set_response(record.id, None)?;
 
-        // The binding links the request to the call whose response it now waits for.
         let binding = CallBinding::new(&record, RequestRole::Sender, sharing);
         Ok(AdmissionStep::Send { binding, arguments: self.journal.payload(record.id)?.arguments, key: record.key })
     }
 
-    /// Whether the call has ended, and is past its *replay period*, the 10 minutes after its start.
+    /// Whether the call has ended, and is past its [replay period](crate::guard::record::REPLAY_PERIOD), which counts
+    /// from its start.
     ///
     /// For example, if the guard resends yesterday's `backup`, the server may replay yesterday's result. A later
     /// request for today's backup must not get that result. A call that is still running has no old result,

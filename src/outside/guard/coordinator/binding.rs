@@ -1,7 +1,4 @@
-//! The link from a request to the call that it waits for.
-//!
-//! A *request* is one message from the client, and a *send* is one message to the server. A call can have several of
-//! each.
+//! The link from a [request](crate::guard) to the call that it waits for.
 //!
 //! For example, request 1 starts call 7, and is bound to it as its [`RequestRole::Sender`]. The client times out and
 //! retries. Request 2 is not sent, but is bound to call 7 as a [`RequestRole::Joiner`], and gets the response to the

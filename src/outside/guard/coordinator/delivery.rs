@@ -4,7 +4,7 @@
 //! Writing a reply does not prove that the client read it. For example:
 //!
 //! 1. At 4.999 s, the guard writes a result. [`Coordinator::note_reply_written`] marks it as seen, and keeps the
-//!    reply's [`ReplyReceipt`], which says what the client should have learned.
+//!    reply's [`ReplyReceipt`].
 //! 2. At 5 s, the client times out, drops the reply and sends a cancellation.
 //! 3. [`Coordinator::cancel`] finds the receipt, and marks the result as not seen again.
 
@@ -105,7 +105,7 @@ fn must_mark_result_unseen(
     replied_at: Timestamp,
     now: Timestamp,
 ) -> bool {
-    // The journal may delete a call 10 s after its result was seen, so there may be nothing left to mark.
+    // The journal may have deleted the call by now, so there may be nothing left to mark.
     if now >= replied_at + FINISHED_CALL_RETENTION {
         return false;
     }

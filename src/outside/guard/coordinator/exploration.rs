@@ -15,6 +15,15 @@
 //! | the retry is reworded | replies with a warning, and sends it only if the client tries again |
 //! | the retry is identical, but the outcome is unknown | *refuses* it until a person says what happened |
 //!
+//! Start reading at [`world`], which applies the events, and then at [`observer`], which checks the promises. Besides
+//! the [guard's terms](crate::guard), the checker uses these:
+//!
+//! - A *write* is one execution of the tool. A call normally has one. It gets a second if a person finds that the first
+//!   had no effect, and the client asks again.
+//! - An *open send* is a send that has no response yet.
+//! - Each client has its own guard, and both have the same index, 0 or 1. The guards may differ in their working
+//!   *directory*, as for two projects, or in their *environment* variables, as for two databases.
+//!
 //! Two environment variables raise the number of requests, each for one kind of test:
 //!
 //! | Run | `assert_one_guard_keeps_promises` | `assert_two_guards_keep_promises` |
@@ -39,8 +48,7 @@ use self::world::World;
 use crate::guard::decision::SafetyOptions;
 use crate::guard::record::Resolution;
 
-/// Events refer to things by index. A *request* is a message from a client, an *open send* is a message to the server
-/// that has no response yet, and a *write* is an execution of the tool.
+/// Events refer to requests, open sends and writes by their index, from 0.
 #[derive(Clone, Copy, Debug)]
 enum Event {
     /// `arguments_index` is 0 or 1. A guard cannot tell whether other arguments are a reworded retry or a different

@@ -1,7 +1,7 @@
 //! A client stops waiting before the guard has replied. What becomes of its request, and of the call at the server?
 //!
-//! A request's *deadline* is the time at which its client is presumed to time out. Its *binding* names the call that it
-//! waits for, if any. For example, a request is bound to call 7, which is still sending an email:
+//! A request's *deadline* is the time at which its client is presumed to time out. Suppose that a request is
+//! [bound](super::binding) to call 7, which is still sending an email:
 //!
 //! | The client | Its request | Call 7 |
 //! |---|---|---|

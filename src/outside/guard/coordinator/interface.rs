@@ -1,10 +1,6 @@
-//! The types that two parts of the guard exchange. The *proxy* reads and writes the messages of the MCP client and
-//! server. The *coordinator* decides what to do with each request, and records that in the journal.
+//! The types that the [proxy](crate::guard::proxy) and the [coordinator](super) exchange.
 //!
-//! A *request* is one message from the client, and a *send* is one message to the server. If a request is sent, and its
-//! retry gets the stored result, their call has two requests and one send.
-//!
-//! An ordinary request takes three steps:
+//! An ordinary [request](crate::guard) takes three steps:
 //!
 //! 1. For a new request, the coordinator gives the proxy a [`ProxyAction::Send`] with a [`SendId`].
 //! 2. The proxy passes the server's response back with that id, and gets a [`ProxyAction::Reply`].
@@ -46,7 +42,7 @@ pub(in crate::guard) enum ReplyContent {
     /// The request was sent, and no response will come.
     NoResponse(CallLabel),
     /// The request is certainly a repeat of a call whose outcome is unknown, and was not sent. A person must first
-    /// *resolve* that call, by saying whether it took effect.
+    /// [resolve](crate::guard) that call.
     RefusedUntilResolved(Box<BlockingCall>),
     /// The request is possibly a retry of one of these calls, so it gets a warning, and was not sent. The latest call
     /// comes first. Asking again is normally enough, but options such as `--strict` demand a person here too.
@@ -100,7 +96,7 @@ pub(in crate::guard) struct BlockingCall {
     pub(in crate::guard) payload: CallPayload,
 }
 
-/// How a task (MCP's background job) ended.
+/// How a [task](crate::guard) ended.
 #[derive(Debug)]
 pub(in crate::guard) struct BackgroundTaskEnd {
     pub(in crate::guard) outcome: SendOutcome,

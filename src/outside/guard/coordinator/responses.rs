@@ -1,17 +1,10 @@
-//! The server has responded to a message from the guard, a *send*. Which of the client's requests get that response?
+//! The server has responded to a [send](crate::guard). Which of the client's requests get that response?
 //!
 //! For example, request 1 was sent as call 7, so it is the *sender*. An identical request 2 has only *joined* that
 //! call, and waits for it. When the server responds "email sent", the guard records that, and replies to both requests.
 //!
-//! With `--trust-keys`, the guard may *resend* a call under its old idempotency key, so a call can have several sends.
-//! The response to a resend can mislead even its own sender:
-//!
-//! 1. `set_light(on)` times out, and `set_light(off)` follows.
-//! 2. A second `set_light(on)` looks like a retry, so the guard resends the first.
-//! 3. The server recognises the key, and replays its old success. The light is still off.
-//!
-//! So each waiting request has a [`CallBinding`], which names the send that it waits for, and says whether it may
-//! *share* the call's result. The request in step 2 may not.
+//! The response to a resend [can mislead even its own sender](super::binding). So each waiting request has a
+//! [`CallBinding`], which names the send that it waits for, and says whether it may *share* the call's result.
 
 use super::{CallBinding, Coordinator, PendingRequest, ProxyAction, ReplyContent, RequestRole, SendId};
 use crate::guard::decision::ResultSharing;
@@ -99,7 +92,7 @@ fn next_step(binding: Option<CallBinding>, ended_send: SendId, state: State, res
 
     match binding.sharing {
         ResultSharing::Allowed => NextStep::Reply,
-        // The second `set_light(on)` must not be told of a success. It may only learn that its own send has failed.
+        // A success could mislead this request. It may only learn that its own send has failed.
         ResultSharing::Denied => {
             let has_own_send_failed = binding.role == RequestRole::Sender && !state.may_be_success();
             if has_own_send_failed { NextStep::Reply } else { NextStep::DecideAgain }

@@ -1,9 +1,6 @@
-//! Records the progress of MCP's background jobs, as the client polls or cancels them.
+//! Records the progress of [tasks](crate::guard), as the client polls or cancels them.
 //!
-//! MCP calls such a job a *task*. The server answers a tool call with the task's id, and the client then polls for the
-//! result. The guard watches those polls, and updates the call's entry in its journal.
-//!
-//! If the journal cannot be written, as on a full disk, updates wait in a queue, the *backlog*.
+//! If the journal cannot be written, the updates wait in the [backlog](super::backlog).
 
 use std::mem::discriminant;
 

@@ -1,5 +1,4 @@
-//! Converts between a [`Record`], which describes one tool call, and a row of the `calls` table in the guard's
-//! journal.
+//! Converts between a [`Record`] and a row of the `calls` table.
 
 use rusqlite::Row;
 use rusqlite::types::{FromSqlError, Value};

@@ -8,7 +8,7 @@
 //! | Column | Until that time | NULL means |
 //! |---|---|---|
 //! | `replay_until` | A retry may get the stored result. | The result is outdated, as after a later write. |
-//! | `held_until` | A repeat is held back with a warning, as after an error. | There is no such *warning period*. |
+//! | `held_until` | A repeat is withheld with a warning. | There is no [warning period](crate::guard). |
 //! | `relevant_until` | New calls are compared with this call. | It is never NULL. |
 //! | `expires_at` | The row is kept. | The call is *unresolved*: it awaits its result, or a person's check. |
 
@@ -47,12 +47,12 @@ impl CallsTable<'_> {
 
     /// Deletes an exiting guard's finished calls now, in case no guard is running when they expire.
     ///
-    /// A finished call is normally kept for 10 more seconds, in case its client cancels late, or a retry in another
-    /// guard has yet to read the result. This deletes only the calls for which neither can happen.
+    /// A finished call is normally kept for [`FINISHED_CALL_RETENTION`], in case its client cancels late, or a retry in
+    /// another guard has yet to read the result. This deletes only the calls for which neither can happen.
     pub(super) fn delete_finished_calls_on_exit(&self, exiting_process: GuardProcessId, now: Timestamp) -> Result<()> {
         let soon = now + FINISHED_CALL_RETENTION;
         let statement = concat!(
-            // A call that expires within those 10 seconds has finished, and nothing needs it for longer.
+            // A call that expires by `soon` has finished, and nothing needs it for longer.
             "DELETE FROM calls WHERE expires_at <= ?",
             // `waiter` is the guard process that got the call's latest request. Once it exits, nobody can cancel.
             " AND waiter = ?",

@@ -1,5 +1,4 @@
-//! Imitates how MCP's TypeScript SDK checks the JSON Schema keyword `format`, through `ajv-formats` 3. If that check
-//! fails, the model sees an error and may retry a call that succeeded.
+//! Imitates how MCP's TypeScript SDK checks the JSON Schema keyword `format`, through `ajv-formats` 3.
 //!
 //! That library departs from the standards in both directions: it accepts the offset `+0000`, and rejects the address
 //! `root@localhost`. The schemas here accept the usual values of each format, and none that the library rejects.
@@ -25,8 +24,8 @@ const PATH_CHARACTER: &str = "([A-Za-z0-9._~!$&'()*+,;=:@/-]|%[0-9A-Fa-f]{2})";
 const TEMPLATE_CHARACTER: &str = "[A-Za-z0-9._~!$&()*+,;=:@/?#-]";
 const POINTER: &str = "(/([^~]|~[01])*)?";
 
-/// A schema that accepts the usual values of a format. Any other value is *undecidable*: the guard cannot tell whether
-/// the SDK accepts it. `None` if the SDK ignores the format.
+/// A schema that accepts the usual values of a format. Any other value is [undecidable](super). `None` if the SDK
+/// ignores the format.
 pub(super) fn to_schema(format: &str) -> Option<Value> {
     Some(undecidable_unless(&accepted_values(format)?))
 }

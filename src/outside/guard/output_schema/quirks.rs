@@ -1,10 +1,7 @@
-//! Finds the cases in which the guard cannot predict whether a client accepts a tool's result. The prediction matters
-//! because a model whose client rejects a result may retry a call that has succeeded.
+//! Finds the values that are [undecidable](super), because an SDK and the guard's own validator can disagree on them.
 //!
-//! The client's MCP SDK checks the result against the tool's JSON Schema. The guard predicts that check with its own
-//! validator, but the two can disagree. For example, 2⁵³ + 1 exceeds a `maximum` of 2⁵³, yet JavaScript rounds it down
-//! and accepts it. For each keyword on which they can disagree, this module returns a second schema, which allows only
-//! the *decidable* values: those whose verdict the guard can predict.
+//! For example, 2⁵³ + 1 exceeds a `maximum` of 2⁵³, yet JavaScript rounds it down and accepts it. For each such
+//! keyword, this module returns a second schema, which allows only the decidable values.
 
 use serde_json::{Map, Value, json};
 

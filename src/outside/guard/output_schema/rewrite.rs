@@ -1,6 +1,4 @@
-//! Makes a copy of a tool's output schema that is safe to give to a validator. With that copy, the guard predicts
-//! whether an MCP SDK will reject a result. The copy follows one [`Dialect`], such as the TypeScript SDK's reading. The
-//! dialect `ShapeOnly` imitates no SDK, and checks only required fields and types.
+//! Makes a copy of a tool's output schema that is safe to give to a validator. The copy follows one [`Dialect`].
 //!
 //! The tool's schema may be circular, and must not make the validator loop for ever. So the copy follows two rules:
 //!
@@ -173,7 +171,6 @@ impl<'a> Rewriter<'a> {
         self.has_negation |= can_pass_because_part_fails(keyword);
         self.condition_count += usize::from(quirks::evaluates_conditionally(keyword));
 
-        // `translate_keyword` adds any special translation to `copy`, and returns the part that is left to copy.
         match self.translate_keyword(schema, keyword, value, copy)? {
             // The usual case, as for `minimum` or `properties`.
             LeftToCopy::Value { keyword, kind } => {

@@ -1,10 +1,4 @@
-//! Tests the guard's prediction of whether a client accepts the content of a result, given the tool's output schema.
-//!
-//! The guard makes two checks:
-//!
-//! 1. If MCP's TypeScript SDK and its Python SDK both certainly accept the content, it is `AllSdksAccept`.
-//! 2. Otherwise, the *shape check* looks for a missing required field or a wrong type. If it finds one, the content is
-//!    `WrongShape`. If it finds none, or cannot run, the content is `SdkMayThrow`.
+//! Tests the guard's [prediction](super) of whether a client accepts the content of a result.
 //!
 //! For example, under `{"type": "string", "maxLength": 1}`, "a" is accepted, 7 has the wrong shape, and an SDK may
 //! throw on "ab".

@@ -1,13 +1,7 @@
-//! Handles the messages that an MCP client sends to the guard.
+//! Handles the messages that an MCP client sends to the guard. Most are either [guarded or relayed](crate::guard).
 //!
-//! A write such as `send_email` is *guarded*. It goes to the `coordinator`, which compares it with the journal of
-//! earlier calls, and decides whether to send it. The server gets a guarded call under an id of the guard's own. Most
-//! other messages, including calls to read-only or idempotent tools, are *relayed*: passed on unchanged.
-//!
-//! The guard can also ask the user a *question* through the client: "Did the earlier email go out?". Depending on the
-//! client's MCP version, the answer arrives either as a JSON-RPC response, or attached to a repeat of the tool call.
-//!
-//! A call is *held back* while the guard waits for such an answer, or for the server's list of tools.
+//! A call is *held back* while the guard waits for the user's answer to a [question](super::questions), or for the
+//! server's [list of tools](super::discovery).
 
 use std::rc::Rc;
 
@@ -55,7 +49,7 @@ impl Proxy<'_> {
             // The coordinator remembers ended requests by id, in case the client cancels one late. If the client
             // reuses an id, any further cancellation means the new request.
             self.coordinator.forget_ended_request(&message.id().to_string());
-            // If the request polls a *task*, MCP's background job, its response may show how a guarded call ended.
+            // If the request polls a task, its response may show how a guarded call ended.
             self.note_task_request(&message, arrived_at);
         }
         if message.json["method"] == "initialize" {
@@ -91,9 +85,6 @@ impl Proxy<'_> {
     }
 
     fn relay(&mut self, message: Message, kind: RelayedRequest) {
-        // A relayed write may undo guarded calls, so their stored results must no longer be replayed. For example,
-        // `delete(a)` is relayed because it is idempotent. After it, an old "created" must not answer another
-        // `create(a)`.
         self.outdate_results_if_relaying_write(&message);
         if message.is_request() && self.relayed_requests.len() < RELAYED_MAX {
             self.relayed_requests.insert(message.id().clone(), kind);

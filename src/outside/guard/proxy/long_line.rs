@@ -1,17 +1,16 @@
-//! Handles a message of more than 256 KiB from the server. Such a message arrives in pieces.
+//! Handles a message from the server that is so long that the [transport](super::transport) delivers it in pieces.
 //!
 //! Each message is one line. A result of many megabytes, such as a file's content, should not have to fit in memory. So
 //! the guard *streams* the pieces straight to the client if it can. If it needs to read the message, it *collects* the
 //! pieces. If a message is meant only for the guard but is too long to collect, the guard *discards* it.
 //!
-//! A *send* is a write that the guard has checked for repeats, and passed to the server under an id of its own. The
-//! client's other requests are *relayed* unchanged, and keep their ids. They include writes that are safe to repeat,
-//! such as "delete file". So the choice depends on the message's `id`, which [`IdScanner`] looks for:
+//! A [send](crate::guard) has an id of the guard's own, and a relayed request keeps the client's. So the choice depends
+//! on the message's `id`, which [`IdScanner`] looks for:
 //!
-//! | The message responds to | Up to [`MESSAGE_BYTES_MAX`] (16 MiB) | Longer |
+//! | The message responds to | Up to [`MESSAGE_BYTES_MAX`] | Longer |
 //! |---|---|---|
 //! | A send, or the guard's own `tools/list` | Collect | Discard |
-//! | A relayed `tools/list`, or a relayed request about a *task* (MCP's background job) | Collect | Stream |
+//! | A relayed `tools/list`, or a relayed request about a task | Collect | Stream |
 //! | Any other relayed request | Stream | Stream |
 //!
 //! The guard *inspects* the responses in the second row, to learn which tools write and how a task has ended.
@@ -79,8 +78,6 @@ impl Proxy<'_> {
 
     /// Stops tracking a request whose response was streamed or discarded. The outcome of a send becomes unknown.
     fn end_request_unread(&mut self, id: &Value) {
-        // Whenever a write ends, the guard stops answering retries with the stored results of other calls, which the
-        // write may have undone. After a relayed "delete file", an old "created" must not answer a new "create file".
         self.outdate_results_if_relayed_write_ended(id);
         self.relayed_requests.remove(id);
         self.background_task_requests.remove(id);

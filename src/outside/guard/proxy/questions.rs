@@ -5,8 +5,8 @@
 //!
 //! - Up to MCP 2025-11-25, the guard sends `elicitation/create`. It holds the retry in a [`Question`] until the client
 //!   responds ([`Proxy::on_question_response`]).
-//! - From 2026-07-28, MCP is *stateless*. The guard returns `input_required`, and stores no question. The client
-//!   repeats the call with the earlier call's id and the choice attached ([`Proxy::apply_attached_choice`]).
+//! - From 2026-07-28, MCP is [stateless](crate::mcp). The guard returns `input_required`, and stores no question. The
+//!   client repeats the call with the earlier call's id and the choice attached ([`Proxy::apply_attached_choice`]).
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -123,7 +123,6 @@ impl Proxy<'_> {
     fn hold_for_question(&mut self, send_in_doubt: SendId, params: &Value, held: HeldRequest) {
         let open_id = self.questions.open_question_id(send_in_doubt);
         if let Some(question) = open_id.as_ref().and_then(|id| self.questions.open.get_mut(id)) {
-            // A question is recent for 4 s, or for half of the client's timeout if that is less.
             let is_recent = now() < question.asked_at + self.settings.wait_max_micros();
             if is_recent && !question.held_requests.is_empty() {
                 question.held_requests.push(held);

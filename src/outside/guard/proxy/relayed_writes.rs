@@ -1,9 +1,7 @@
-//! Records what a *relayed* write means for the calls in the journal. The guard passes such a write on unchecked, for
-//! example because its tool is idempotent.
+//! Records what a [relayed](crate::guard) write means for the calls in the journal.
 //!
-//! Such a write may undo a recorded call. For example, a client calls `add_label`, times out, calls the idempotent
-//! `remove_label`, and then calls `add_label` again. The first result is now *outdated*, and must not answer the third
-//! call. A write may take effect at any time until its response, so both its start and its end are recorded.
+//! Such a write may undo a recorded call, whose result is then outdated. The write may take effect at any time until
+//! its response, so both its start and its end are recorded.
 
 use std::collections::VecDeque;
 
@@ -51,8 +49,7 @@ impl Proxy<'_> {
         }
     }
 
-    /// If a client repeats a failed call, such as "write file", it normally gets a warning first. But a successful
-    /// write, such as "create folder", may have removed the cause of the failure. The repeat then needs no warning.
+    /// A successful write may have fixed the cause of a failed call, and so ends its [warning period](crate::guard).
     pub(super) fn lift_warnings_if_successful(&mut self, response: &Message, sent_at: Timestamp) {
         let call_without_details = CallInfo::default();
         // Only success matters here, and `--strict` only changes how errors are read.

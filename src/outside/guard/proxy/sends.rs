@@ -57,9 +57,8 @@ impl Proxy<'_> {
     }
 }
 
-/// If the client's SDK throws on a result, the model sees an error and may retry, although the tool has run.
+/// Applies [`revise_if_sdk_may_throw`], and the rule that depends on the request's MCP revision.
 fn revise_for_client_sdk(outcome: SendOutcome, request: &ToolRequest, response: &Message) -> SendOutcome {
-    // In any MCP revision, an SDK may throw if the result is malformed, or does not fit the tool's output schema.
     let outcome = revise_if_sdk_may_throw(outcome, response, request.tool.output_schema.as_deref());
 
     // If the request uses revision 2026-07-28, the Python SDK also throws on a result without `resultType`.

@@ -1,12 +1,12 @@
 //! Routes each of the server's messages to the client, or to the part of the guard that waits for it.
 //!
-//! A response is routed by its id, which depends on how the request reached the server:
+//! A response is routed by its id, which depends on whether the request was [relayed or guarded](crate::guard):
 //!
 //! | The request | Went to the server | Its response |
 //! |---|---|---|
-//! | A read, such as `read_file` | *Relayed*, with the client's id | Goes to the client |
+//! | A read, such as `read_file` | Relayed, with the client's id | Goes to the client |
 //! | A write that is safe to repeat, such as `delete_file` | Relayed too | Is noted, and goes to the client |
-//! | Any other write, such as `send_email` | As a *send*, with the guard's id | Is stored in the journal first |
+//! | Any other write, such as `send_email` | As a send, with the guard's id | Is stored in the journal first |
 //!
 //! The server's requests and notifications normally go to the client, and the guard learns from some of them.
 
@@ -19,8 +19,7 @@ impl Proxy<'_> {
     pub(super) fn on_server_line(&mut self, line: String) {
         let message = Message::parse(line);
 
-        // After a relayed `delete_file`, the stored result of `create_file` must no longer answer a repeat. Check every
-        // response for that, even inside a JSON-RPC batch, which holds several messages in one line.
+        // The response to a relayed write may be inside a JSON-RPC batch.
         let responses = message.items().filter(|item| item.get("method").is_none());
         for response in responses {
             self.outdate_results_if_relayed_write_ended(&response["id"]);
@@ -30,13 +29,10 @@ impl Proxy<'_> {
     }
 
     fn on_single_response(&mut self, response: Message) {
-        // If the response is a list of tools, the catalog learns which of them write.
         for warning in self.tool_catalog.add_tool_list_page(&response.json["result"], self.options) {
             log_problem(&warning);
         }
 
-        // A relayed `create_folder` may have fixed the cause of a failed `create_file`, whose repeat then needs no
-        // warning.
         if let Some(RelayedRequest::IdempotentWrite { sent_at }) = self.relayed_requests.remove(response.id()) {
             self.lift_warnings_if_successful(&response, sent_at);
         }
@@ -49,7 +45,7 @@ impl Proxy<'_> {
             // Besides sends, the guard makes its own `tools/list` requests.
             self.continue_discovery(&response);
         } else if let Some(request) = self.background_task_requests.remove(response.id()) {
-            // The client has asked about a *task*, MCP's background job. The response may show how a write has ended.
+            // The response may show how a write has ended.
             self.on_task_response(request, response);
         } else {
             self.send_to_client(response.text);

@@ -5,10 +5,10 @@
 //!
 //! | The guard | Waits for at most | Or until |
 //! |---|---|---|
-//! | 1. Lets the running writes finish | 5 s | No call is open, or the guard has caught a signal |
-//! | 2. Closes the server's input | 2 s | The server has exited, or the guard has caught a signal |
-//! | 3. Asks the server to terminate, if needed | 1 s | The server closes its output |
-//! | 4. Lets the server exit, or else kills it | 1 s, or not at all if phase 3 timed out | The server has exited |
+//! | 1. Lets the running writes finish | [`DRAIN_TIMEOUT`] | No call is open, or the guard has caught a signal |
+//! | 2. Closes the server's input | [`EXIT_TIMEOUT`] | The server has exited, or the guard has caught a signal |
+//! | 3. Asks the server to terminate, if needed | [`GRACE_PERIOD`] | The server closes its output |
+//! | 4. Lets the server exit, or else kills it | [`GRACE_PERIOD`], or 0 if phase 3 timed out | The server has exited |
 //!
 //! Once the server has closed its output, no response can arrive, so phases 1 to 3 do not wait at all.
 

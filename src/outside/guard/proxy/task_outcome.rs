@@ -1,4 +1,4 @@
-//! How has a tool call ended, if the server ran it as a *task*, MCP's background job?
+//! How has a tool call ended, if the server ran it as a [task](crate::guard)?
 //!
 //! The server describes a task in a *status report*. A retry may later need the response that the call would have had
 //! without a task, so the guard builds that response from the report, and then classifies it:
@@ -72,8 +72,6 @@ impl Proxy<'_> {
             // settle that contradiction.
             SendOutcome::Unknown
         } else {
-            // The client's SDK may throw on a result that breaks the tool's output schema. The model then sees an
-            // error, so such a result must not count as a plain success.
             revise_if_sdk_may_throw(outcome, response, self.background_task_schemas.get(task_id))
         };
         BackgroundTaskEnd { outcome, response: response.text.clone() }

@@ -1,8 +1,8 @@
-//! Follows a tool call that runs as a *task*, which is MCP's background job. The guard passes the task's messages on
-//! unchanged, and records in its journal what they show. For example:
+//! Follows a tool call that runs as a [task](crate::guard). The guard passes the task's messages on unchanged, and
+//! records in its journal what they show. For example:
 //!
 //! 1. The server answers `send_email` with the task id "t1".
-//! 2. The client polls with `tasks/get`, and gets a *status report*: `{"taskId": "t1", "status": "working"}`. The guard
+//! 2. The client polls with `tasks/get`, and gets a status report: `{"taskId": "t1", "status": "working"}`. The guard
 //!    records that the client is still waiting.
 //! 3. The client gets the result "sent", and the guard records a success. In the 2026-07-28 extension, that result is
 //!    part of the last report. In revision 2025-11-25, the client fetches it with `tasks/result`.

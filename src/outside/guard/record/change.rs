@@ -1,9 +1,8 @@
-//! The guard has sent a tool call, and keeps a [`Record`] of it in the journal. This file lists the events that can
-//! follow, and applies them to that record.
+//! The events that can follow once a call has been sent, and how they change its [`Record`].
 //!
 //! An event may be out of date. To detect that, [`Record::begin_request`] numbers the client's requests, and
-//! [`Record::begin_send`] numbers the guard's messages to the server, the *sends*. For example, a client has retried an
-//! email, and the guard has sent it again under its idempotency key. Both numbers are now 2:
+//! [`Record::begin_send`] numbers the guard's [sends](crate::guard). For example, a client has retried an email, and
+//! the guard has sent it again under its idempotency key. Both numbers are now 2:
 //!
 //! | Event | Change | Accepted? |
 //! |---|---|---|
@@ -35,13 +34,13 @@ pub(in crate::guard) enum RecordChange {
     /// A person has checked whether the call took effect.
     ResolvedByPerson(Resolution),
 
-    /// A later request of `client` got a warning about this call. A *repeat* has the same arguments as this call.
+    /// A later request of `client` got a warning about this call.
     ClientWarned { client: Client, is_repeat: bool, at: Timestamp },
     /// Another write, from this working directory, has succeeded, and may have fixed the cause of this call's error.
     /// Old journals did not store the directory.
     LaterWriteSucceeded { directory: Option<DirectoryId>, sent_at: Timestamp },
 
-    /// The client has asked about the call's *task*, MCP's background job, and the task is still running.
+    /// The client has asked about the call's task, and the task is still running.
     BackgroundTaskPolled {
         process: GuardProcessId,
         /// When the client is presumed to have given up, unless it polls again.
@@ -115,8 +114,6 @@ impl Record {
             RecordChange::ResolvedByPerson(resolution) => self.resolve(resolution),
 
             RecordChange::ClientWarned { client, is_repeat, at } => self.add_warning(client, is_repeat, at),
-            // For 10 minutes after "write file" fails, its repeat gets a warning. A successful "create folder" may have
-            // fixed the cause, and so ends that warning period.
             RecordChange::LaterWriteSucceeded { directory, sent_at } => {
                 if !self.is_warning_period_ended_by_write(directory, sent_at) {
                     return false;

@@ -1,6 +1,6 @@
 //! The guard's reply to a call has reached the client. This file records two facts, by which the guard later tells a
 //! retry from a new write. Has the client *seen* a clear result? And does the reply invite a retry, and so start a
-//! *warning period* of 10 minutes? For a call that sends an email:
+//! [warning period](crate::guard)? For a call that sends an email:
 //!
 //! | The reply | Seen | Period | An identical request | A reworded request |
 //! |---|---|---|---|---|
@@ -69,8 +69,7 @@ impl Record {
         self.warning_period_ends_at = None;
     }
 
-    /// Whether another write's success ends this call's warning period early, because it may have fixed the error. For
-    /// example, "write file" fails and "create folder" succeeds, so repeating "write file" needs no warning.
+    /// Whether another write's success ends this call's warning period early, because it may have fixed the error.
     ///
     /// A late success is treated like an error here, because the model may have seen only a timeout.
     pub(super) fn is_warning_period_ended_by_write(

@@ -8,9 +8,7 @@
 //! | The error "timed out" | `Unknown` | is refused until a person says whether call 7 took effect |
 //! | An ordinary result that says "timed out", perhaps quoting a log | `ReadsLikeTimeout` | gets one warning |
 //!
-//! A call can have several numbered *sends*, each with its own response. That is because `--trust-keys` lets the guard
-//! *resend* a call under its idempotency key. After a resend, or with `--strict` or `--identity`, all three responses
-//! above lead to `Unknown`.
+//! After a [resend](crate::guard), or with `--strict` or `--identity`, all three responses lead to `Unknown`.
 
 use super::{END_OF_TIME, GuardProcessId, Record, SendOutcome, State, Timestamp};
 
@@ -70,8 +68,6 @@ impl Record {
             | SendOutcome::SuccessButSdkMayThrow
             | SendOutcome::RepliedStillRunning
             | SendOutcome::BackgroundTask { .. } => false,
-            // One warning is normally enough after a failure. A person is needed if the call was resent, if the user
-            // wants every failure checked (`--strict`), or if the operation must never run twice (`--identity`).
             SendOutcome::Failed | SendOutcome::ReadsLikeTimeout | SendOutcome::ErrorWithoutCause => {
                 self.needs_person_instead_of_warning()
             }

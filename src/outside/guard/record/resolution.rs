@@ -1,4 +1,4 @@
-//! A person has checked whether a call took effect, and so *resolves* it in the guard's journal.
+//! A person has checked whether a call took effect, and so [resolves](crate::guard) it in the guard's journal.
 //!
 //! For example, the server dies while call 7 is sending an email, so the guard refuses to repeat the call. A person
 //! finds no email, and runs `retryscope guard resolve 7 --not-applied`. The next repeat is then sent.

@@ -1,17 +1,14 @@
-//! The guard records each tool call in its journal, in order to recognise a retry. How long is that record needed?
+//! How long is a call's record needed to recognise a retry?
 //!
 //! A record has two time limits. The guard compares new calls with it until [`Record::relevant_until`], and deletes it
 //! at [`Record::expires_at`]. For a call that sends an email, they are normally:
 //!
 //! | The client has | A repeat | Compared with new calls | Deleted |
 //! |---|---|---|---|
-//! | seen "sent" | means a second email | no longer | after 10 seconds |
-//! | seen "disk full" | may be a retry | for 10 minutes | after 10 minutes |
-//! | missed the response | may be a retry, even much later | until it is deleted | after 7 days |
-//! | got only a vague reply | may be a retry, even much later | until it is deleted | after 7 days |
-//!
-//! The 10 minutes are the *warning period*. The email may have gone out despite the error, so a repeat in that period
-//! gets a warning before it can be sent.
+//! | seen "sent" | means a second email | no longer | after [`FINISHED_CALL_RETENTION`] |
+//! | seen "disk full" | may be a retry | during the [warning period](crate::guard) | after that period |
+//! | missed the response | may be a retry, even much later | until it is deleted | after [`LONG_RETENTION`] |
+//! | got only a vague reply | may be a retry, even much later | until it is deleted | after [`LONG_RETENTION`] |
 //!
 //! A *vague* reply, such as "Error executing tool", may hide a timeout. It does not tell the client what happened, so
 //! the result does not count as seen, and `client_saw_result_at` stays `None`.
@@ -41,7 +38,6 @@ impl Record {
             return Some(now + LONG_RETENTION);
         }
 
-        // Keep the record for 10 seconds, or until the end of its warning period if that is later.
         let end_of_warning_period = self.warning_period_ends_at.unwrap_or(LONG_AGO);
         Some(end_of_warning_period.max(now + FINISHED_CALL_RETENTION))
     }

@@ -11,7 +11,7 @@ pub(in crate::guard) enum State {
     /// The server has not responded yet.
     #[default]
     Running,
-    /// The server started a *task*, MCP's background job, and returned a handle that the client polls.
+    /// The server started a [task](crate::guard), and returned a handle that the client polls.
     #[strum(serialize = "task")]
     BackgroundTask,
     /// The server asked for input, which the client supplies by calling again.

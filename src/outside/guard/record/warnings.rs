@@ -1,11 +1,10 @@
 //! Remembers which clients have been warned about a call.
 //!
-//! Suppose that call 7 sends an email, and a person stops it. The next request may be a retry: either a *repeat*, with
-//! the same arguments, or a rewording. So the guard answers it with a warning: "Call 7 may have taken effect". Call 7's
-//! record keeps that [`Warning`], so that the client gets through if it tries again.
+//! Suppose that call 7 sends an email, and a person stops it. The next request may be a retry: either a
+//! [repeat](crate::guard) or a rewording. So the guard answers it with a warning: "Call 7 may have taken effect". Call
+//! 7's record keeps that [`Warning`], so that the client gets through if it tries again.
 //!
-//! A model may also *poll* a slow tool, by repeating its request after each "Still running". Each poll that is sent is
-//! a new call, which *inherits* the warnings of the previous one. So the model is warned only once.
+//! A model that polls a slow tool is warned only once: see [`Record::inherit_repeat_warnings`].
 
 use serde::{Deserialize, Serialize};
 

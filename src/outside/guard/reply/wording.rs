@@ -1,7 +1,6 @@
-//! What the guard tells the model if it has no result to give: whether the call was sent, why, and what to do. A
-//! *refusal* says that a person must check first. A *warning* normally lets the model go ahead by asking again.
+//! What the guard tells the model if it has no result to give: whether the call was sent, why, and what to do.
 //!
-//! A *blocking call* is an earlier call that keeps the new one from being sent. In this [`warning_text`], it is call 7:
+//! In this [`warning_text`], the [blocking call](crate::guard) is call 7:
 //!
 //! ```text
 //! This call was not sent, because it is the same as an earlier one.
@@ -60,7 +59,7 @@ fn escalation(call: CallId, journal_path: &Path) -> String {
     )
 }
 
-/// For every blocked call that does not get a [`refusal_text`]. Such a call is *withheld*, usually just once.
+/// For every blocked call that does not get a [`refusal_text`]. Such a call is withheld, usually just once.
 pub(super) fn warning_text(blocking_calls: &[BlockingCall], journal_path: &Path) -> String {
     let is_repeat = blocking_calls.iter().any(|call| call.reason.relation.is_repeat());
     let cause =
@@ -162,8 +161,6 @@ fn quote(text: &str, columns: usize) -> String {
 /// ```text
 /// withheld send_email once: call 7 may have taken effect
 /// ```
-///
-/// *Withheld* means that the request got a warning instead of being sent.
 ///
 /// The line quotes no arguments or responses, because clients keep logs.
 pub(in crate::guard) fn log_line(content: &ReplyContent, tool: &str, journal_path: &Path) -> Option<String> {

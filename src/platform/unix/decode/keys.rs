@@ -1,7 +1,7 @@
 //! The key that a character or a complete escape sequence from the terminal stands for.
 //!
-//! A *CSI sequence* is `ESC [`, parameters and a final byte. For example, `ESC [ 1;5 C` is Ctrl+Right: the final byte
-//! `C` names the key, and the second parameter, 5, means that Ctrl is held.
+//! For example, the [CSI sequence](super) `ESC [ 1;5 C` is Ctrl+Right: the final byte `C` names the key, and the second
+//! parameter, 5, means that Ctrl is held.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 

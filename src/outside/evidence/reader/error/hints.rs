@@ -1,8 +1,7 @@
 //! Heuristics for an error that only hints at a timeout, a broken connection or a 5xx status, as "not responding" and
-//! "Error 502 from upstream" do. Such a failure is *ambiguous*: the call may have succeeded unseen.
+//! "Error 502 from upstream" do. Such a failure is [ambiguous](crate::evidence::reader::ResponseKind).
 //!
-//! Each [`PhraseList`] is a section of `assets/phrases.txt`. A *clause* is the words between two punctuation marks.
-//! A *refusal* is a message that objects to the request, such as "invalid amount".
+//! The hints are [phrases](crate::evidence::reader::phrases), some of which must share a clause.
 
 use super::message::ErrorMessage;
 use super::unlabelled_status;

@@ -18,7 +18,6 @@ use crate::evidence::words;
 pub(super) fn classify(message: &ErrorMessage<'_>, explicit: Option<Reason>, tool: Option<&str>) -> Reason {
     // An explicit failure may be in quotation marks, as in `code 'ETIMEDOUT'`. The rules here skip such quoted words.
     let phrases = &message.unquoted_phrases;
-    // The text says outright that a step has finished: "Refund issued, but the address is invalid".
     if reports_finished_step(phrases) {
         return Reason::PartialFailure;
     }
@@ -66,7 +65,6 @@ fn reports_finished_step(matches: &PhraseMatches) -> bool {
 /// The answer is always no if the tool's name is unknown.
 fn blames_later_step(matches: &PhraseMatches, tool: Option<&str>) -> bool {
     let Some(tool) = tool else { return false };
-    // The error may say so itself: "connection refused after charging the card".
     if matches.has(PhraseList::AfterEarlierStep) {
         return true;
     }

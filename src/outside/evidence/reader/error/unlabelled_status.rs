@@ -3,11 +3,11 @@
 //!
 //! A number must pass three tests:
 //!
-//! 1. It is part of a *phrase*, or pattern of words, from `PhraseList::StatusNumber`.
+//! 1. It is part of a [phrase](phrases) from `PhraseList::StatusNumber`.
 //! 2. It stands alone, unlike the numbers in `10.0.0.1:502`, `1,500` and `#503`.
 //! 3. The rest of the message does not suggest that it is an amount or an id.
 //!
-//! A *clause* is the words between two punctuation marks. The phrases match:
+//! The phrases match:
 //!
 //! - 502, 503 and 504 anywhere;
 //! - 500 at the end of a clause;

@@ -3,8 +3,7 @@
 //! A member is recognised by its name. `assets/phrases.txt` has a [`PhraseList`] of names for each role: `error` is in
 //! [`PhraseList::ErrorMember`], and `ok` is in [`PhraseList::SuccessFlag`].
 //!
-//! The member's value gives a [`Classification`]. These sort as success < still running < plain error < unknown outcome
-//! < timeout, so `max` keeps the worst. `is_error()` is true for the last three.
+//! The member's value gives a [`Classification`], and `max` keeps the worst.
 
 use serde_json::Value;
 

@@ -1,9 +1,7 @@
 //! Tests which texts report a *lost* outcome: a result that never came back, as after a timeout.
 //!
-//! In an error, any mention of a lost outcome makes the response ambiguous. In a result that is not an error, words
-//! such as "timed out" may be stored data, so the classification is only a guess.
-//!
-//! `Flagged` means `"isError": true`.
+//! In a [flagged](crate::evidence::reader) error, any mention of a lost outcome makes the response ambiguous. In a
+//! result that is not an error, words such as "timed out" may be stored data, so the classification is only a guess.
 
 use super::*;
 

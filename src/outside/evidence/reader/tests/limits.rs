@@ -1,9 +1,5 @@
-//! The reader classifies a tool's response. These tests cover its limits on nesting depth and line length, which bound
-//! its time and memory. An error beyond a limit must be read as *ambiguous* (the call may have succeeded), because
-//! the unread part may report a timeout.
-//!
-//! A *flagged* result is marked as an error, as by MCP's `isError`. `read_flagged` and `read_unflagged` classify a text
-//! as an MCP result, `read_logged` as a result in a log, and `read_http` as an HTTP body.
+//! Tests the limits on nesting depth and line length, which bound the reader's time and memory. An error beyond a limit
+//! must be read as [ambiguous](crate::evidence::reader), because the unread part may report a timeout.
 
 use super::super::context::DEPTH_MAX;
 use super::super::error::LINE_BYTES_MAX;

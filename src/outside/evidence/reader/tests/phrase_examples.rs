@@ -6,14 +6,10 @@
 //! ```
 //!
 //! The heading names a [`PhraseList`], and each line is `phrase | example`. This example must contain "timed out", and
-//! the reader must classify it as [`Reason::Timeout`]. In a phrase, `^` and `$` mark the start and the end of a clause.
+//! the reader must classify it as [`Reason::Timeout`]. [`phrases`] describes the syntax of a phrase.
 //!
-//! Each reason belongs to a broader [`ResponseKind`]. "Timed out" is an `AmbiguousError`: the call may have succeeded,
-//! so the guard blocks a retry. "Invalid amount" is an `OrdinaryError`: the call has failed, so the guard at most warns
-//! about a retry.
-//!
-//! Each example is read twice as a result of the tool `pay`: *flagged* with `"isError": true`, and *unflagged*. A few
-//! are also read as an entry in an agent's log (`read_logged`), or as an HTTP body (`read_http`).
+//! Each example is read twice: [flagged](crate::evidence::reader) and unflagged. A few are also read as an entry in an
+//! agent's log, or as an HTTP body.
 
 use super::super::phrases::{self, PhraseList};
 use super::*;

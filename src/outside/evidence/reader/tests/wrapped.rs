@@ -1,9 +1,4 @@
 //! Tests errors that an SDK or a proxy has wrapped in its own words, and errors that quote a gateway's HTML page.
-//!
-//! After an `OrdinaryError` the call has failed, while after an `AmbiguousError` it may have succeeded unseen. A
-//! *guess* counts as ambiguous only as a precaution. `ErrorWithoutCause` is such a guess.
-//!
-//! The `read_*` helpers put a text into a response of the tool `pay`. A *flagged* response has `"isError": true`.
 
 use super::*;
 

@@ -1,5 +1,4 @@
-//! The guard has decided that a client's request is a new write. This file saves it in the journal, as a *call*, before
-//! it goes to the server.
+//! Saves a new write in the journal, as a [call](crate::guard), before it goes to the server.
 //!
 //! For example, a first `send_email` gets a new [`Record`], and becomes call 7. If the guard then crashes, the next
 //! guard finds that record, and knows that the email may have gone out.
@@ -32,9 +31,7 @@ impl<Message> Admission<'_, Message> {
         let client = self.settings.client;
         let mut record = self.new_record();
         if let Some(previous_poll) = previous_poll {
-            // Warn a polling model only once. For example, the tool `deploy` answers "Still running", so the model
-            // keeps requesting `deploy`. The guard answers the first repeat with a warning, and sends each later one as
-            // a new write.
+            // Warn a polling model only once.
             record.inherit_repeat_warnings(&previous_poll.record, client);
         }
 
@@ -59,8 +56,7 @@ impl<Message> Admission<'_, Message> {
     fn begin_write(&mut self, record: &mut Record) -> Result<()> {
         record.begin_request(self.settings.client.process, self.request.client_deadline);
         record.begin_send(self.settings.client.process);
-        // This write may undo earlier ones, so their results must no longer be replayed. After `create(a)` and
-        // `delete(a)`, the stored "created" must not answer another `create(a)`.
+        // This write may undo earlier ones, so their results must no longer be replayed.
         self.journal.mark_all_results_outdated()
     }
 

@@ -1,11 +1,5 @@
-//! The guard has decided not to send a client's request, because it may be a retry of an earlier call. This file
-//! gathers the facts for the reply. For example, call 7 sends an email, and its client times out and asks again:
-//!
-//! - A *refusal* says "A person must first check whether call 7 took effect."
-//! - A *warning* says "Call 7 may already have done this. Ask again if you want another email."
-//!
-//! In both replies, call 7 is the [`BlockingCall`]. The reply normally quotes its arguments and response, so that the
-//! model can see what has already happened.
+//! Gathers the facts for a [refusal or a warning](crate::guard). The reply normally quotes the arguments and the
+//! response of the [`BlockingCall`], so that the model can see what has already happened.
 //!
 //! Several guards share one journal of calls. So a blocking call with another working directory or other environment
 //! variables may be another client's, and less of it is quoted:
@@ -60,7 +54,6 @@ impl<Message> Admission<'_, Message> {
             blocking_calls.push(blocking);
         }
 
-        // Once the reply is written, `ClientLearns` tells the journal which calls the client was warned about.
         Ok(AdmissionStep::Reply(ReplyContent::WithheldWithWarning(blocking_calls), ClientLearns::Warning(reasons)))
     }
 

@@ -1,5 +1,4 @@
-//! The guard's model checker runs real guards through every order of a few events. This file tests the checker itself:
-//! it must catch a guard that has a planted bug.
+//! Tests the [model checker](super) itself: it must catch a guard that has a planted bug.
 //!
 //! A client can ask for two things, here called "light on" and "light off". A guard sees whether two requests have
 //! equal arguments, but not what they mean. If a person stops "light on", or its result only reads like a timeout, a
@@ -11,8 +10,7 @@
 //!   enough.
 //!
 //! Each test applies a few events to a [`World`]. [`explore`] then searches everything that can follow, and returns the
-//! first violation as an error. Requests are numbered from 0. So are *open sends*, the messages to the server that have
-//! no response yet.
+//! first violation as an error.
 
 mod wrong_options;
 
@@ -95,8 +93,8 @@ fn the_exploration_finds_a_guard_that_accepts_a_warning_to_other_arguments() {
     assert_found(Defect::AcceptsWarningToOtherArguments, setup, &POSSIBLE_TIMEOUT, "an operation was repeated");
 }
 
-/// Client 0 talks to guard 0, and client 1 to guard 1. The clients have different environment variables. Both guards
-/// record their warnings in one journal, so each must recognise which warnings went to its own client.
+/// The clients have different environment variables. Both guards record their warnings in one journal, so each must
+/// recognise which warnings went to its own client.
 ///
 /// A guard recognises its warnings by its process ID. After a restart, it has a new ID, and compares environment
 /// variables instead. The defect is in that comparison.
@@ -105,7 +103,7 @@ fn the_exploration_finds_a_guard_that_accepts_a_warning_in_another_environment()
     let setup = Setup { guard_count: 2, has_two_environments: true, ..DEFAULT };
     let start = [
         LIGHT_ON,
-        // A person presses the client's Stop button. The write may have taken effect, so a retry needs a warning.
+        // The write may have taken effect, so a retry needs a warning.
         Event::PersonStops { request: 0 },
         // Guard 0 restarts, and from now on compares environment variables.
         Event::Crash { guard: 0 },

@@ -1,4 +1,4 @@
-//! A journal in memory for the guard's model checker, which clones and hashes it to try every order of events. It
+//! A journal in memory for the [model checker](super), which clones and hashes it to try every order of events. It
 //! stores no arguments. It can be given a deliberate [`Defect`], to test that the checker finds it.
 //!
 //! Several defects concern warnings. A call's record lists the warnings about it, so that a client that has been warned

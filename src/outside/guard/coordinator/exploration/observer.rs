@@ -1,5 +1,5 @@
-//! The referee of the guard's model checker, a test that runs real guards through every order of a few events. It notes
-//! what the clients, the server and a person can observe, never reads the guards' journal, and checks three promises:
+//! The referee of the [model checker](super). It notes what the clients, the server and a person can observe, never
+//! reads the guards' journal, and checks three promises:
 //!
 //! - [`no_silent_repeat`]: the tool does not run again for a client that has had neither its result nor a warning.
 //! - [`no_lost_write`]: a request that should run the tool does not get an outdated result instead.

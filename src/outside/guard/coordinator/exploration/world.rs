@@ -1,5 +1,4 @@
-//! The guard's model checker is a test that tries every order of a few events. This file holds one state of that
-//! search, and applies an [`Event`] to it.
+//! One state of the [model checker](super), and how an [`Event`] changes it.
 //!
 //! A [`World`] plays the clients, the server and a [`person`] around real guards. It reports everything to an
 //! [`Observer`], which knows what the guards have promised.
@@ -216,7 +215,6 @@ impl World {
                         // warning, even if the client had already timed out.
                         receipt.client_deadline = END_OF_TIME;
                     }
-                    // Returning the receipt tells the guard that its reply has been written to the client.
                     self.guards[guard].note_reply_written(&mut self.journal, receipt, self.now);
 
                     // The guard promises to send a request that the client repeats after reading a warning.
@@ -246,7 +244,6 @@ impl World {
 impl Setup {
     fn start_guard(self, process: GuardProcessId) -> Coordinator<RequestIndex> {
         let guard = process % GUARD_COUNT;
-        // The guards may differ in their working directory, as for two projects, or in their environment variables.
         let directory = if self.has_two_directories { guard } else { 0 };
         let [staging, production] = *ENVIRONMENTS;
         let environment = if self.has_two_environments && guard == 1 { production } else { staging };

@@ -1,5 +1,5 @@
 //! Translates the keywords of a tool's output schema, for a copy in standard JSON Schema (draft 2020-12). The copy
-//! accepts what one MCP SDK accepts, so the guard can predict whether that SDK will throw on a result.
+//! accepts what one MCP SDK accepts.
 //!
 //! Most keywords are copied unchanged. But to the TypeScript SDK, for example, `{"type": "string", "nullable": true}`
 //! means `{"type": ["string", "null"]}`.
@@ -7,8 +7,7 @@
 //! The prediction can fail in two ways:
 //!
 //! - The whole schema is *unusable*, as with a `$ref` to another file.
-//! - One value in a result is *undecidable*: the guard cannot tell what the SDK does with it, and assumes that the SDK
-//!   may throw. The copy marks such values.
+//! - One value in a result is [undecidable](crate::guard::output_schema). The copy marks such values.
 
 use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
@@ -53,8 +52,6 @@ impl<'a> Rewriter<'a> {
         // OpenAPI's `nullable` is not part of JSON Schema, and the Python SDK ignores it.
         let is_nullable = schema["nullable"] == true && !matches!(self.dialect, Dialect::Python(_));
 
-        // Some keywords make certain values undecidable. `multipleOf` does so for a number above 2⁵³, which JavaScript
-        // rounds.
         if let Some(decidable_schema) = quirks::decidable_values(self.dialect, keyword, value) {
             copy.mark_undecidable_unless(decidable_schema);
         }
@@ -97,9 +94,8 @@ impl<'a> Rewriter<'a> {
 
     /// The exceptions for [`Dialect::ShapeOnly`], which imitates no SDK. `None` if the usual translation applies.
     ///
-    /// Once the guard has found that an SDK may throw, it asks a second question: is the result so wrong that it does
-    /// not even prove a success? For that, it checks only the result's *shape*: its required fields and its types.
-    /// The caller has already dropped other keywords, such as `pattern`.
+    /// Only the result's [shape](crate::guard::output_schema) is checked. The caller has already dropped other
+    /// keywords, such as `pattern`.
     fn relax_for_shape_check(&self, keyword: &str, value: &Value) -> Option<LeftToCopy<'a>> {
         match keyword {
             // Skip a broken reference, because the other keywords can still reveal a wrong result.

@@ -1,9 +1,8 @@
-//! To predict whether a client's SDK accepts a tool's result, the guard validates the result against a copy of the
-//! tool's JSON schema. This file assembles that copy.
+//! Assembles the [copy](super) of a tool's output schema.
 //!
 //! A schema can only accept or reject a value, but the guard needs a third answer: "cannot tell". The validation may
-//! take too long. Or the value may be *undecidable*, like a number so large that a JavaScript SDK would round it. So
-//! the copy of `{"multipleOf": 5}` says, with JSON Schema's `if`, `then` and `else`:
+//! take too long. Or the value may be [undecidable](crate::guard::output_schema), like a number that JavaScript would
+//! round. So the copy of `{"multipleOf": 5}` says, with JSON Schema's `if`, `then` and `else`:
 //!
 //! ```text
 //! if there is time left:                   TIME_CHECK
@@ -13,8 +12,8 @@
 //!         it is undecidable                undecidable()
 //! ```
 //!
-//! [`TIME_CHECK`] and [`undecidable`] use custom values of the keyword `format`, which call back into the guard's code.
-//! That is how the guard learns that the time ran out, or that a value was undecidable.
+//! [`TIME_CHECK`] and [`undecidable`] report to the guard through
+//! [custom formats](crate::guard::output_schema::validator).
 
 use serde_json::{Map, Value, json};
 

@@ -1,15 +1,7 @@
-//! Describes a *blocking call*: an earlier call that keeps the guard from sending a new one. For example:
-//!
-//! ```text
-//! Call 7 at 2026-03-02T10:00:00Z (12 s ago) returned an error, but may have taken effect before that.
-//!   Its response, quoted as data: "disk full"
-//! ```
+//! Describes a [blocking call](crate::guard), as in the middle of [this example](super).
 //!
 //! Several guards share the journal, so the call may belong to another project or account. Its `payload` arrives here
-//! with only the parts that may be quoted:
-//!
-//! - If its guard had another working *directory*, the payload is empty.
-//! - If its guard only had other *environment* variables, the payload has no response.
+//! with only the parts that may be quoted, which `coordinator::admission::obstacles` chooses.
 
 use std::fmt::Write as _;
 
@@ -96,7 +88,6 @@ fn outcome_phrase(blocking: &BlockingCall) -> &'static str {
         State::Applied => "took effect, as a person confirmed.",
         State::RepliedStillRunning => "had not finished when the tool answered, and may take effect.",
         State::Running => "is still running, and may take effect.",
-        // "Task" is MCP's word for a background job.
         State::BackgroundTask if record.has_dead_background_task(now()) => {
             "started a task that has expired, and may have taken effect."
         }

@@ -1,5 +1,4 @@
-//! The guard's model checker runs real guards through every order of a few events. This file tests that the checker
-//! catches a guard whose options do not fit its situation.
+//! Tests that the [model checker](super::super) catches a guard whose options do not fit its situation.
 //!
 //! Each case has two setups. `reality` says whether the server honours keys, how the clients differ, and what the user
 //! expects. The guards run with `guard_options` instead. For example, a guard may trust keys that the server ignores.
@@ -42,8 +41,8 @@ fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
 
 #[test]
 fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
-    // Each client has its own guard, and the guards share one journal. Here, the clients' environment variables name
-    // two different databases. But the guards miss that difference, and wrongly use each other's results.
+    // The clients' environment variables name two different databases. But the guards miss that difference, and wrongly
+    // use each other's results.
     let guard_options = Setup { requests_max: 2, guard_count: 2, ..DEFAULT };
     let reality = Setup { has_two_environments: true, ..guard_options };
     let mut world = World::new(reality, guard_options);

@@ -1,7 +1,7 @@
-//! What does a client learn from one reply? The guard's model checker, a test with simulated clients, needs this to
-//! judge whether the guard may send the client's next request.
+//! What does a client learn from one reply? The [model checker](super::super) needs this to judge whether the guard may
+//! send the client's next request.
 //!
-//! A *write* is one execution of the tool. For example, a client asks for the email "Hello", which is write 0:
+//! For example, a client asks for the email "Hello", which is write 0:
 //!
 //! | The client then | Write 0 is added to |
 //! |---|---|
@@ -42,7 +42,6 @@ impl Observer {
         let identical = self.writes_identical_to(request);
         let mut learned = ClientKnowledge::default();
         match reply {
-            // The client gets a response of the server, either a new one or one that the guard has reused.
             ReplyContent::ServerResponse(text)
             | ReplyContent::JoinedCallResponse(_, text)
             | ReplyContent::Replay(_, Some(text)) => {
@@ -87,16 +86,14 @@ impl Observer {
 
     /// What the client of `guard` is taken to know, from the replies to both clients so far.
     ///
-    /// There are two clients, 0 and 1, and each has a guard with the same number. The guards share a journal:
+    /// The guards share a journal:
     ///
     /// - The journal does not say who got a result. If the client in `/shop` reads "sent", the client in `/blog` is
     ///   taken to know that result too.
     /// - The journal does store the working directory of a warning. If the client in `/shop` gets a warning, the client
     ///   in `/blog` still needs its own.
-    /// - Within one directory, a guard tells clients apart by their *environment* variables. That is only a guess,
+    /// - Within one directory, a guard tells clients apart by their environment variables. That is only a guess,
     ///   because a real client may get new variables whenever it restarts.
-    ///
-    /// [`ClientKnowledge`] holds a set of *writes*, or executions of the tool, for each kind of outcome and warning.
     pub(super) fn client_knowledge(&self, guard: usize) -> ClientKnowledge {
         let mut known = ClientKnowledge::default();
         for request in &self.requests {
@@ -140,8 +137,8 @@ impl Observer {
         !has_kept_environment_since_write
     }
 
-    /// Speeds up the guard's model checker, a test that tries every order of a few events. The checker skips a state
-    /// that it has already visited, so erasing facts that no check will read again leaves fewer states to visit.
+    /// Speeds up the search. The checker skips a state that it has already visited, so erasing facts that no check will
+    /// read again leaves fewer states to visit.
     ///
     /// For example, whether a client has had a warning matters only for its next request. If no request will follow,
     /// the states with and without that warning can count as one.

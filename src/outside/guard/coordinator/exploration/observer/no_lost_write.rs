@@ -1,12 +1,10 @@
-//! The guard promises never to lose a write by answering its request with an old result. The guard's model checker, a
-//! test with simulated clients, uses this file to check the old results in each reply.
+//! The guard promises never to lose a write by answering its request with an old result. The
+//! [model checker](super::super) uses this file to check the old results in each reply.
 //!
 //! For example, a client requests `set_light(on)`, `set_light(off)` and `set_light(on)`. If the first success answered
 //! the third request, the light would stay off. So a result is *outdated*, and must not answer a new request, once
 //! another call has started or ended. It is also outdated once a warning has quoted it, because a client that knows the
 //! result and still asks again wants a new write.
-//!
-//! In the checker, a *write* is one execution of the tool, and a *call* is its entry in the guard's journal.
 
 use super::{Observer, PromiseResult, ResponseKind};
 use crate::guard::coordinator::ReplyContent;
@@ -38,7 +36,6 @@ impl Observer {
 
     fn call_whose_success_is_reported(&self, reply: &ReplyContent) -> Option<CallId> {
         match reply {
-            // The server's response to the request, to a running call that it waited for, or to a finished call.
             ReplyContent::ServerResponse(text)
             | ReplyContent::JoinedCallResponse(_, text)
             | ReplyContent::Replay(_, Some(text)) => {

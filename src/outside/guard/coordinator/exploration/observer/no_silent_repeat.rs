@@ -1,8 +1,8 @@
-//! The guard promises never to duplicate an effect without warning its client. The guard's model checker, a test with
-//! simulated clients, checks that promise whenever the tool is about to run.
+//! The guard promises never to duplicate an effect without warning its client. The [model checker](super::super) checks
+//! that promise whenever the tool is about to run.
 //!
-//! A *write* is one execution of the tool. Suppose that a write has emailed "Hello". A client that reads "sent" in time
-//! may send whatever it likes. But two things can go wrong:
+//! Suppose that a write has emailed "Hello". A client that reads "sent" in time may send whatever it likes. But two
+//! things can go wrong:
 //!
 //! - A timeout or a crash leaves the client *in doubt*.
 //! - The client gets an *apparent failure*. That is an error such as "disk full", although the email may have gone out.
@@ -15,9 +15,6 @@
 //! |---|---|---|
 //! | "Hello" | Both checks | The retry check |
 //! | "Hi", which may be a rewording | The retry check | No check |
-//!
-//! Each client has its own guard, so `request.guard` identifies the client. Two clients may differ in their working
-//! *directory* (two projects) or their *environment* variables (two databases).
 
 use super::{Observer, PromiseResult, Request, RequestStatus, WriteSet};
 
@@ -100,8 +97,7 @@ impl Observer {
     /// Whether the write's result would not tell this client that its request has been carried out.
     fn is_result_of_no_use(&self, write: usize, request: &Request) -> bool {
         let may_be_for_other_database = !self.is_same_environment(write, request.guard);
-        // A result is outdated if another write may have undone it. It is also outdated once a warning has quoted it,
-        // because a client that reads "sent" there, and still asks again, wants a second email.
+        // This includes a result that a warning has quoted: see `no_lost_write`.
         let is_outdated = self.outdated_writes.contains(write);
         // A stopped write may never get a result. And a result such as "Log: request timed out" may or may not be a
         // success.

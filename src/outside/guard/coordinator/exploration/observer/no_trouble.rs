@@ -1,5 +1,5 @@
 //! The guard promises not to interfere if nothing has gone wrong. For example, a client that has read "sent" can send
-//! the same email again without delay. The guard's model checker, a test with simulated clients, checks two rules:
+//! the same email again without delay. The [model checker](super::super) checks two rules:
 //!
 //! 1. No person is needed, unless there has been *trouble*. Trouble is a timeout, an ambiguous error, a crash, or a
 //!    person recording whether a call took effect.
@@ -7,11 +7,6 @@
 //!    [`Observer::must_send_at_once`].
 //!
 //! Neither rule applies with `--strict`, which tells the guard to ask a person whenever it is in doubt.
-//!
-//! Each client has its own guard, and `guard` is its index, 0 or 1. The two guards may differ in their working
-//! *directory* or their *environment* variables.
-//!
-//! A *write* is one execution of the tool.
 
 use super::{Observer, PromiseResult, RequestStatus};
 

@@ -1,7 +1,7 @@
-//! The guard's model checker is a test with simulated clients. This file checks each reply of a guard, and notes what
-//! the client learns from it. That knowledge decides whether the guard may send the client's next request.
+//! Checks each reply of a guard in the [model checker](super::super), and notes what the client learns from it. That
+//! knowledge decides whether the guard may send the client's next request.
 //!
-//! For example, a client asks for the email "Hello". The tool runs, which is a *write*, and the guard replies "sent":
+//! For example, a client asks for the email "Hello". The tool runs, and the guard replies "sent":
 //!
 //! | Arrival of the reply | The client's knowledge | The normal answer to a second "Hello" |
 //! |---|---|---|
@@ -23,8 +23,8 @@ impl Observer {
         self.check_no_lost_write(index, reply)?;
         self.check_no_result_from_other_environment(index, reply)?;
 
-        // The guard must stop reusing a result once a warning has quoted it. A client that reads "sent" in a warning,
-        // and still asks again, wants a second email. The guard cannot be sure whether the warning was read.
+        // The guard must stop reusing a result once a warning has quoted it, even though it cannot be sure whether the
+        // warning was read.
         self.outdated_writes.extend(self.results_quoted_in_warning(index, reply));
 
         let learned_if_read = self.knowledge_from_reply(index, reply)?;
@@ -57,9 +57,6 @@ impl Observer {
     }
 
     /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded".
-    ///
-    /// For example, the guard answers a request with "Not sent, because call 7 succeeded: inserted". Call 7 is the
-    /// *blocking call*. The client now knows the result of that call's *writes*, its executions of the tool.
     fn results_quoted_in_warning(&self, request_index: usize, reply: &ReplyContent) -> WriteSet {
         let mut quoted = WriteSet::NONE;
         for blocking in blocking_calls(reply) {

@@ -1,6 +1,4 @@
-//! The guard's model checker is a test with simulated clients. Its [`Observer`] notes what each client knows, and
-//! judges the guard's decisions by those notes. This file notes when a client makes a request, and when it stops
-//! waiting.
+//! Notes when a client of the [model checker](super::super) makes a request, and when it stops waiting.
 //!
 //! Each [`Request`] holds what its client knew beforehand, `known_when_made`, and what the client has learned from the
 //! reply or the lack of one, `knowledge_gained`.
@@ -8,8 +6,9 @@
 //! For example, a client asks for the email "Hello". Its request is `Waiting`, then `JustAnswered` while the reply is
 //! on its way, and then `Done`. If the client times out instead, that has two consequences:
 //!
-//! - The *write*, the execution of the tool, is *in doubt*. So the guard must not silently send a possible retry.
-//! - There has been *trouble*. So the guard is now allowed to delay requests, and to ask a person for help.
+//! - The write is [in doubt](super::no_silent_repeat). So the guard must not silently send a possible retry.
+//! - There has been [trouble](super::no_trouble). So the guard is now allowed to delay requests, and to ask a person
+//!   for help.
 
 use super::{ClientKnowledge, Observer, Request, RequestStatus, WriteSet};
 use crate::guard::record::Timestamp;
@@ -25,7 +24,7 @@ impl Observer {
             made_at,
             status: RequestStatus::Waiting,
             known_when_made,
-            // These writes must not answer this request. For example, `create(a)` is outdated after `delete(a)`.
+            // These writes must not answer this request.
             writes_already_outdated: self.outdated_writes,
             has_executed: false,
             knowledge_gained: ClientKnowledge::default(),

@@ -1,15 +1,5 @@
-//! The simulated server of the guard's model checker, a test that tries every order of a few events. It has no
-//! real tool, and only notes the facts by which the guard is judged.
-//!
-//! For example, the server receives `create(a)` and runs the tool, which is *write* 0. It later responds "created". It
-//! then receives `delete(a)`, which is write 1. Write 0 is now *outdated*: it may have been undone, so the guard must
-//! not answer another `create(a)` with its result.
-//!
-//! A *call* is an entry in the guard's journal, and normally has one write. It gets a second write if a person finds
-//! that the first had no effect, and the client asks again.
-//!
-//! Each client has its own guard. A guard's working *directory* stands for a project, and its *environment* variables
-//! stand for a database.
+//! The simulated server of the [model checker](super::super). It has no real tool, and only notes the facts by which
+//! the guard is judged, such as which writes are [outdated](crate::guard).
 
 use super::{Observer, Request, Write};
 use crate::guard::record::CallId;

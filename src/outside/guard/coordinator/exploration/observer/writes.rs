@@ -1,4 +1,4 @@
-//! A set of *writes*, which are the executions of the tool in the guard's model checker. Writes are numbered from 0.
+//! A set of the [writes](super::Write) in the [model checker](super::super). Writes are numbered from 0.
 
 /// Holds one bit for each write, because the checker copies and hashes these sets in every state that it visits.
 /// There can be at most eight writes.

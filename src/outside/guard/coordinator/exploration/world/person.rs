@@ -1,8 +1,5 @@
-//! Plays the person in the guard's model checker, a test that tries every order of a few events.
-//!
-//! For example, a guard crashes during a *write*, one execution of the tool. The write's entry in the journal, its
-//! *call*, now has an unknown outcome, so the next guard refuses a retry. The person *resolves* the call, by saying
-//! whether the write took effect. Both the guards and the `observer`, the checker's referee, must get that answer.
+//! Plays the person in the [model checker](super::super), who [resolves](crate::guard) a call with an unknown outcome.
+//! Both the guards and the observer must get the person's answer.
 
 use super::{CLIENT_TIMEOUT, PromiseResult, RequestIndex, World, WriteIndex, request_id};
 use crate::guard::coordinator::exploration::observer::RequestStatus;

@@ -1,4 +1,4 @@
-//! The guard's model checker is a test that tries every order of a few events. This file answers: what can happen next?
+//! Lists what can happen next in the [model checker](super::super).
 //!
 //! For example, a client has asked for "light on", and its guard has passed that request to the server:
 //!
@@ -6,8 +6,8 @@
 //! |---|---|
 //! | The client | It makes a second request, or gives up on the first. |
 //! | The guard | It reconsiders its unanswered requests, or crashes. |
-//! | The server | It responds to the *open send*, the guard's message that has no response yet. |
-//! | A person | They say whether the *write*, the execution of the tool, took effect. |
+//! | The server | It responds to the open send. |
+//! | A person | They say whether the write took effect. |
 
 use super::{ARGUMENTS, CLIENT_TIMEOUT, Question, RequestIndex, World};
 use crate::guard::coordinator::PendingRequest;
@@ -77,7 +77,6 @@ impl World {
     fn add_cancellations_and_timeouts(&self, events: &mut Vec<Event>) {
         let requests = &self.observer.requests;
         for request in (0..requests.len()).filter(|request| requests[*request].status.can_be_cancelled()) {
-            // Either the client cancels the request at its timeout, or its user does so by pressing Stop.
             events.extend([Event::CancelOnTimeout { request }, Event::PersonStops { request }]);
         }
 
@@ -110,13 +109,10 @@ impl World {
         }
     }
 
-    /// With `--trust-keys`, a success can be misleading:
+    /// With `--trust-keys`, a replayed success [can be misleading](crate::guard::coordinator::binding), and the guard
+    /// must then not pass it on.
     ///
-    /// 1. "Light on" times out, and "light off" follows.
-    /// 2. A second "light on" looks like a retry, so the guard *resends* the first, with the same idempotency key.
-    /// 3. The server replays its first success, with the light still off. The guard must not pass that on.
-    ///
-    /// Errors are not tried, because they would not make the client believe that the light is on.
+    /// Errors are not tried, because they would not make the client believe that its write took effect.
     fn add_replayed_successes(&self, events: &mut Vec<Event>) {
         let resends = (0..self.open_sends.len()).filter(|index| self.open_sends[*index].is_resend);
         events.extend(resends.map(|open_send| Event::Respond { open_send, response: ResponseKind::Success }));

@@ -1,11 +1,8 @@
-//! Carries messages between the guards and the server in the guard's model checker, a test that tries every order of a
-//! few events. The `observer`, which is the checker's referee, simulates the server itself.
+//! Carries messages between the guards and the server in the [model checker](super::super). The observer simulates the
+//! server itself.
 //!
-//! A *send* is one message from a guard to the server, and a *write* is one execution of the tool. Normally each send
-//! starts a write.
-//!
-//! Two sends can also wait for one write. The option `--trust-keys` lets a guard send a retry under the first
-//! idempotency key. The server recognises that key, and does not run the tool again.
+//! Normally each [send](crate::guard) starts a write. After a resend, two sends can wait for one write, because the
+//! server recognises the key, and does not run the tool again.
 
 use super::{GuardIndex, PromiseResult, RequestIndex, ResponseKind, World, WriteIndex};
 use crate::guard::coordinator::{ProxyAction, SendId};

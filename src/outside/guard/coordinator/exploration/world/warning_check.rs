@@ -1,8 +1,6 @@
-//! The guard's model checker is a test that runs real guards through every order of a few events. This file checks that
-//! a warning does not block a client for ever.
+//! Checks, for the [model checker](super::super), that a warning does not block a client for ever.
 //!
-//! A request that gets a warning is *withheld*, which means not sent. The warning names the earlier calls that block
-//! the request. For each, the guard says when a repeat of the request will be sent:
+//! For each [blocking call](crate::guard) in a warning, the guard says when a repeat of the request will be sent:
 //!
 //! | `WithheldUntil` | Situation | First repeat | Second repeat |
 //! |---|---|---|---|
@@ -58,7 +56,6 @@ impl World {
             if repeat == repeats_needed && !still_blocking.is_empty() {
                 return Err("a client was withheld again after it had read the warning");
             }
-            // Tell the guard that this warning has reached the client.
             guard.note_reply_written(&mut journal, receipt, self.now);
         }
         Ok(())
