@@ -12,7 +12,7 @@
 //! - `content` removes the wrappers around a body or a tool's result, and passes the inside to `json` or `text`.
 //! - `json` looks for members that report a failure.
 //! - `text` decides whether a message reports an error, partly by its `opening`, and `error` decides which kind.
-//! - `explicit_failure` and `trailing_json` find a named failure or a quoted body in a message.
+//! - `explicit_failure` finds a failure that a message names outright.
 //! - `status` finds a timeout or the like inside a longer status, such as `queued_timeout`.
 //! - `page` reads the title and the first heading of an HTML page.
 //! - `lines` and `arguments` remove the words that say nothing about the outcome.
@@ -36,7 +36,6 @@ mod status;
 #[cfg(test)]
 mod tests;
 mod text;
-mod trailing_json;
 
 use serde_json::Value;
 

@@ -11,7 +11,6 @@ mod discovery;
 mod long_line;
 mod questions;
 mod relayed_writes;
-mod sends;
 mod server;
 mod shutdown;
 mod task_outcome;

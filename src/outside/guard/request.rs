@@ -8,22 +8,20 @@
 //! Arguments and keys are handled as JSON text, through [`raw_json`], so that their values reach the server unchanged.
 
 mod digests;
-mod random;
 pub(super) mod raw_json;
 
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher as _, RandomState};
 
 use serde_json::Value;
 
 pub(super) use self::digests::digest;
 use self::digests::{arguments_digest, encoded_answer_digests, identity_digest};
-use self::random::generate_key;
-pub(super) use self::random::random_i64;
 use self::raw_json::with_member;
 use super::decision::NewRequest;
 use super::options::Options;
-use super::record::Timestamp;
-use super::tools::Tool;
+use super::record::{Timestamp, now};
+use super::tools::{KeyArgument, Tool};
 use crate::evidence::reader;
 use crate::mcp::message::Message;
 use crate::mcp::{META_CAPABILITIES, META_VERSION};
@@ -136,4 +134,42 @@ impl ToolRequest {
 /// An argument's JSON text, unless it is `null` or `""`.
 fn non_empty_argument<'a>(arguments: &BTreeMap<String, &'a str>, name: &str) -> Option<&'a str> {
     arguments.get(name).copied().filter(|value| !["null", "\"\""].contains(value))
+}
+
+/// A version 4 UUID (RFC 9562) as JSON, unless the schema needs something shorter or a number.
+fn generate_key(argument: &KeyArgument) -> String {
+    const UUID_LENGTH: usize = 36;
+    if argument.is_integer {
+        // A JavaScript server reads at most 53 bits exactly, so 10 of the 63 bits are dropped.
+        return (random_i64() >> 10).to_string();
+    }
+    let hex = digest(&format!("{} {}", random_i64(), random_i64()));
+    // The quotes make the text a JSON string.
+    match argument.length_max {
+        Some(length) if length < UUID_LENGTH => format!("\"{hex:.length$}\""),
+        // The fixed digits 4 and 8 are the UUID's version and variant.
+        _ => format!("\"{}-{}-4{}-8{}-{}\"", &hex[..8], &hex[8..12], &hex[13..16], &hex[17..20], &hex[20..]),
+    }
+}
+
+/// 63 random bits. The standard library seeds its hashers from the OS.
+pub(super) fn random_i64() -> i64 {
+    (RandomState::new().hash_one((now(), std::process::id())) >> 1).cast_signed()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_key_fits_its_schema() {
+        let key = |is_integer, length_max| {
+            let text = generate_key(&KeyArgument { name: String::new(), is_integer, length_max });
+            serde_json::from_str::<Value>(&text).unwrap()
+        };
+        assert_eq!(key(false, None).as_str().unwrap().split('-').map(str::len).collect::<Vec<_>>(), [8, 4, 4, 4, 12]);
+        assert_eq!(key(false, Some(20)).as_str().unwrap().len(), 20);
+        assert!(key(true, None).as_u64().unwrap() < 1 << 53);
+        assert_ne!(key(false, None), key(false, None));
+    }
 }
