@@ -2,6 +2,7 @@
 //!
 //! Each release has a directory of fixtures, which `capture.py` recorded from that release's own binary.
 
+pub(crate) mod challenges;
 mod commands;
 mod corrected_verdicts;
 mod files;

@@ -5,7 +5,7 @@ mod advise;
 mod assumptions;
 mod boundaries;
 mod causes;
-mod challenges;
+pub(crate) mod challenges;
 mod circumstances;
 mod clients;
 mod deprecated;

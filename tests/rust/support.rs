@@ -1,7 +1,8 @@
-//! Shared by all areas: starting the program, finding files, and generating cases.
+//! Shared by all areas: starting the program, finding files, generating cases, and checking text.
 
 pub(crate) mod effort;
 pub(crate) mod generators;
+pub(crate) mod text;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

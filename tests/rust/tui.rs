@@ -3,7 +3,7 @@
 mod advice;
 mod cases;
 mod caveats;
-mod challenges;
+pub(crate) mod challenges;
 mod code;
 mod compare;
 mod details;
@@ -11,7 +11,7 @@ mod edit;
 mod explore;
 mod findings;
 mod frame;
-mod game;
+pub(crate) mod game;
 mod key_bar;
 mod keys;
 mod ladder;

@@ -53,7 +53,7 @@ pub(super) fn level(number: usize, keys: &str) -> App {
 
 /// Makes moves by their names. Any other word is a key.
 #[track_caller]
-pub(super) fn play(app: &mut App, steps: &str) {
+pub(crate) fn play(app: &mut App, steps: &str) {
     for step in steps.split_whitespace() {
         press(app, &key_of(app, step));
         app.finish_tasks();
@@ -81,7 +81,7 @@ pub(super) fn mark(app: &App, number: usize) -> Option<bool> {
     app.challenges().each().nth(number - 1).and_then(|(_, mark)| mark)
 }
 
-pub(super) fn stored(release: &str, name: &str) -> App {
+pub(crate) fn stored(release: &str, name: &str) -> App {
     let path = support::data("releases").join(format!("{release}/files/challenges/{name}.json"));
     let challenge = ChallengeSpec::from_json(&std::fs::read_to_string(path).unwrap()).unwrap();
     let mut app = app("naive-retry", "none", Appearance::default());

@@ -5,26 +5,41 @@ use retryscope::model::Task;
 use retryscope::tui::app::App;
 use retryscope::tui::lesson::LessonState;
 use retryscope_core::internal::recipe;
-use serde_json::json;
+use retryscope_core::internal::what_if::WhatIfQuestion;
+use serde_json::{Value, json};
 
 use super::{each_page, lesson, start};
+use crate::support::text::{assert_contains, assert_lacks};
 use crate::tui::paint::{paint, press, screen, text, words};
 
 const SIZES: [(u16, u16); 5] = [(60, 18), (80, 24), (100, 30), (120, 40), (200, 55)];
 
-fn shipment(args: &serde_json::Value, id: &str) -> App {
+fn shipment(args: &Value, id: &str) -> App {
     let effect = json!({ "noun": "shipment", "plural": "shipments", "verb": "books", "done": "booked" });
     let task = json!({ "id": id, "tool": "create_shipment", "args": args, "effect": effect });
     let task: Task = serde_json::from_value(task).expect("a task");
     start(LessonState::of_talk(Talk::from_json(&full_text(&task)).expect("a lesson")))
 }
 
+fn chapter_title(app: &App) -> &str {
+    &app.lesson_state().beat().title
+}
+
+/// Turns back from the end of the talk to the last page of a chapter.
+fn turn_to(title: &str, mut app: App) -> App {
+    press(&mut app, "End");
+    while chapter_title(&app) != title {
+        press(&mut app, "PgUp");
+    }
+    app
+}
+
 /// A page of the built-in talk and of a speaker's own, at every size, as words.
-fn assert_shows(keys: &str, parts: &[&str]) {
+#[track_caller]
+fn assert_shows(title: &str, parts: &[&str]) {
     let own_talk = || shipment(&json!({ "orderId": "order-5521", "carrier": "DHL" }), "order-5521");
     for open in [lesson, own_talk] {
-        let mut app = open();
-        press(&mut app, keys);
+        let app = turn_to(title, open());
         for size in SIZES {
             let shown = text(&paint(&app, size));
             for part in parts {
@@ -35,73 +50,122 @@ fn assert_shows(keys: &str, parts: &[&str]) {
 }
 
 #[test]
-fn without_keys_the_harness_blocks_the_models_repeat() {
-    assert_shows("End PgUp PgUp", &["asks again", "BLOCKS", "unknown"]);
+fn the_three_pages_end_the_talk() {
+    let mut app = lesson();
+
+    let titles = ["End", "PgUp", "PgUp"].map(|key| {
+        press(&mut app, key);
+        chapter_title(&app).to_owned()
+    });
+
+    assert_eq!(titles, ["Summary", "The recipe", "No key at all"]);
 }
 
 #[test]
-fn the_recipe_shows_its_steps_and_decisions_and_its_code_on_request() {
+fn without_keys_the_harness_blocks_the_models_repeat() {
+    assert_shows("No key at all", &["asks again", "BLOCKS", "unknown"]);
+}
+
+#[test]
+fn the_recipe_shows_its_steps_and_decisions() {
     let decisions = ["A success", "Every attempt was rejected", "No clear answer", "Anything else", "ask a person"];
     let steps =
         recipe::STEPS.map(|step| step.split_once(' ').map(|(verb, rest)| format!("{} {rest}", verb.to_uppercase())));
     let steps: Vec<&str> = steps[1..].iter().flatten().map(String::as_str).collect();
-    assert_shows("End PgUp", &[&steps[..], &decisions, &["retryscope starter", "C code"]].concat());
 
-    let mut app = lesson();
-    press(&mut app, "End PgUp");
+    assert_shows("The recipe", &[&steps[..], &decisions, &["retryscope starter", "C code"]].concat());
+}
+
+#[test]
+fn the_recipe_shows_its_code_on_request() {
+    let mut app = turn_to("The recipe", lesson());
     let page = screen(&app);
+
     press(&mut app, "C");
-    assert!(!page.contains("def once(") && screen(&app).contains("def once("), "{}", screen(&app));
+    let code = screen(&app);
     press(&mut app, "C");
+
+    assert_lacks(&page, "def once(");
+    assert_contains(&code, "def once(");
     assert_eq!(screen(&app), page);
 }
 
 #[test]
 fn a_detail_that_is_too_long_does_not_hide_the_condition_for_resending() {
-    let mut app = lesson();
-    press(&mut app, "End PgUp");
-    assert!(screen(&app).contains("key not expired, attempts left"), "{}", screen(&app));
+    let app = turn_to("The recipe", lesson());
+
+    assert_contains(&screen(&app), "key not expired, attempts left");
 }
 
 #[test]
-fn the_summary_states_every_report_and_starts_on_the_pinned_key() {
-    assert_shows("End", &["All 16 runs report \"completed\", and 7 end in a duplicate.", "hash", "Pin the key."]);
+fn the_summary_states_its_conclusion() {
+    assert_shows("Summary", &["All 16 runs report \"completed\", and 7 end in a duplicate.", "hash", "Pin the key."]);
+}
 
-    let mut app = lesson();
-    press(&mut app, "End");
+#[test]
+fn the_summary_states_every_report_and_duplicate_in_words() {
+    let app = turn_to("Summary", lesson());
+
     for size in SIZES {
         let shown = text(&paint(&app, size));
-        assert_eq!((shown.matches("completed").count(), shown.matches("CHARGES").count()), (16 + 1, 7 + 1), "{shown}");
-        assert!(!shown.contains('×') && shown.contains("twice"), "{shown}");
+        assert_eq!(shown.matches("completed").count(), 16 + 1, "{shown}");
+        assert_eq!(shown.matches("CHARGES").count(), 7 + 1, "{shown}");
+        assert_contains(&shown, "twice");
+        assert_lacks(&shown, "×");
     }
+}
+
+#[test]
+fn the_summary_starts_on_the_pinned_key() {
+    let mut app = turn_to("Summary", lesson());
+
     press(&mut app, "Enter");
+
     assert_eq!(&*app.trace().scenario().strategy.name, "pinned-intent-key");
+}
+
+/// Opens What if, and selects a question with its digit.
+fn select(app: &mut App, question: WhatIfQuestion) {
+    let index = WhatIfQuestion::ALL.iter().position(|listed| *listed == question).expect("a listed question");
+    press(app, &format!("x {}", index + 1));
 }
 
 #[test]
 fn a_second_operation_has_its_own_id_in_its_arguments_too() {
-    for (id, first, second) in [
-        ("order-5521", json!("order-5521"), json!("order-5522")),
-        ("ship:order-5521", json!("order-5521"), json!("order-5522")),
-        ("order-5521", json!(5521), json!(5522)),
-        ("order-5521", json!([{ "ref": "order-5521" }]), json!([{ "ref": "order-5522" }])),
+    /// The first operation's ID, and the argument `orderId` of each operation.
+    struct Case {
+        id: &'static str,
+        first: Value,
+        second: Value,
+    }
+
+    for Case { id, first, second } in [
+        Case { id: "order-5521", first: json!("order-5521"), second: json!("order-5522") },
+        Case { id: "ship:order-5521", first: json!("order-5521"), second: json!("order-5522") },
+        Case { id: "order-5521", first: json!(5521), second: json!(5522) },
+        Case { id: "order-5521", first: json!([{ "ref": "order-5521" }]), second: json!([{ "ref": "order-5522" }]) },
         // This could be a quantity.
-        ("order-7", json!(7), json!(7)),
+        Case { id: "order-7", first: json!(7), second: json!(7) },
     ] {
-        let mut seconds = 0;
+        let mut questions = 0;
+        let mut pages_with_two_operations = 0;
+
         each_page(shipment(&json!({ "orderId": first }), id), |app| {
-            if app.trace().scenario().others.is_empty() && app.lesson_state().progress().0 == 5 {
-                press(app, "x 6");
+            if chapter_title(app) == "Naive retry" {
+                select(app, WhatIfQuestion::SecondOperation);
                 assert_eq!(app.visible_runs()[1].scenario().tasks()[1].args.map()["orderId"], second);
                 press(app, "Esc");
+                questions += 1;
             }
             if let [_, task] = app.trace().scenario().tasks()[..] {
                 assert_eq!(task.args.map()["orderId"], second);
                 // The page says that an operation was lost only if it was.
                 assert_eq!(words(&screen(app)).contains("never gets"), app.trace().ledger().len() == 1);
-                seconds += 1;
+                pages_with_two_operations += 1;
             }
         });
-        assert_eq!(seconds, if first == second { 2 } else { 1 });
+
+        assert_eq!(questions, 1, "{id}, {first}");
+        assert_eq!(pages_with_two_operations, if first == second { 2 } else { 1 }, "{id}, {first}");
     }
 }
