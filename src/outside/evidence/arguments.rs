@@ -22,10 +22,10 @@ use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
 
 pub(crate) use self::labels::{Label, LabelKind};
-pub(crate) use self::per_attempt::is_retry_setting;
+pub(crate) use self::per_attempt::{is_attempt_counter, is_retry_setting};
 pub(super) use self::per_attempt::{is_job_execution_field, is_uuid_or_ulid};
 use super::payload::{self, Fingerprints};
-use super::{json_size, spelling};
+use super::{Fingerprint, json_size, spelling};
 
 /// Longer arguments are stored in shortened form. Their hashes still cover the full text, but the test for a rewording
 /// sees only the shortened text.
@@ -121,6 +121,17 @@ impl Arguments {
     /// `None` if the payload has no made-up IDs.
     pub(crate) fn fingerprints_without_made_up_ids(&self) -> Option<Fingerprints> {
         self.without_ids.as_ref()?.fingerprints
+    }
+
+    /// Equal for payloads that differ only in counters such as `attempt`. A shortened payload keeps its counters.
+    pub(crate) fn fingerprint_without_counters(&self) -> Option<Fingerprint> {
+        if !self.is_shortened()
+            && let Ok(mut compared) = serde_json::from_str::<Value>(&self.compared().text)
+        {
+            per_attempt::remove_attempt_counters(&mut compared);
+            return Some(payload::fingerprints(&compared).exact);
+        }
+        self.fingerprints.map(|fingerprints| fingerprints.exact)
     }
 
     pub(crate) fn to_shown_map(&self) -> Map<String, Value> {

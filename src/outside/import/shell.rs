@@ -27,9 +27,11 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use self::arguments::ComparedArguments;
+pub(super) use self::arguments::is_ignored_option;
 pub(super) use self::code::string_literals;
 pub(super) use self::http::parse_body;
 pub(super) use self::preconditions::Preconditions;
+pub(super) use self::programs::is_transport_option;
 use self::syntax::Parser;
 pub(super) use self::visibility::OutputVisibility;
 pub(super) use self::write_list::WriteList;

@@ -10,6 +10,7 @@
 //! write: `Bash` with `curl -d a=1 URL; curl -d b=2 URL` gives two uses, which are both named `Bash: curl`.
 
 mod classify;
+mod hosts;
 mod input;
 mod key;
 mod outline;
@@ -21,7 +22,7 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value};
 
-use self::classify::classify_tool;
+use self::classify::{classify_tool, is_known_to_change_data};
 use self::input::has_unparsed_json;
 pub(super) use self::input::parse_named_arguments;
 pub(super) use self::key::Payload;
@@ -56,8 +57,8 @@ pub(super) struct ToolUse {
     pub access: Access,
     pub payload: Payload,
     pub outline: WriteOutline,
-    /// Whether the tool or its action has a name such as `update_stock`.
-    pub is_named_as_write: bool,
+    /// False if the call is only assumed to write, as `frobnicate` is.
+    pub is_known_to_change_data: bool,
     /// Its place in the command line, which decides whether this write caused the line's error. `None` unless the tool
     /// runs a command or code.
     pub place_in_command: Option<PlaceInCommand>,
@@ -141,7 +142,7 @@ impl ToolUse {
         Self {
             tool_name: format!("{tool}: {}", command.program),
             outline: WriteOutline::of_command(&command, options),
-            is_named_as_write: false,
+            is_known_to_change_data: command.access.may_duplicate(),
             kind: command.tool_kind,
             access: command.access,
             payload: Payload { key, arguments: Some(Arc::new(arguments)), task_field_hash: None },
@@ -155,7 +156,7 @@ impl ToolUse {
         Self {
             tool_name: tool.to_owned(),
             outline: WriteOutline::of_tool(tool, kind, &input, options),
-            is_named_as_write: access::tool_name_writes(tool),
+            is_known_to_change_data: is_known_to_change_data(tool, kind, &input),
             kind,
             access,
             payload: Payload::new(access::base_name(tool), input, options),
@@ -181,7 +182,7 @@ impl ToolUse {
         Self {
             tool_name,
             outline,
-            is_named_as_write: access::tool_name_writes(action),
+            is_known_to_change_data: is_known_to_change_data(action, kind, &inner),
             kind,
             access,
             payload,

@@ -1,5 +1,6 @@
 //! Codex rollouts: the calls that scripts make, and the prompts that nobody typed.
 
+use retryscope::import::{Importer, Options};
 use serde_json::{Value, json};
 
 use crate::import::harness::{analyze, tally};
@@ -142,6 +143,22 @@ fn a_resumed_process_numbers_its_items_from_zero() {
     let resumed = process("item.completed", &[refund("mcp_tool_call", &json!({"result": CREATED}))]);
 
     assert_eq!(judge(&[crashed, resumed]), "1 possible");
+}
+
+#[test]
+fn a_retry_in_the_next_file_counts_only_in_the_same_thread() {
+    for (thread, expected) in [("t1", "1 possible"), ("t2", "2 unknown")] {
+        let crashed = process("item.started", &[refund("mcp_tool_call", &json!({}))]);
+        let mut resumed = process("item.completed", &[refund("mcp_tool_call", &json!({"result": CREATED}))]);
+        resumed[0]["thread_id"] = thread.into();
+
+        let mut importer = Importer::new(Options::default());
+        for (name, lines) in [("crashed", crashed), ("resumed", resumed)] {
+            importer.read(name, Value::from(lines).to_string().as_bytes()).unwrap();
+        }
+
+        assert_eq!(tally(&importer.finish()), expected, "{thread}");
+    }
 }
 
 #[test]

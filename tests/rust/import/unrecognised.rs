@@ -48,12 +48,36 @@ fn the_payload_of_an_open_command_is_noticed_on_any_way() {
 }
 
 #[test]
+fn the_host_of_a_command_is_no_part_of_its_payload() {
+    for line in [
+        "mosquitto_pub -h mq% -t orders -m tea",
+        "chat send --host=eu% --port 808% --to ann",
+        "./send_mail.py --smtp-host mx%",
+        "./send_mail.py --db postgres://ann@db%/shop --to ann",
+        "swaks --server 10.0.0.% --to ann",
+        "chat send --via localhost:808% --to ann",
+        "kcat -P -b kafka%:9092,spare%:9092 -t orders order.json",
+        "grpcurl -H 'x-debug: %' -d '{\"count\":5}' api%.test:443 Shop/CreateOrder",
+        "aws sqs send-message --endpoint-url https://sqs%.test --queue-url https://sqs.test/1/jobs --message-body hi",
+        "kubectl --context eu% create job report --image shop",
+        "chat send --api https://eu%.test --link https://shop.test/tea --to ann",
+    ] {
+        assert!(!passes(&timeout_then_variant(line, ["1", "2"])), "{line}");
+    }
+}
+
+#[test]
 fn another_payload_or_object_is_another_task() {
     for (line, words) in [
         ("curl -d amount=5 shop.test/orders/%/refund", ["7", "8"]),
         ("curl -d 'count=2&item=%' shop.test/orders", ["tea", "jam"]),
         ("gh pr comment https://git.test/shop/pull/% --body Done", ["7", "8"]),
         ("curl -X POST shop.test/orders/7/%", ["pay", "ship"]),
+        ("mosquitto_pub -h mq-% -t orders -m %", ["tea", "jam"]),
+        ("./send_mail.py --db postgres://db/% --to ann", ["shop", "bank"]),
+        ("chat send --text hi --to user:%", ["42", "43"]),
+        ("chat send --text hi --when %:30", ["10", "11"]),
+        ("gh -R acme/% issue create --title Crash", ["shop", "bank"]),
     ] {
         assert!(passes(&timeout_then_variant(line, words)), "{line}");
     }
@@ -91,6 +115,13 @@ fn a_task_field_tells_two_commands_apart() {
 }
 
 #[test]
+fn a_task_field_may_name_the_host() {
+    let steps = timeout_then_variant("chat send --host % --to ann", ["eu", "us"]);
+
+    assert!(passes_with(&steps, |options| options.task_field = Some("host".into())));
+}
+
+#[test]
 fn many_open_writes_neither_hide_a_retry_nor_fail_named_tasks() {
     let by_order = |options: &mut Options| options.task_field = Some("order".into());
     let mut steps: Vec<_> = (0..200).map(|order| call("pay", &json!({"order": order, "to": "ann"}), TIMEOUT)).collect();
@@ -114,6 +145,43 @@ fn a_second_success_needs_a_sign_of_a_replay() {
         assert!(!passes(&results.map(|result| bash(EU, result))), "{results:?}");
         assert!(!passes(&results.map(|result| call("update_stock", &json!({"by": 1}), result))), "{results:?}");
     }
+}
+
+#[test]
+fn a_new_counter_or_time_limit_makes_no_new_command() {
+    for line in [
+        "curl -d 'item=tea&attempt=%' shop.test/orders",
+        r#"curl -d '{"item":"tea","retryCount":%}' shop.test/orders"#,
+        "curl -d item=tea shop.test/orders?attempt=%",
+        "curl -H 'X-Attempt: %' -d item=tea shop.test/orders",
+        "curl --max-time % -d item=tea shop.test/orders",
+        "chat send --to ann --attempt %",
+    ] {
+        assert!(!passes(&["1", "2"].map(|number| bash(&line.replace('%', number), "ok"))), "{line}");
+    }
+}
+
+#[test]
+fn a_new_counter_makes_no_new_write_but_a_new_time_or_id_does() {
+    let both_succeed = |inputs: [Value; 2]| passes(&inputs.map(|input| call("update_stock", &input, "ok")));
+    let differing_in = |field: &str| [1, 2].map(|number| json!({"by": 1, "meta": {field: number}}));
+
+    assert!(!both_succeed([json!({"by": 1}), json!({"by": 1, "attempt": 2})]));
+    assert!(!both_succeed(differing_in("retry_count")));
+    assert!(both_succeed(differing_in("timestamp")));
+    assert!(both_succeed(differing_in("attempt_id")));
+}
+
+#[test]
+fn a_statement_shows_that_a_general_tool_writes() {
+    let twice = |tool, input: Value| passes(&["ok"; 2].map(|result| call(tool, &input, result)));
+    let update = json!({"sql": "UPDATE stock SET n = n * 2"});
+
+    assert!(!twice("execute_action", json!({"action": "execute_sql", "params": update})));
+    assert!(!twice("execute_sql", update));
+    assert!(!twice("graphql", json!({"query": "mutation { restock(by: 1) }"})));
+    assert!(twice("execute_sql", json!({"sql": "SELECT n FROM stock"})));
+    assert!(twice("execute_sql", json!({"sql": "CREATE TABLE IF NOT EXISTS stock (n int)"})));
 }
 
 #[test]
@@ -164,7 +232,18 @@ fn a_tool_with_a_neutral_name_is_doubted_only_if_it_returns_objects() {
 
     assert!(!twice("frobnicate", [r#"{"id":1}"#, r#"{"id":2}"#]));
     assert!(twice("browser_click", ["Clicked"; 2]));
-    assert!(twice("deployment_status", [r#"{"id":1,"done":3}"#, r#"{"id":1,"done":9}"#]));
+}
+
+#[test]
+fn only_the_user_can_say_that_a_repeat_is_a_poll() {
+    for results in
+        [[r#"{"id":1,"done":3}"#, r#"{"id":1,"done":9}"#], [r#"{"status":"running"}"#, r#"{"status":"done"}"#]]
+    {
+        let steps = results.map(|result| call("deployment_status", &json!({"on": "a"}), result));
+
+        assert!(!passes(&steps), "{results:?}");
+        assert!(passes_with(&steps, |options| options.read_tools.push("*_status".into())), "{results:?}");
+    }
 }
 
 #[test]

@@ -3,7 +3,7 @@
 
 use serde_json::Value;
 
-use crate::evidence::words;
+use crate::evidence::{fields, words};
 
 /// Words in the names of attributes that describe one attempt, its result or its environment.
 pub(super) const PER_ATTEMPT_WORDS: &str = "attempt attempts try tries retry retries resend seq sequence request req call \
@@ -11,12 +11,31 @@ pub(super) const PER_ATTEMPT_WORDS: &str = "attempt attempts try tries retry ret
     delay backoff timeout deadline worker pod host instance node replica thread connection conn error status state \
     result response outcome ms remaining";
 /// The same for the fields of a payload. The list is shorter, because there a date or a status is a real argument.
-const RETRY_SETTING_WORDS: &str =
-    "attempt attempts try tries retry retries resend nonce timestamp timeout deadline wait";
+const RETRY_SETTING_WORDS: &str = "nonce timestamp timeout deadline wait";
+/// The retry settings that count attempts.
+const COUNTER_WORDS: &str = "attempt attempts try tries retry retries resend";
 
 /// Whether a retry may give a field any new value, as with `retry_count`.
 pub(crate) fn is_retry_setting(name: &str) -> bool {
-    words::list_contains_any(RETRY_SETTING_WORDS, &words::split(name))
+    let name = words::split(name);
+    words::list_contains_any(COUNTER_WORDS, &name) || words::list_contains_any(RETRY_SETTING_WORDS, &name)
+}
+
+/// True for `attempt` and `X-Retry-Count`, but not for `attempt_id` or `timestamp`, which may tell two tasks apart.
+pub(crate) fn is_attempt_counter(name: &str) -> bool {
+    fields::is_volatile(name) && words::list_contains_any(COUNTER_WORDS, &words::split(name))
+}
+
+/// Removes the counters from an object, from the objects in its fields, and from the query of a `url`.
+pub(super) fn remove_attempt_counters(payload: &mut Value) {
+    let Value::Object(members) = payload else { return };
+    members.retain(|name, _| !is_attempt_counter(name));
+    members.values_mut().for_each(remove_attempt_counters);
+
+    if let Some(Value::String(url)) = members.get_mut("url") {
+        let is_counter = |part: &str| part.split_once('=').is_some_and(|(name, _)| is_attempt_counter(name));
+        *url = url.split(['?', '&']).filter(|part| !is_counter(part)).collect::<Vec<_>>().join("&");
+    }
 }
 
 /// Whether a field describes one execution of a job, as `run_id`, `status` and `host` do. A UUID in such a field may

@@ -50,7 +50,7 @@ impl ComparedArguments {
                 Some((name, value)) => (name, value),
                 None => (word.as_str(), arguments.next_if(|next| !is_option(next)).map_or("", String::as_str)),
             };
-            if !words::list_contains(IGNORED_OPTIONS, name) {
+            if !is_ignored_option(name) {
                 compared.add_argument(name.trim_start_matches('-'), value);
             }
         }
@@ -92,6 +92,10 @@ impl ComparedArguments {
 fn is_option(word: &str) -> bool {
     // A value may start like a Markdown list, as in `--body "- first item"`.
     word.starts_with('-') && !word.starts_with("- ")
+}
+
+pub(in crate::import) fn is_ignored_option(word: &str) -> bool {
+    words::list_contains(IGNORED_OPTIONS, word)
 }
 
 pub(super) fn is_ignored_flag(word: &str) -> bool {

@@ -17,7 +17,7 @@
 mod service;
 mod verbs;
 
-use self::service::service_write;
+use self::service::{SERVER_OPTIONS, service_write};
 use self::verbs::{is_outward_verb, stdin_sender_write, subcommand_write};
 use super::arguments::ComparedArguments;
 use super::scripts::{base_name, has_script_extension, is_script_runner, is_task_runner, without_version};
@@ -208,6 +208,14 @@ pub(super) fn has_free_text_operands(program: &str) -> bool {
 
 fn is_service_client(program: &str) -> bool {
     SERVICE_CLIENTS.iter().any(|(clients, _)| words::list_contains(clients, program))
+}
+
+/// Whether a field of [`ComparedArguments`] is a host or a header, and so says only how the write reaches its service.
+pub(in crate::import) fn is_transport_option(program: &str, field: &str) -> bool {
+    let option = field.split(' ').next().unwrap_or(field);
+    let is_host = matches!(option, "h" | "hostname" | "port") || option.ends_with("host");
+    let is_header = program == "grpcurl" && option == "H";
+    is_host || is_header || (is_service_client(program) && words::list_contains(SERVER_OPTIONS, &format!("--{option}")))
 }
 
 /// Whether a path names a client of HTTP, a database or a service.

@@ -26,6 +26,7 @@ const KNOWN_READS: &str = "gitstatus gitlog gitdiff gitdiffstaged gitdiffunstage
 const FILE_TOOL_WORDS: &str = "write edit replace create insert append patch delete move search find to in and into new text \
     string content multi file files directory";
 const HTTP_WORDS: &str = "http fetch request api curl";
+const QUERY_FIELDS: [&str; 6] = ["sql", "query", "statement", "stmt", "q", "text"];
 
 /// The first row that applies decides the access:
 ///
@@ -77,6 +78,15 @@ pub(super) fn classify_tool(tool: &str, input: &Map<String, Value>) -> (Access, 
     (Access::of_name(base_name).unwrap_or(Access::MayWrite), kind)
 }
 
+/// Whether a tool's name, HTTP request, SQL statement or GraphQL mutation says that it writes. Other tools, such as
+/// `frobnicate`, are only assumed to. The answer applies only if [`classify_tool`] found that the call may write.
+pub(super) fn is_known_to_change_data(tool: &str, kind: ToolKind, input: &Map<String, Value>) -> bool {
+    let query = first_text(input, &QUERY_FIELDS).unwrap_or_default();
+    let is_sql_write = kind == ToolKind::Sql && sql::is_write(query);
+    let is_mutation = query.trim_start().starts_with("mutation") && query.contains('{');
+    kind == ToolKind::Http || is_sql_write || is_mutation || access::tool_name_writes(tool)
+}
+
 /// Whether a tool is named like `write_to_file`, and is given a path.
 fn edits_file(name_words: &[String], input: &Map<String, Value>) -> bool {
     name_words.iter().all(|word| words::list_contains(FILE_TOOL_WORDS, word))
@@ -104,7 +114,7 @@ fn http_request_access(name_words: &[String], input: &Map<String, Value>) -> Opt
 
 /// `None` unless the arguments have a GraphQL query or an SQL statement.
 fn classify_query(tool: &str, name_words: &[String], input: &Map<String, Value>) -> Option<(Access, ToolKind)> {
-    let query = first_text(input, &["sql", "query", "statement", "stmt", "q", "text"])?;
+    let query = first_text(input, &QUERY_FIELDS)?;
     if name_words.iter().any(|word| word == "graphql") || query.trim_start().starts_with("mutation") {
         return Some((Access::of_graphql_or_json_rpc(&Value::Object(input.clone()))?, ToolKind::Other));
     }

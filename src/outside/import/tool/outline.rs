@@ -6,9 +6,11 @@
 //! | `http_request {"method": "POST", "url": "/orders", "body": "item=tea"}` | `http_request` | `tea` |
 //! | `curl -H 'X-Debug: 1' -d item=tea shop.test/orders` | `curl POST` | `tea` |
 //! | `ssh db1 gh issue create --title Crash` | `gh issue create` | `Crash` |
+//! | `chat send --host eu1 --to ann` | `chat send` | `ann` |
 
 use serde_json::{Map, Value};
 
+use super::hosts::without_hosts;
 use super::key::remove_field;
 use super::{BODY_FIELDS, first_text};
 use crate::evidence::route_objects::{RouteObjects, path_and_query};
@@ -65,10 +67,14 @@ impl WriteOutline {
         if command.tool_kind == ToolKind::Http {
             return Self::new(tool, fields["url"].as_str().unwrap_or_default(), &fields["body"], task_field);
         }
-        match split_off_url(fields) {
-            Some((url, payload)) => Self::new(tool, url, &payload, task_field),
-            None => Self::new(tool, "", fields, task_field),
+
+        let mut payload = fields.as_object().cloned().unwrap_or_default();
+        payload.retain(|name, _| !shell::is_transport_option(&command.program, name));
+        let url = take_url(&mut payload).unwrap_or_default();
+        for argument in text_arguments(&mut payload) {
+            *argument = without_hosts(argument);
         }
+        Self::new(tool, &url, &Value::Object(payload), task_field)
     }
 
     fn new(tool: Fingerprint, route: &str, payload: &Value, task_field: Option<Fingerprint>) -> Self {
@@ -82,23 +88,29 @@ impl WriteOutline {
     }
 }
 
-/// If a command has just one URL, as an argument or as a literal in its code, that is its route. Returns the URL and
-/// the remaining payload.
-fn split_off_url(fields: &Value) -> Option<(&str, Value)> {
-    let is_url = |text: &&str| text.starts_with("http") && text.contains("://") && !text.contains(' ');
-    let texts = fields.as_object()?.iter().filter_map(|(name, value)| Some((name, value.as_str()?)));
-    // In a statement, a URL is data.
-    let texts = texts.filter(|(name, _)| *name != "statement");
-    let mut urls =
-        texts.flat_map(|(name, text)| text.split(['\'', '"']).filter(is_url).map(move |url| (name, text, url)));
-    let (name, text, url) = urls.next()?;
-    if urls.next().is_some() {
+/// The arguments of a command that may hold its route or host. In a statement, a URL is data.
+fn text_arguments(payload: &mut Map<String, Value>) -> impl Iterator<Item = &mut String> {
+    payload.iter_mut().filter(|(name, _)| *name != "statement").filter_map(|(_, value)| match value {
+        Value::String(text) => Some(text),
+        _ => None,
+    })
+}
+
+/// If a command has just one HTTP URL, as an argument or as a literal in its code, that is its route.
+fn take_url(payload: &mut Map<String, Value>) -> Option<String> {
+    let mut with_urls = text_arguments(payload).filter(|argument| urls_in(argument).next().is_some());
+    let argument = with_urls.next()?;
+    if with_urls.next().is_some() || urls_in(argument).count() > 1 {
         return None;
     }
 
-    let mut payload = fields.clone();
-    payload[name] = text.replacen(url, "", 1).into();
-    Some((url, payload))
+    let url = urls_in(argument).next()?.to_owned();
+    *argument = argument.replacen(&url, "", 1);
+    Some(url)
+}
+
+fn urls_in(argument: &str) -> impl Iterator<Item = &str> {
+    argument.split(['\'', '"']).filter(|text| text.starts_with("http") && text.contains("://") && !text.contains(' '))
 }
 
 /// A body may be JSON or a form inside a string.

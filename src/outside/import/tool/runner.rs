@@ -14,8 +14,9 @@ use serde_json::{Map, Value};
 
 use self::name::RunnerName;
 use super::{first_text, is_upper_case};
+use crate::evidence::arguments::is_attempt_counter;
 use crate::evidence::fields;
-use crate::import::shell::SourceText;
+use crate::import::shell::{self, SourceText};
 
 /// The command or code that a tool runs. `None` for any other tool.
 pub(super) fn source_text(tool: &str, input: &Map<String, Value>) -> Option<SourceText> {
@@ -91,8 +92,8 @@ fn starts_like_command(script: &str) -> bool {
 /// Whether two inputs of a runner, whose writes have equal arguments, are the same command.
 ///
 /// A write also depends on its surroundings: `TO=ann ./send.sh` and `TO=bob ./send.sh` differ. So the second input may
-/// add words or drop them, as with `--max-time 30`, but must not replace any. Flags and the filters of the output, such
-/// as `| jq .id`, may change freely.
+/// add words or drop them, but must not replace any. Flags, attempt counters, options such as `--max-time 30` and the
+/// filters of the output, such as `| jq .id`, may change freely.
 pub(in crate::import) fn is_same_command(first: &Map<String, Value>, second: &Map<String, Value>) -> bool {
     let [first, second] = [first, second].map(significant_words);
     first.is_subset(&second) || second.is_subset(&first)
@@ -102,8 +103,22 @@ fn significant_words(input: &Map<String, Value>) -> HashSet<&str> {
     let arguments = input.iter().filter(|(name, _)| !fields::is_free_text(name)).map(|(_, value)| value);
     let texts = arguments.flat_map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice));
     let lines = texts.filter_map(Value::as_str).map(without_output_filters);
-    let words = lines.flat_map(|line| line.split(|letter: char| letter.is_whitespace() || "'\";".contains(letter)));
-    words.filter(|word| !word.is_empty() && (!word.starts_with('-') || word.contains('='))).collect()
+    let ends_word = |letter: char| letter.is_whitespace() || "'\"\\;:,&?{}".contains(letter);
+    let mut words = lines.flat_map(|line| line.split(ends_word)).filter(|word| !word.is_empty());
+
+    let mut significant = HashSet::new();
+    while let Some(word) = words.next() {
+        let name = word.split('=').next().unwrap_or(word);
+        let has_own_value = word.contains('=');
+        if is_attempt_counter(name) || shell::is_ignored_option(name) {
+            if !has_own_value {
+                words.next();
+            }
+        } else if has_own_value || !word.starts_with('-') {
+            significant.insert(word);
+        }
+    }
+    significant
 }
 
 /// Cuts a line at the first pipe or redirection of its last statement.

@@ -9,9 +9,11 @@ use crate::import::access::{self, Access};
 use crate::import::shell::arguments::ComparedArguments;
 use crate::import::shell::wrappers::skip_options;
 
-/// The options that such clients take before a subcommand. Each has a value.
-const GLOBAL_OPTIONS: &str = "-n -R --namespace --context --kubeconfig --profile --region --project --repo \
-    --endpoint-url --cli-read-timeout --cli-connect-timeout --request-timeout --output --api-key";
+/// The options with which such clients choose their server. Each has a value, and may come before the subcommand.
+pub(super) const SERVER_OPTIONS: &str = "--context --kubeconfig --region --endpoint-url";
+/// The other options that they take before a subcommand. Each has a value.
+const GLOBAL_OPTIONS: &str = "-n -R --namespace --profile --project --repo --cli-read-timeout --cli-connect-timeout \
+    --request-timeout --output --api-key";
 /// Subcommands that only read, only change the local machine, or set a state that a repeat leaves as it is.
 /// `exec` only runs another command. In `kubectl exec POD -- COMMAND`, that command is judged separately.
 const REPEATABLE: &str = "status checks logs tail top events explain ps resources version help whoami info listen forward proxy exec \
@@ -26,7 +28,9 @@ const CLIENT_MANAGEMENT: &str = "auth config configure extension alias component
 /// In `gh -R shop issue create --title a`, `-R shop` is a global option, and the subcommand is `issue create`. For
 /// `gh`, `subcommand_words_max` is 2.
 pub(super) fn service_write(program: &str, arguments: &[String], subcommand_words_max: usize) -> Option<ProgramWrite> {
-    let after_global_options = skip_options(arguments, |option| words::list_contains(GLOBAL_OPTIONS, option));
+    let after_global_options = skip_options(arguments, |option| {
+        words::list_contains(SERVER_OPTIONS, option) || words::list_contains(GLOBAL_OPTIONS, option)
+    });
     let global_options = &arguments[..arguments.len() - after_global_options.len()];
     let word_count =
         after_global_options.iter().take(subcommand_words_max).take_while(|word| may_be_subcommand(word)).count();

@@ -75,6 +75,9 @@ fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<C
         CallOutcome::ApparentRejection if !changes.has_change_or_command_between(first, repeat) => {
             Some(CallOutcome::AmbiguousError)
         }
+        // An agent probably polls a tool such as `deployment_status`. That is a guess, so `unrecognised` still raises a
+        // doubt in place of the finding.
+        outcome if outcome.is_success() && access::reports_status(&first.tool_name) => None,
         // The first call reported no error, but a result such as `{}` does not show that a ticket was created.
         outcome if outcome.is_success() => revised_success(first, repeat, changes),
         _ => None,
@@ -96,13 +99,9 @@ fn revise(write: &mut Write, outcome: CallOutcome) {
 ///
 /// All the rules are heuristics. Several apply only within one [turn](super), because the
 /// user may have asked for a later repeat.
-fn revised_success(first: &Write, repeat: &Write, changes: &Changes) -> Option<CallOutcome> {
+pub(super) fn revised_success(first: &Write, repeat: &Write, changes: &Changes) -> Option<CallOutcome> {
     // Check the ids first, because they can prove an effect even if the result says "pending".
     if object_ids_show_effects(first, repeat) {
-        return None;
-    }
-    // An agent repeats a tool such as `deployment_status` to watch its result change, and not as a retry.
-    if access::reports_status(&first.tool_name) {
         return None;
     }
 

@@ -15,10 +15,10 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use super::Write;
 use super::changes::Changes;
+use super::{Write, repeats};
 use crate::evidence::Fingerprint;
-use crate::import::access::{self, Access};
+use crate::import::access::Access;
 use crate::import::doubt::DoubtKind;
 use crate::import::task::LoggedKey;
 use crate::import::tool::{self, WriteOutline};
@@ -224,11 +224,11 @@ fn repeated_successes<'a>(writes: &[GroupedWrite<'a>], changes: &Changes) -> Vec
             continue;
         }
 
-        let payload = call.arguments.as_ref().and_then(|arguments| arguments.fingerprints);
-        let request = Fingerprint::of((turn, tool_name, payload.map(|payload| payload.exact)));
+        let payload = call.arguments.as_ref().and_then(|arguments| arguments.fingerprint_without_counters());
+        let request = Fingerprint::of((turn, tool_name, payload));
         if let Some(first) = latest_by_request.insert(request, second)
             && !changes.has_change_between(first.write, second.write)
-            && may_have_two_effects(first.write, second.write)
+            && may_have_two_effects(first.write, second.write, changes)
         {
             suspects.push(Suspects { kind: DoubtKind::RepeatedWrite, first, second });
         }
@@ -236,7 +236,7 @@ fn repeated_successes<'a>(writes: &[GroupedWrite<'a>], changes: &Changes) -> Vec
     suspects
 }
 
-fn may_have_two_effects(first: &Write, second: &Write) -> bool {
+fn may_have_two_effects(first: &Write, second: &Write, changes: &Changes) -> bool {
     let (Some(first_receipt), Some(receipt)) = (first.receipt, second.receipt) else { return false };
     let shows_one_object = receipt.names_object && receipt.content == first_receipt.content;
     if receipt.is_replay || shows_one_object {
@@ -249,6 +249,6 @@ fn may_have_two_effects(first: &Write, second: &Write) -> bool {
     if second.access == Access::Create || second.is_known_to_change_data {
         return true;
     }
-    // A tool such as `browser_click` is repeated all the time, and `deployment_status` is polled.
-    (first_receipt.names_object || receipt.names_object) && !access::reports_status(&second.tool_name)
+    // A tool such as `browser_click` is repeated all the time, so its results must give a reason for doubt.
+    first_receipt.names_object || receipt.names_object || repeats::revised_success(first, second, changes).is_some()
 }

@@ -45,7 +45,7 @@ pub(super) struct Write {
     /// A hash of the argument that identifies the task, such as an order id. The user names it with `--task-field`.
     pub task_field_hash: Option<Fingerprint>,
     pub outline: WriteOutline,
-    /// Whether the tool's name, its HTTP request or the user says that it writes.
+    /// Whether the tool's name, its request or the user says that it writes.
     pub is_known_to_change_data: bool,
     /// `None` until the write succeeds.
     pub receipt: Option<Receipt>,
@@ -113,9 +113,7 @@ impl Conversation {
             tool_kind: parsed.kind,
             place_in_command: parsed.place_in_command,
             outline: parsed.outline,
-            is_known_to_change_data: parsed.is_named_as_write
-                || parsed.is_declared_read_or_write
-                || parsed.kind == ToolKind::Http,
+            is_known_to_change_data: parsed.is_known_to_change_data || parsed.is_declared_read_or_write,
             receipt: None,
             confirmation: None,
             parent_script: None,
