@@ -6,7 +6,8 @@
 //! For example, call 0 times out, call 1 has the same key and times out too, and call 2 is a rewording without the key.
 //! All three are one task.
 //!
-//! A link is called *certain* if it is reliable enough to treat both calls as one operation, even if it was inferred.
+//! A *link* marks the later of two calls as a retry or repeat of the earlier. It is called *certain* if it is reliable
+//! enough to treat both calls as one operation, even if it was inferred.
 //! Calls with such links form a *part* of the task. Here calls 0 and 1 are one part, and call 2 is another.
 //!
 //! A *scope* is a conversation, or else an OpenTelemetry trace. A retry is first sought in the scope of its call.
@@ -83,13 +84,10 @@ pub(crate) fn group_into_tasks(calls: &[LoggedCall<'_>]) -> Vec<TaskMembership> 
     // The other passes look for the retry of a call whose client may have seen a failure. First try the next call on
     // its route and in its scope, if the log shows no difference between the two calls.
     history.link_by_order_within_scope(SearchPass::CertainLinks);
-    // Try a call with the same payload in another scope, within an hour.
     history.link_by_content_across_scopes();
-    // Try a call that differs only in an ID such as `client_order_id`.
     history.link_despite_new_ids();
     // Try the next call in the scope again, but now allow new words or another host.
     history.link_by_order_within_scope(SearchPass::AllLinks);
-    // As a last resort, try the next call on the route in any scope, within five minutes.
     history.link_by_order_across_scopes();
 
     let membership = |call| TaskMembership {
@@ -134,7 +132,7 @@ pub(crate) struct LoggedCall<'a> {
     /// The stretch of the log in which an equal call is the same task. For `create_order` in a transcript, that is one
     /// turn of the user. `None` for a tool that agents repeat on purpose, such as `update_status`.
     pub repeat_scope: Option<Fingerprint>,
-    /// How soon that equal call must come: within a minute in a browser's HAR file, and at any time in other logs.
+    /// How soon that equal call must come: only a browser's HAR file has a limit.
     pub repeat_window: u64,
 
     // How the call went.

@@ -111,7 +111,7 @@ fn is_graphql_query(task: &Task) -> bool {
 /// with the most effects is counted.
 ///
 /// If `pay("March invoice")` and `pay("Invoice for March")` each had an effect, the first effect is counted. The second
-/// becomes *uncertain*: possible, but not proven.
+/// becomes uncertain.
 fn doubt_effects_of_reworded_retries(task: &mut Task) {
     if task.calls.iter().all(|call| call.certain_part_id == task.calls[0].certain_part_id) {
         return;

@@ -6,7 +6,6 @@
 //! Each call is judged alone here. Once its retries are known, the importer may revise its outcome.
 
 pub(super) mod command;
-mod error_lines;
 mod unconfirmed;
 
 pub(super) use self::unconfirmed::ResultConfirmation;
@@ -14,6 +13,8 @@ use super::task::CallOutcome;
 use crate::evidence::reader::{self, CallInfo, Classification, RawResponse, Reason, ResponseKind};
 
 const UNKNOWN_CALL: CallInfo<'_> = CallInfo { tool: None, arguments: None };
+
+const LINES_AT_EACH_END: usize = 12;
 
 /// Some reasons have an outcome of their own. For all other reasons, the kind decides.
 pub(super) const fn to_outcome(classification: Classification) -> CallOutcome {
@@ -124,4 +125,50 @@ pub(super) fn outcome_of_grpc_status(code: &str) -> CallOutcome {
         | "UNAUTHENTICATED" => CallOutcome::DEFINITE_REJECTION,
         _ => CallOutcome::Status(500),
     }
+}
+
+// The lines of a command's output.
+
+/// The transport failure or HTTP error that a line of a text reports.
+fn network_or_http_error_in(text: &str) -> Option<CallOutcome> {
+    let failures = first_and_last_lines(text).map(classify_error).filter(|error| {
+        // The program reports that its request made no connection, or got a 4xx status.
+        let is_refusal = matches!(error.reason, Reason::ToolReportsNotSent | Reason::ToolReports4xx(_));
+        error.kind == ResponseKind::AmbiguousError || is_refusal
+    });
+    // If one line reports a timeout and another a 404, choosing the 404 would hide a possible effect. `Reason` sorts
+    // ambiguous errors after refusals, so the maximum is the timeout.
+    failures.max_by_key(|error| error.reason).map(to_outcome)
+}
+
+/// Like [`network_or_http_error_in`], but only a failure that may have followed an effect.
+fn ambiguous_network_or_http_error_in(text: &str) -> Option<CallOutcome> {
+    network_or_http_error_in(text).filter(|outcome| outcome.is_ambiguous())
+}
+
+/// Whether a failed command printed an ordinary line first, such as "Sent to Ann", and so may have done some work. If
+/// there is only one line, that is the error.
+fn has_output_before_error(printed: &str) -> bool {
+    let mut lines = printed.lines().filter(|line| !line.trim().is_empty() && !line.starts_with("Exit code"));
+    let Some(first) = lines.next() else { return false };
+
+    // Python and Node.js may start an error with its place in the source.
+    let is_source_location = first.trim_start().starts_with("File \"") || first.starts_with("node:");
+    let starts_with_error = is_source_location
+        || classify_result(first).kind.is_error()
+        || first.to_lowercase().contains("usage")
+        || says_program_did_not_start(first);
+    !starts_with_error && lines.next().is_some()
+}
+
+fn says_program_did_not_start(text: &str) -> bool {
+    first_and_last_lines(text).any(|line| classify_error(line).reason == Reason::ProgramNotStarted)
+}
+
+/// The lines in which to look for a failure: the first lines, and then the last lines in reverse order. As a heuristic,
+/// the middle of a long output is skipped.
+fn first_and_last_lines(text: &str) -> impl Iterator<Item = &str> {
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+    let head: Vec<&str> = lines.by_ref().take(LINES_AT_EACH_END).collect();
+    head.into_iter().chain(lines.rev().take(LINES_AT_EACH_END))
 }

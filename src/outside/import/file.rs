@@ -98,7 +98,6 @@ impl ReadError {
             error.message = secrets::mask_text(&error.message);
         }
 
-        // A tool call is *unread* if no reader understands it.
         let mentions_calls = unsupported::mentions_calls(head) || contents.unread_call_count() > 0;
         let has_sign_of_log = mentions_calls || contents.has_log_structure || contents.has_understood_record();
         match error {

@@ -6,6 +6,8 @@
 //! Module:  tokens ──▶ syntax ──▶ wrappers ───────────────▶ programs, http, code
 //! Result:  words      commands   commands without `sudo`   writes
 //! ```
+//!
+//! Start reading at [`finder`], which takes a line through these stages.
 
 mod arguments;
 mod budget;

@@ -77,7 +77,6 @@ pub(super) struct ToolUses {
 
 impl ToolUses {
     pub(super) fn of_call(tool: &str, input: Map<String, Value>, options: &TrackedOptions) -> Self {
-        // The base name of `mcp__shop__pay` is `pay`.
         let base_name = access::base_name(tool);
         let source = runner::source_text(base_name, &input);
         let action = if source.is_none() { gateway_action(base_name, &input) } else { None };

@@ -165,7 +165,6 @@ impl Transcripts {
 
         let mut tool_calls = 0;
         for (position, conversation) in conversations.into_iter().enumerate() {
-            // With `--trace ID`, the user can restrict the import to one session.
             if options.selects_trace(&conversation.session_name) {
                 let reached = conversation.limits_reached.iter();
                 limit_hits.extend(reached.map(|&(limit, line)| LimitHit { limit, file_index, line }));
@@ -213,12 +212,11 @@ impl Transcripts {
         untraced_calls.max(nameless_calls).max(calls_in_unknown_format)
     }
 
-    /// The line numbers of the orphans to warn about. An *orphan* is a result whose call is not in its conversation.
+    /// The line numbers of the [`orphans`] to warn about.
     /// A session can continue in another file, so the call is first looked up in `calls`, which covers all files.
     pub(super) fn orphan_result_lines(&self, calls: &ConversationCountsByCall, options: &TrackedOptions) -> Vec<usize> {
         let mut lines = self.traced_steps.orphan_result_lines(options);
         for conversation in self.conversations_except_trace_copies() {
-            // With `--trace ID`, the user can restrict the import to one session.
             if options.selects_trace(&conversation.session_name) {
                 let orphans = conversation.orphans_to_report();
                 let without_call = orphans.filter(|orphan| !calls.has_call_elsewhere(conversation, orphan));

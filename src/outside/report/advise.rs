@@ -3,7 +3,6 @@
 //! The *answers* are the user's replies to the questions of `retryscope advise` about their client and service.
 //! Each function converts its [`Advice`] to the more general `SpecAdvice`, which the module `spec` formats.
 
-mod ci;
 pub(crate) mod spec;
 
 use retryscope_core::advise::Advice;
@@ -13,7 +12,7 @@ use super::outline::ReportLength;
 /// The CI commands that test the recommended policy, joined by `&&`. They leave out the faults against which only the
 /// service can protect.
 pub fn ci_line(advice: &Advice, scenario_path: &str) -> String {
-    ci::ci_line(&advice.into(), scenario_path)
+    spec::ci_line(&advice.into(), scenario_path)
 }
 
 /// The verdict, its example, the fix, the checklist, the recipe, the answers and the CI commands.

@@ -40,7 +40,7 @@ fn strip_value(call_name: &CallName, value: &Value) -> Value {
     }
 }
 
-/// Removes the values of made-up IDs, and also of *volatile* fields, which change with each attempt. For example, a
+/// Removes the values of made-up IDs, and also of [volatile](fields::is_volatile) fields. For example, a
 /// signed query gets a new `timestamp` with its new ID. An object can keep such a member, because the hash of its
 /// content leaves that member out.
 fn strip_text(call_name: &CallName, text: &str) -> String {

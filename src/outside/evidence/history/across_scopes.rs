@@ -1,8 +1,8 @@
-//! A job may fail, and send its retry in a new OpenTelemetry trace, or *scope*. This file is the last resort of
+//! A job may fail, and send its retry in a new [scope](super). This file is the last resort of
 //! `retryscope import` for finding such a retry. It guesses among the next calls on the same route, in any trace.
 //!
-//! To *link* two calls is to mark the later one as a retry of the earlier. This file makes links of two strengths. With
-//! `NextCallAfterFailure`, the report treats both calls as one operation. `PossibleRetry` is only a suspicion.
+//! This file makes links of two strengths. With `NextCallAfterFailure`, the report treats both calls as one
+//! operation. `PossibleRetry` is only a suspicion.
 //!
 //! For example, `POST /charges` fails in a billing job. The job runs again 2 s later, in a new trace, and sends the
 //! request again. That call gets the strong link. It would get the weak link if the log gave no reason for a new

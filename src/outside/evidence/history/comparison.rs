@@ -1,7 +1,7 @@
 //! `retryscope import` has found a failed call in a log, and a later call on the same route. Could that be its retry?
 //!
-//! Suppose that `POST /payments` timed out. The log may have its payload, or only *labels*: attributes such as
-//! `payment.id`.
+//! Suppose that `POST /payments` timed out. The log may have its payload, or only
+//! [labels](crate::evidence::arguments::Label) such as `payment.id`.
 //!
 //! | The later `POST /payments` | Answer |
 //! |---|---|

@@ -6,8 +6,8 @@
 //! | Pass | The later order has | In the same scope | In another scope |
 //! |---|---|---|---|
 //! | `link_by_content_within_scope` | The same content | At any time | Never |
-//! | `link_by_content_across_scopes` | The same content | Never | Within an hour |
-//! | `link_despite_new_ids` | A new `client_order_id` | At any time | Within an hour |
+//! | `link_by_content_across_scopes` | The same content | Never | Within [`PAYLOAD_WINDOW_NS`] |
+//! | `link_despite_new_ids` | A new `client_order_id` | At any time | Within [`PAYLOAD_WINDOW_NS`] |
 //!
 //! All three skip a call with an operation ID, because that ID decides its task. A call that already has a link keeps
 //! it, because the more reliable passes run first.

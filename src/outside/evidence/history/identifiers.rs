@@ -1,5 +1,5 @@
 //! Links the calls of a log that share an operation ID or an idempotency key, or that are the same step of a job that
-//! ran twice. A *link* marks the later call as a repeat of the earlier.
+//! ran twice. [`super`] defines links.
 //!
 //! For example, a client sends `POST /orders` twice with the key `k1`. The second call is linked to the first, however
 //! much time lies between them.

@@ -1,14 +1,9 @@
-//! A [`Masker`] visits its input twice: first to collect the secrets, and then to mask them. A [`MaskingPass`] performs
-//! either visit. Both times, the caller hands each part of the input to a method such as `mask_text` or `mask_json`.
-//! During the first pass, these methods change nothing.
+//! Performs either of a [`Masker`]'s two passes. [`super`] explains them, and defines echoes and declared secrets.
 //!
-//! For example, the first pass over `{"hint": "it is hunter22", "password": "hunter22"}` collects `hunter22`, and the
-//! second replaces both occurrences with `[secret-1]`.
+//! Both times, the caller hands each part of the input to a method of [`MaskingPass`], such as `mask_text` or
+//! `mask_json`. During the first pass, these methods change nothing.
 //!
-//! An *echo* is a further occurrence of a known secret, such as the `hunter22` in that hint.
-//!
-//! *Declared* secrets are the credentials that the user passed in command-line options. A masker that was given such a
-//! list is *strict*: it also masks doubtful values that other maskers leave readable.
+//! A masker that was given declared secrets is strict: it also masks doubtful values that other maskers leave readable.
 
 mod json;
 

@@ -1,7 +1,8 @@
 //! Counts a task's effects if the log has only the client's side.
 //!
 //! Two successes need not be two effects, because the service may have *replayed* its first response. So effects are
-//! recorded only if the responses prove a duplicate. Otherwise they all stay *uncertain*, even that of a lone success.
+//! recorded only if the responses prove a duplicate. Otherwise they all stay [uncertain](super), even
+//! that of a lone success.
 //!
 //! | Responses | Recorded effects | Uncertain effects |
 //! |---|--:|--:|

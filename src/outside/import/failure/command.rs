@@ -14,10 +14,10 @@ mod curl;
 mod output;
 
 pub(in crate::import) use self::output::ShellOutput;
-use super::error_lines::{
-    ambiguous_network_or_http_error_in, has_output_before_error, network_or_http_error_in, says_program_did_not_start,
+use super::{
+    ambiguous_network_or_http_error_in, classify_error, has_output_before_error, network_or_http_error_in,
+    outcome_of_error, outcome_of_unflagged_result, says_program_did_not_start,
 };
-use super::{classify_error, outcome_of_error, outcome_of_unflagged_result};
 use crate::evidence::reader::Reason;
 use crate::import::shell::{OutputVisibility, Preconditions, ProgramKind};
 use crate::import::task::CallOutcome;

@@ -4,8 +4,7 @@
 //! `Created ticket 7`, the agent probably took the first call for a failure, although it may have created a ticket too.
 //! To find such retries, the importer compares the [`ResultConfirmation`] of a call with that of its repeat.
 
-use super::classify_result;
-use super::error_lines::first_and_last_lines;
+use super::{classify_result, first_and_last_lines};
 use crate::evidence::Fingerprint;
 use crate::evidence::reader::{Reason, ResponseKind};
 

@@ -1,9 +1,7 @@
-//! Passes each record of a file to the reader for its format, and counts its memory towards the import's limit.
+//! Passes each [record](crate::import::input) of a file to the reader for its format, and counts its
+//! [weight](crate::import::memory) towards the import's limit.
 //!
-//! A *record* is a span, a HAR entry, an event, a chat message, or a step from a tracing tool such as Langfuse. For
-//! example, `{"spanID": "a1", ...}` goes to the Jaeger reader, and the span is added to the [`FileContents`].
-//!
-//! Memory is measured in units of *weight*. An ordinary span or event weighs 1, and every 512 `text_bytes` add 1 more.
+//! For example, `{"spanID": "a1", ...}` goes to the Jaeger reader, and the span is added to the [`FileContents`].
 
 use std::ops::Range;
 
@@ -131,8 +129,8 @@ impl RecordSink for FileSink<'_> {
         self.contents.spans.len()
     }
 
-    /// A *container* is a JSON object around records. Its `metadata` may name their service or session. `first_span` is
-    /// the index of the first span that was read inside it.
+    /// `metadata` may name the service or session of the container's records. `first_span` is the index of the first
+    /// span that was read inside it.
     fn end_container(
         &mut self,
         container_id: usize,
@@ -179,7 +177,7 @@ impl RecordSink for FileSink<'_> {
     }
 }
 
-/// These tests check how much a file counts towards the memory limit, which is a total weight of 1,200,000.
+/// These tests check how much a file counts towards the memory limit.
 #[cfg(test)]
 mod tests {
     use serde_json::json;

@@ -50,16 +50,12 @@ pub(super) fn find_tasks(
 struct TaskSearch<'a> {
     files: &'a [SourceFile],
     options: &'a TrackedOptions,
-    /// A resumed conversation starts with copies of earlier calls. This names each call's *owner*: the one conversation
-    /// that counts it.
     owners: CallOwners,
     /// One file may end with a call, and the next start with its result. This index covers all files, so that such a
     /// result is not mistaken for an orphan.
     conversations_by_call: ConversationCountsByCall,
 
     waiting_transcript_tasks: Vec<Task>,
-    /// A *batch* is a set of spans that are searched together. Normally, all files share one batch. But a log
-    /// and its copy go into separate batches, because a trace cannot have two root spans.
     waiting_spans: SpanBatches,
 
     builder: AnalysisBuilder,

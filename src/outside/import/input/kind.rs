@@ -1,7 +1,4 @@
-//! Recognises a record by its keys, in any order.
-//!
-//! A *record* is a JSON object that is parsed as a whole: a span, a HAR entry, an event, a message or a traced step.
-//! A *container* only holds records, as `{"spans": [...]}` does.
+//! Recognises a [record](super) by its keys, in any order.
 
 use crate::evidence::words;
 use crate::import::transcript::call_search::{CALL_LIST_KEYS, has_tool_and_argument_keys};

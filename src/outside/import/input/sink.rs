@@ -1,7 +1,6 @@
 //! The interface between the *walker*, which reads through a JSON file, and the *sink*, which keeps what it finds.
 //!
-//! A *record* is an object that is parsed as a whole, such as a span or a message. A *container* is an object or array
-//! around records, such as `{"session_id": "s1", "messages": [...]}`. Here, `session_id` is the container's *metadata*.
+//! [`super`] defines records, containers and their metadata.
 
 use std::ops::Range;
 

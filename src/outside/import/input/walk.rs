@@ -1,8 +1,6 @@
-//! Finds the records in a JSON file, and passes them to a [`RecordSink`] one at a time.
+//! Finds the [records](super) in a JSON file, and passes them to a [`RecordSink`] one at a time.
 //!
-//! A *record* is an object that is parsed as a whole: a span, a HAR entry, an event, a message or a traced step. A
-//! *container* is an object or array around records. It is streamed, and never held in memory. A *document* is a
-//! top-level value, so JSON Lines has one on each line. This document is a container with one record:
+//! This document is a container with one record:
 //!
 //! ```text
 //! {"session_id": "s1",                                  metadata, passed to `RecordSink::end_container`

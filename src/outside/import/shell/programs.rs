@@ -14,12 +14,7 @@
 //! | Script | Its name or first argument | `./send_mail.py` | `./build.sh` |
 //! | Unknown program | A verb in its arguments | `chat send --to ann` | `chat history` |
 
-mod service;
-mod verbs;
-
-use self::service::{SERVER_OPTIONS, service_write};
-use self::verbs::{is_outward_verb, stdin_sender_write, subcommand_write};
-use super::arguments::ComparedArguments;
+use super::arguments::{ComparedArguments, is_ignored_flag};
 use super::scripts::{base_name, has_script_extension, is_script_runner, is_task_runner, without_version};
 use super::syntax::{Command, StandardInput};
 use super::wrappers::skip_options;
@@ -42,6 +37,25 @@ const LOCAL_UTILITIES: &str = "grep egrep rg ag ack git find fd ls mkdir touch m
 const SERVICE_CLIENTS: [(&str, usize); 3] =
     [("kubectl oc heroku", 1), ("gh glab aws stripe jira temporal", 2), ("gcloud az doctl twilio", 4)];
 const DRY_RUN_OPTIONS: [&str; 3] = ["--help", "--dry-run", "--dryrun"];
+
+/// The options with which service clients choose their server. Each has a value, and may precede the subcommand.
+const SERVER_OPTIONS: &str = "--context --kubeconfig --region --endpoint-url";
+/// The other options that they take before a subcommand. Each has a value.
+const GLOBAL_OPTIONS: &str = "-n -R --namespace --profile --project --repo --cli-read-timeout --cli-connect-timeout \
+    --request-timeout --output --api-key";
+/// Subcommands that only read, only change the local machine, or set a state that a repeat leaves as it is.
+/// `exec` only runs another command. In `kubectl exec POD -- COMMAND`, that command is judged separately.
+const REPEATABLE: &str = "status checks logs tail top events explain ps resources version help whoami info listen forward proxy exec \
+    attach auth login logout config configure completion extension alias components checkout clone cp sync delete remove \
+    rm set unset update edit close reopen ready lock unlock merge apply patch label annotate scale rollout cancel stop \
+    enable disable";
+/// Groups of subcommands that concern the client itself.
+const CLIENT_MANAGEMENT: &str = "auth config configure extension alias components help";
+
+/// Subcommands that reach outside the machine, whatever the program.
+const OUTWARD_VERBS: &str = "send post submit notify enqueue pay charge refund transfer invite publish pub trigger";
+/// Programs that search or change their standard input. In `findstr send < log.txt`, `send` is not a verb.
+const FILTERS: &str = "findstr select-string sls jq yq tr fzf read sort uniq less more";
 
 /// A write as one program makes it, without regard to the rest of the shell line.
 #[derive(Debug)]
@@ -235,4 +249,111 @@ pub(super) fn is_certain_write(arguments: &[String]) -> bool {
     let Some(path) = arguments.first().filter(|path| is_client(path)) else { return false };
     let write = write_of(&Command { words: arguments.to_vec(), ..Command::default() });
     write.is_some_and(|write| is_http_or_database_client(base_name(path)) || write.access == Access::Create)
+}
+
+/// The write of a service client, or `None` if the command is safe to repeat, as `gh issue close` is.
+///
+/// In `gh -R shop issue create --title a`, `-R shop` is a global option, and the subcommand is `issue create`. For
+/// `gh`, `subcommand_words_max` is 2.
+fn service_write(program: &str, arguments: &[String], subcommand_words_max: usize) -> Option<ProgramWrite> {
+    let after_global_options = skip_options(arguments, |option| {
+        words::list_contains(SERVER_OPTIONS, option) || words::list_contains(GLOBAL_OPTIONS, option)
+    });
+    let global_options = &arguments[..arguments.len() - after_global_options.len()];
+    let word_count =
+        after_global_options.iter().take(subcommand_words_max).take_while(|word| may_be_subcommand(word)).count();
+    let (subcommand, options) = after_global_options.split_at(word_count);
+
+    let access = subcommand_access(subcommand)?;
+    // With the global options last, the example compares equal to `gh issue create --title a -R shop`.
+    let compared = ComparedArguments::of_arguments(&[options, global_options].concat());
+    Some(ProgramWrite { subcommand: subcommand.join(" "), ..ProgramWrite::new(program, access, compared) })
+}
+
+fn may_be_subcommand(word: &str) -> bool {
+    word.starts_with(char::is_alphabetic)
+        && word.chars().all(|letter| letter.is_alphanumeric() || "-_:".contains(letter))
+}
+
+/// An unknown subcommand is assumed to write. `None` if it is known to be safe to repeat.
+fn subcommand_access(subcommand: &[String]) -> Option<Access> {
+    // If the first known verb reads or creates, it decides: `get-send-quota` reads, and `issue create` creates.
+    let by_verb = subcommand.iter().flat_map(|word| words::split(word)).find_map(|word| access::of_verb(&word));
+    match by_verb {
+        Some(Access::Read) => return None,
+        Some(Access::Create) => return Some(Access::Create),
+        // Any other subcommand, such as `issue close`, is judged by the lists below.
+        _ => {}
+    }
+
+    let last = subcommand.last()?;
+    let is_repeatable = last.split(['-', '_', ':']).any(|word| words::list_contains(REPEATABLE, word));
+    let manages_client = words::list_contains(CLIENT_MANAGEMENT, &subcommand[0]);
+    if is_repeatable || manages_client {
+        return None;
+    }
+    // `of_name` also knows nouns that act as verbs, such as `comment` in `gh issue comment`.
+    Some(if Access::of_name(last) == Some(Access::Create) { Access::Create } else { Access::MayWrite })
+}
+
+fn is_outward_verb(word: &str) -> bool {
+    words::list_contains(OUTWARD_VERBS, word)
+}
+
+/// The write of a program whose arguments start with a subcommand that writes.
+///
+/// A verb alone is not enough. The command must also have something to send:
+///
+/// | Command | Sends | Recognised by |
+/// |---|---|---|
+/// | `chat send hello` | The argument after the verb | [`subcommand_write`] |
+/// | `chat send < note.txt` | Its standard input | [`stdin_sender_write`] |
+/// | `chat send` | Nothing | Neither |
+fn subcommand_write(program: &str, arguments: &[String]) -> Option<ProgramWrite> {
+    let subcommand_length = match arguments {
+        // `acme send hello`
+        [verb, _, ..] if is_outward_verb(verb) => 1,
+        // `acme message send hello`
+        [noun, verb, _, ..] if is_outward_verb(verb) && !noun.starts_with('-') => 2,
+        // `acme ticket create --title Bug`
+        [_, verb, option, ..] if verb == "create" && option.starts_with("--") => 2,
+        _ => return None,
+    };
+    let (subcommand, options) = arguments.split_at(subcommand_length);
+    Some(ProgramWrite {
+        subcommand: unified_subcommand(subcommand),
+        ..ProgramWrite::new(program, Access::MayWrite, ComparedArguments::of_arguments(options))
+    })
+}
+
+/// The write of a program that sends its standard input. Its verb may be the last argument, as in
+/// `mailer -a work message send < note.eml`.
+fn stdin_sender_write(command: &Command) -> Option<ProgramWrite> {
+    let (path, arguments) = command.words.split_first()?;
+    let program = base_name(path);
+    let is_filter = program.ends_with("grep") || words::list_contains(FILTERS, &program.to_lowercase());
+    if command.input.is_none() || is_filter || has_free_text_operands(program) {
+        return None;
+    }
+
+    // The subcommand is the verb, with the noun before it if there is one.
+    let verb_index = words::first_listed(OUTWARD_VERBS, arguments)?;
+    let subcommand_start = match arguments[..verb_index].last() {
+        None => verb_index,
+        Some(noun) if !noun.starts_with('-') => verb_index - 1,
+        Some(option) if option.contains('=') || is_ignored_flag(option) => verb_index,
+        // Any other option probably takes the verb as its value, as in `--method post`.
+        Some(_) => return None,
+    };
+    // Options before the subcommand are compared as if they came last: `mailer message send -a work`.
+    let options = [&arguments[verb_index + 1..], &arguments[..subcommand_start]].concat();
+    Some(ProgramWrite {
+        subcommand: unified_subcommand(&arguments[subcommand_start..=verb_index]),
+        ..ProgramWrite::new(program, Access::MayWrite, ComparedArguments::of_arguments(&options))
+    })
+}
+
+/// Joins the words of a subcommand, so that `topic publish` and `topic pub` are equal.
+fn unified_subcommand(subcommand: &[String]) -> String {
+    subcommand.join(" ").replace("publish", "pub")
 }

@@ -121,7 +121,7 @@ impl<'a> Traffic<'a> {
             return false;
         }
 
-        // A later request may be the orphan's retry if it comes within five minutes, or in the same trace.
+        // A later request may be the orphan's retry if it comes soon enough, or in the same trace.
         let arrivals = &self.arrivals[&route];
         // The `+ 1` skips the orphan's own arrival.
         let next_arrival = arrivals.get(arrivals.partition_point(|at| *at < orphan.start) + 1);

@@ -1,7 +1,7 @@
 //! Guesses from a tool's name and arguments whether it writes, and how it reaches its service.
 //!
-//! Harnesses prefix the tools of an MCP server, as in `mcp__shop__pay`, whose *base name* is `pay`. A tool without a
-//! prefix is taken to be *built in*.
+//! Harnesses prefix the tools of an MCP server, as in `mcp__shop__pay`. A tool that has only its
+//! [base name](access::base_name) is taken to be *built in*.
 
 use serde_json::{Map, Value};
 

@@ -1,4 +1,4 @@
-//! Recognises a *runner*, which is a tool that runs a shell command or code, and extracts that *source*.
+//! Recognises a [runner](super), and extracts the shell command or code that it runs.
 //!
 //! | Tool | Arguments | Source |
 //! |---|---|---|

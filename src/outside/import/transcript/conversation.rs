@@ -21,7 +21,6 @@ mod overlaps;
 mod polls;
 mod reads;
 mod repeats;
-mod results;
 mod tasks;
 mod undos;
 mod unrecognised;
@@ -39,7 +38,7 @@ use self::reads::Read;
 use self::undos::Undos;
 use self::writes::Write;
 use super::orphans::OrphanResult;
-use super::{Entry, EntryOrigin};
+use super::{Entry, EntryOrigin, ToolResult};
 use crate::evidence::Fingerprint;
 use crate::import::format::LogFormat;
 use crate::import::limit::Limit;
@@ -117,7 +116,6 @@ impl Conversation {
             session_name: session_name.into(),
             container_id,
             memory_usage: MemoryUsage {
-                // The fixed cost of an empty conversation. One unit of weight is about 512 bytes.
                 base_weight: CONVERSATION_WEIGHT,
                 text_bytes: memory::bytes_for_long_names([session_name]),
             },
@@ -161,5 +159,89 @@ impl Conversation {
 
     pub(super) fn has_call(&self, id: &str) -> bool {
         self.waiting_calls_by_id.contains_key(id)
+    }
+
+    /// Ends the latest call that waits under the same id. If there is none, the result is an [orphan](super::orphans).
+    ///
+    /// A call normally has an id of its own, such as `call_7`. In some formats, the id is empty or only the name of a
+    /// tool, such as `charge`, so several calls share it.
+    fn add_result(&mut self, result: &ToolResult, origin: EntryOrigin) {
+        // Some results are not matched by id, but simply answer the latest call. Those are never orphans.
+        if !result.is_for_latest_call && self.is_orphan(&result.id) {
+            return self.add_orphan(result, origin);
+        }
+
+        let id = if result.is_for_latest_call { &self.latest_call_id } else { &result.id };
+        // If the call has already ended, this result is a repeated log entry, and is ignored.
+        let Some(call) = self.waiting_calls_by_id.get_mut(id).and_then(Vec::pop) else { return };
+        match call {
+            WaitingCall::Writes(writes) => {
+                self.remember_if_still_running(writes.clone(), result);
+                self.end_writes(writes, result, origin);
+            }
+            WaitingCall::Poll(writes) => self.end_poll(writes, result, origin),
+            WaitingCall::Read(index) => self.end_read(index, result),
+            // The change may fix a failed write: "deploy fails, edit a file, deploy".
+            WaitingCall::OtherChange => {
+                if result.outcome().is_success() {
+                    self.changes.success_steps.push(self.current_step);
+                }
+            }
+            WaitingCall::NoteTaking => {}
+        }
+    }
+
+    fn is_orphan(&self, id: &str) -> bool {
+        let Some(waiting) = self.waiting_calls_by_id.get(id) else { return true };
+        // After its result, an id stays in the map with an empty list.
+        let is_already_answered = waiting.is_empty();
+        // A second result for `call_7` is only a copy. But a second result for a shared id, such as `charge`,
+        // belongs to another call, which the log lacks.
+        is_already_answered && self.is_empty_or_tool_name(id)
+    }
+
+    fn is_empty_or_tool_name(&self, id: &str) -> bool {
+        id.is_empty() || self.tool_names.contains(&Fingerprint::of(id))
+    }
+
+    fn add_orphan(&mut self, result: &ToolResult, origin: EntryOrigin) {
+        let is_ambiguous = result.outcome().is_ambiguous();
+        // When its context is full, an agent replaces earlier messages with a summary. That can remove a result's call.
+        // Ignore such an orphan, unless it is ambiguous like a timeout: the agent may then repeat the call.
+        if origin.follows_summary && !is_ambiguous {
+            return;
+        }
+        self.memory_usage.text_bytes += size_of::<OrphanResult>() + memory::bytes_for_long_names([result.id.as_str()]);
+        let has_time = origin.time_ns.is_some();
+        self.orphan_results.push(OrphanResult {
+            call_id: result.id.clone(),
+            line: origin.line,
+            is_ambiguous,
+            has_time,
+        });
+    }
+
+    /// The orphans to warn about.
+    ///
+    /// An orphan needs no warning if it may belong to an unanswered call of this conversation, because a call without a
+    /// result already counts as a possible effect. Each unanswered call explains one orphan at most.
+    pub(super) fn orphans_to_report(&self) -> impl Iterator<Item = &OrphanResult> {
+        let mut unanswered_calls: usize = self.waiting_calls_by_id.values().map(Vec::len).sum();
+        let has_waiting_call_without_own_id =
+            self.waiting_calls_by_id.iter().any(|(id, calls)| !calls.is_empty() && self.is_empty_or_tool_name(id));
+
+        self.orphan_results.iter().filter(move |orphan| {
+            // This happens if a result was logged before its call.
+            let has_call_with_same_id =
+                self.waiting_calls_by_id.get(&orphan.call_id).is_some_and(|calls| !calls.is_empty());
+            // If the call or the result has no id of its own, the two may belong together although their ids differ.
+            let may_have_call =
+                has_call_with_same_id || has_waiting_call_without_own_id || self.is_empty_or_tool_name(&orphan.call_id);
+            let is_explained = may_have_call && unanswered_calls > 0;
+            if is_explained {
+                unanswered_calls -= 1;
+            }
+            !is_explained
+        })
     }
 }

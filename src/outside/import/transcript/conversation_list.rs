@@ -1,10 +1,10 @@
-//! Finds the conversation to which a *record* of a transcript belongs. A record is one message or log line.
+//! Finds the conversation to which a record of a transcript belongs.
 //!
-//! Records share a conversation if they have the same session, the same agent and the same *container*: the JSON value
-//! that holds them. For example, `[{"messages": [...]}, {"messages": [...]}]` has two containers, and so two
-//! conversations. A session with one subagent also has two.
+//! Records share a conversation if they have the same session, agent and [container](crate::import::input). For
+//! example, `[{"messages": [...]}, {"messages": [...]}]` has two containers, and so two conversations. A session with
+//! one subagent also has two.
 //!
-//! [`super`] defines sessions and conversations.
+//! [`super`] defines records, sessions and conversations.
 
 use std::collections::HashMap;
 

@@ -15,7 +15,7 @@ pub(super) struct ConversationId {
 }
 
 /// For each call, its *owner*: the longest conversation that has it. Only the owner counts and judges the call.
-/// The map's key is the call's *identity*: a hash that is equal in all its copies.
+/// The map's key is the call's [identity](super::ToolCall::identity).
 #[derive(Debug, Default)]
 pub(in crate::import) struct CallOwners(HashMap<Fingerprint, Owner>);
 

@@ -1,6 +1,6 @@
 //! The *entries* of an agent's conversation: its messages, tool calls and results, in one form for every log format.
 //!
-//! A *record* is one message or log line, and may hold several entries. For example, a message in which the model says
+//! A [record](super) may hold several entries. For example, a message in which the model says
 //! "Paying now" and calls `pay` gives an `Entry::AssistantMessage` and an `Entry::Call`.
 
 use serde_json::Value;

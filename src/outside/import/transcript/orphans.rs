@@ -1,7 +1,7 @@
 //! Finds the call of an *orphan*: a tool result with no call before it in its conversation.
 //!
-//! A *conversation* is one agent's messages in one file. A *session* can have several conversations, for example if it
-//! is resumed in a new file. One file may then end with a call, and the next file start with the result.
+//! A [session](super) can have several conversations, for example if it is resumed in a new file. One file may then end
+//! with a call, and the next file start with the result.
 //!
 //! This file looks for the call in the other conversations. If the call is not found, the import warns, because it
 //! cannot check whether the agent repeated that call.

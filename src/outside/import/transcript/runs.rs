@@ -63,7 +63,6 @@ impl TracedSteps {
                 step.output = JsonText::of(&output);
             }
         }
-        // Take the remaining fields, such as the name, the times and the input.
         step.update(&mut record);
 
         let mut usage = step.memory_usage(&record["id"]);

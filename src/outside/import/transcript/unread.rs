@@ -1,10 +1,7 @@
 //! Counts the tool calls that are in an unknown format, so that none is dropped silently.
 //!
-//! A *record* is one JSON line or message, and a *reader* is the parser for one log format. This module searches each
-//! record for objects that look like a tool call. If it finds three, and the reader returned two, one call is *unread*.
-//!
-//! The search finds two kinds of object. A *declared* call says that it is one, as `{"type": "tool_use"}` does. A
-//! *lookalike* only has the shape of a call, as `{"tool": "pay", "args": {}}` has.
+//! This module searches each [record](super) for [declared calls and lookalikes](super::call_search). If it finds
+//! three, and the reader of the log's format returned two, one call is *unread*.
 
 use std::collections::HashSet;
 

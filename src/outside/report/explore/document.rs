@@ -1,7 +1,6 @@
 //! The result of `retryscope explore` as a JSON document.
 //!
-//! The search simulates every *plan*, or combination of faults, within its *bounds*. It also makes *extra runs* for
-//! events that plans do not cover. The event of such a run, such as a crash, is its *trigger*.
+//! [`super`] defines plans, bounds, extra runs and triggers.
 
 use retryscope_core::internal::assumption::Assumptions;
 use retryscope_core::internal::coverage::extra_run_outcomes;

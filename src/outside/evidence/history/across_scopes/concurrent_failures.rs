@@ -21,7 +21,7 @@ impl ConcurrentFailures {
     pub(super) fn find<'a>(calls_on_route: impl Iterator<Item = &'a LoggedCall<'a>>) -> Self {
         let failed: Vec<_> = calls_on_route.filter(|call| !call.succeeded && is_anonymous(call)).collect();
         // Comparing only neighbours keeps the time linear. It can miss an overlap, but one pair is enough to mark the
-        // five minutes before and after it.
+        // retry window before and after it.
         let neighbours = failed.iter().zip(failed.iter().skip(1));
         // Two calls in one scope do not show two callers.
         let overlapping =
@@ -29,7 +29,7 @@ impl ConcurrentFailures {
         Self { sorted_times: overlapping.map(|(_, later)| later.sent_at).collect() }
     }
 
-    /// Whether `call` is anonymous, and was sent within five minutes (`RETRY_WINDOW_NS`) of concurrent failures.
+    /// Whether `call` is anonymous, and was sent within [`RETRY_WINDOW_NS`] of concurrent failures.
     pub(super) fn prevent_guessing_retry_of(&self, call: &LoggedCall<'_>) -> bool {
         is_anonymous(call) && self.any_is_near(call.sent_at)
     }

@@ -43,7 +43,7 @@ impl MaskingPass<'_> {
         }
     }
 
-    /// Masks the value of a secret field. A *strict* masker, which is used for short excerpts, masks all of it. Any
+    /// Masks the value of a secret field. A [strict](crate::evidence::secrets) masker masks all of it. Any
     /// other masker leaves a scheme such as `Bearer`, or a placeholder such as `$TOKEN`, readable.
     fn mask_credential(&mut self, text: &mut String) {
         let secret = if self.masker.is_strict() { Some(text.as_str()) } else { scan::credential(text) };

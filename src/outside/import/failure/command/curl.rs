@@ -1,10 +1,10 @@
 //! Reads how a request by curl failed, from curl's exit code or from the HTTP status that it printed.
 //!
 //! For example, `curl: (28) Operation timed out` has the exit code 28. With `-s`, curl prints no such message, so the
-//! shell's exit code may be the only sign. An outcome is *ambiguous* if the request may still have taken effect.
+//! shell's exit code may be the only sign. [`super`] says which outcomes are ambiguous.
 
 use super::{PlaceInCommand, ShellOutput};
-use crate::import::failure::error_lines::{ambiguous_network_or_http_error_in, network_or_http_error_in};
+use crate::import::failure::{ambiguous_network_or_http_error_in, network_or_http_error_in};
 use crate::import::task::CallOutcome;
 
 /// How curl starts an error message. Its exit code follows.

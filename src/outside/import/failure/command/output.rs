@@ -9,7 +9,7 @@
 //! ```
 
 use crate::evidence::words;
-use crate::import::failure::error_lines::network_or_http_error_in;
+use crate::import::failure::network_or_http_error_in;
 use crate::import::task::CallOutcome;
 
 /// The exit code of `timeout(1)`, which Codex uses too.

@@ -1,4 +1,4 @@
-//! Steps through the *documents* of a file, which are its top-level JSON values, and skips damaged ones.
+//! Steps through the [documents](crate::import::input) of a file, and skips damaged ones.
 //!
 //! A process that writes JSON Lines may be stopped in the middle of a line, and be started again. The rest of its log
 //! is still useful. So a document that is not valid JSON is skipped in three cases, and is an error otherwise:

@@ -1,4 +1,4 @@
-//! Attaches each server span to the call that caused it, as one *delivery* of that call.
+//! Attaches each server span to the call that caused it, as one [delivery](super) of that call.
 //!
 //! The call is found in the first of these ways that works:
 //!
@@ -72,8 +72,8 @@ impl CallsBuilder<'_> {
         }
     }
 
-    /// Finds the call of a server's or proxy's span, from the nearest request or wrapper above that span. A *wrapper*
-    /// is a tool's or an SDK's span with calls inside. If it is the nearest, the call lies beside the server's span:
+    /// Finds the call of a server's or proxy's span, from the nearest request or [wrapper](super) above that span.
+    /// If a wrapper is the nearest, the call lies beside the server's span:
     ///
     /// ```text
     /// execute_tool pay            the wrapper

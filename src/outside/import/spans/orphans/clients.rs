@@ -1,4 +1,4 @@
-//! Looks for the client of an *orphan*: a server's span for a write, whose parent is missing from the log.
+//! Looks for the client of an [orphan](super).
 //!
 //! A client that abandons a request may never export that request's span. It may also have retried, so an orphan can be
 //! the sign of a duplicate, and the user is warned. This file recognises two cases that need no warning:

@@ -8,7 +8,7 @@
 //! ```
 //!
 //! The two orders are one task, because the second follows a failure. The two charges are another task, because the
-//! shop handled the same order twice. The task of the orders is the *top task* of all four calls.
+//! shop handled the same order twice. The task of the orders is the [top task](super) of all four calls.
 //!
 //! A call that is sent again after a failure is a *retry*, and after a success a *repeat*. Each is sought among the
 //! calls with the same *scope*. A scope is a hash: if it is made from the trace ID, all calls of a trace share it.

@@ -1,7 +1,7 @@
-//! Sorts calls into *levels*, by the number of other calls that they are nested in.
+//! Sorts calls into [levels](super), by the number of other calls that they are nested in.
 //!
 //! An agent sends `POST /orders`, which has depth 0. While the shop handles that delivery, it sends `POST /charges`,
-//! which has depth 1. The order's delivery is the charge's `enclosing_delivery`, and its task is the *top task*.
+//! which has depth 1. The order's delivery is the charge's `enclosing_delivery`, and its task is the top task.
 
 use crate::evidence::history::TaskMembership;
 use crate::import::spans::calls::{CallNode, NodeIndex};

@@ -44,7 +44,7 @@ impl TaskBuilder<'_> {
         calls: &mut [LoggedCall<'_>],
         incoming: &[TaskMembership],
     ) {
-        // Collect the equal calls below each *handler*, the nearest server or consumer span: [A, B] and [C, D].
+        // Collect the equal calls below each handler: [A, B] and [C, D].
         let mut groups: BTreeMap<(Option<SpanIndex>, Fingerprint), Vec<NodeIndex>> = BTreeMap::new();
         for (index, (node, call)) in nodes.iter().zip(&*calls).enumerate() {
             // `outermost_span` is the tool or SDK span around the call, or else the call's own `span`.

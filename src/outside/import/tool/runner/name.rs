@@ -1,4 +1,4 @@
-//! Decides from a tool's name whether it may be a *runner*: a tool that runs a shell command or code.
+//! Decides from a tool's name whether it may be a [runner](crate::import::tool).
 //!
 //! For example, `bash_session` and `run_code` may be runners, but `execute_trade` and `save_command` are not.
 

@@ -61,9 +61,7 @@ impl Conversation {
         }
 
         let waiting = self.classify_and_store(&name, parse_named_arguments(input), origin, format, options);
-        // A *harness event* is an entry in which the harness, not the model, logs a call.
-        // It may show a write that a script made. For example, it shows the real call of `pay` in
-        // `exec "tools.pay(...)"`. That write takes precedence over the one that was guessed from the script's source.
+        // A harness event may show a write that a script made.
         if logged_as == LoggedAs::HarnessEvent
             && let WaitingCall::Writes(writes) = &waiting
         {
@@ -84,7 +82,6 @@ impl Conversation {
             return WaitingCall::Poll(writes);
         }
 
-        // With `--match PATTERN`, the user chooses which calls are checked for duplicates.
         let match_result = MatchResult::of(name, &input, options);
         let ToolUses { uses, limits_reached } = ToolUses::of_call(name, input, options);
         // A command that is too large to parse in full may hide a write, so the user is warned, unless `--match` has
@@ -116,7 +113,7 @@ impl Conversation {
     }
 
     /// A command counts as a `Read` if no write was recognised in it. It may still change something: `gh auth login`
-    /// can explain why a failed write later succeeds. So its step (its position in the conversation) is kept.
+    /// can explain why a failed write later succeeds.
     fn remember_if_unrecognised_command(&mut self, tool_use: &ToolUse) {
         if tool_use.access == Access::Read && tool_use.is_shell_or_code() {
             self.changes.command_start_steps.push(self.current_step);

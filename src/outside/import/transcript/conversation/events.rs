@@ -24,7 +24,7 @@ type ToolNameHash = Fingerprint;
 
 #[derive(Debug, Default)]
 pub(super) struct SeenCalls {
-    /// The *identity* of each call: a hash that only its exact copies share.
+    /// The [identity](ToolCall::identity) of each call.
     identities: HashSet<Fingerprint>,
     /// The ids of the calls whose first entry was an event.
     ids_first_seen_in_event: HashSet<Fingerprint>,

@@ -18,8 +18,7 @@ const LOOKUPS_MAX: usize = 100;
 
 #[derive(Debug)]
 pub(super) struct Read {
-    /// The read as the report shows it. `lookup.at` is a position in the transcript, called a *step*, because many
-    /// transcripts have no timestamps.
+    /// The read as the report shows it. `lookup.at` is a [step](super).
     pub lookup: Lookup,
     /// A hash of the command, if the read is an unrecognised command.
     unrecognised_command: Option<Fingerprint>,

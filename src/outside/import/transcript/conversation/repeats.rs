@@ -131,11 +131,11 @@ const fn is_same_turn(first: &Write, repeat: &Write) -> bool {
 }
 
 /// Whether the ids in the two results show that the first call took effect.
+/// [`LoggedResponse`](crate::import::task::LoggedResponse) chooses the main id of each.
 fn object_ids_show_effects(first: &Write, repeat: &Write) -> bool {
     let (Some(response), Some(repeat_response)) = (&first.call.response, &repeat.call.response) else { return false };
     let repeat_response = &repeat_response.evidence_after(response);
     let response = &response.evidence;
-    // Each result may have a *main id*, which is the import's guess at the id of the object that the call made.
     let Some(has_same_main_id) = response.same_object(repeat_response) else { return false };
     if !has_same_main_id {
         // The results name tickets 7 and 8. If the tool creates things, each call made one.

@@ -1,10 +1,7 @@
 //! Turns the writes of a finished conversation into tasks: a write and its retries.
 //!
-//! A *tool call* is what the model asked for. It may hold several *writes*, as the shell line
-//! `curl -d a=1 URL; curl -d b=2 URL` does. Each write is one request to a service, which `Write::call` describes.
-//!
-//! A resumed session starts with copies of earlier tool calls, so one tool call may be in several conversations. The
-//! longest of those conversations *owns* the tool call, and is the only one to count it.
+//! A tool call may hold several [writes](super::writes). If several conversations have a copy of it, only its
+//! [owner](CallOwners) counts it.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -38,12 +35,9 @@ impl Conversation {
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
-        // Mark a write's outcome as uncertain if the agent sent it again after a vague result, such as "something went
-        // wrong". `changes` lists other explanations for a repeat, such as a file that the agent edited in between.
         repeats::doubt_outcomes_of_repeated_writes(&mut writes, &self.changes);
         let mut writes_by_task = group_by_task(writes);
 
-        // This gives the conversation that owns a tool call, or `None` if this conversation owns it.
         let other_owner = |index: ToolCallIndex| owners.other_owner(self.call_identities[index], conversation_id);
 
         let file_index = conversation_id.file_index;
@@ -169,7 +163,6 @@ fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
     let empty_arguments = Arguments::from_payload(Map::new());
     let facts: Vec<_> = writes.iter().map(|write| grouping_facts(write, &empty_arguments)).collect();
 
-    // A membership says to which task a write belongs, and why. `split_into_tasks` stores that reason in `write.call`.
     let memberships = history::group_into_tasks(&facts);
     split_into_tasks(writes, &memberships, |write| &mut write.call)
 }

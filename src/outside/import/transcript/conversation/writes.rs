@@ -3,8 +3,7 @@
 //! Most tool calls make one write. A command such as `curl -d a=1 URL; curl -d b=2 URL` makes several writes, which
 //! share one result. Each write is a separate request to a service, and is described by a [`Call`] of its own.
 //!
-//! A write's time is its [step](super).
-//! Timestamps are stored too, and later replace the steps of a task if all its calls have them.
+//! A write's time is its [step](super), until a [clock](super::clock) replaces it.
 
 use std::sync::Arc;
 
@@ -129,7 +128,6 @@ impl Conversation {
 
     /// Gives each write of a tool call its outcome, from the result that they share.
     pub(super) fn end_writes(&mut self, writes: WriteRange, result: &ToolResult, origin: EntryOrigin) {
-        // The user is warned about a result that is nested too deeply to read in full.
         if result.is_too_deep {
             self.limits_reached.push((Limit::ResultDepth, origin.line));
         }
@@ -152,8 +150,7 @@ impl Conversation {
             write.call.response = if is_only_write { response } else { None };
             self.memory_usage.text_bytes += write.call.response.as_ref().map_or(0, |response| response.counted_bytes());
 
-            // Note whether the result confirms the work, which an empty one does not. The header that a harness puts
-            // before a command's output is no confirmation, so it is left out.
+            // The header that a harness puts before a command's output is no confirmation.
             let output =
                 if write.is_shell_or_code() { result.as_command_output().printed_text() } else { &result.text };
             write.confirmation = Some(ResultConfirmation::of(output, has_object_id));
@@ -170,8 +167,6 @@ impl Conversation {
             if write.is_superseded_guess {
                 continue;
             }
-            // Remember that the write changed something. In "deploy fails, create a bucket, deploy", the new bucket
-            // may be the reason for the repeat.
             self.changes.success_steps.push(self.current_step);
             self.undos.count_if_undo(&write.tool_name);
         }

@@ -1,6 +1,6 @@
-//! Builds conversations from the logs of Langfuse or `LangSmith`, which trace each action of an agent as a *step*.
+//! Builds conversations from the [traced steps](crate::import::transcript) of Langfuse or `LangSmith`.
 //!
-//! A tool's step gives two *entries*, and a model's step gives one. For example, if `pay` runs from 1 s to 3 s, and the
+//! A tool's step gives two entries, and a model's step gives one. For example, if `pay` runs from 1 s to 3 s, and the
 //! model from 3 s to 4 s, the conversation has a call at 1 s, its result at 3 s, and the model's reply at 4 s.
 
 use std::collections::BTreeMap;

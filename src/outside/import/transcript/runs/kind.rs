@@ -1,7 +1,6 @@
 //! Classifies one step of an agent, as traced by Langfuse or `LangSmith`.
 //!
-//! Most exports *mark* a tool's step with the type `tool`. Others log it as a general `SPAN`, like the framework's own
-//! steps. Only a span's name and input then suggest whether it could be a tool:
+//! If a step is not [marked](super) as a tool's, only its name and input suggest whether it could be one:
 //!
 //! | General span | Kind | Later counts as a tool call |
 //! |---|---|---|

@@ -1,4 +1,4 @@
-//! A *step* is one action of an agent, such as a tool call, in Langfuse or `LangSmith`. Times are nanoseconds.
+//! One [traced step](crate::import::transcript) of Langfuse or `LangSmith`. Times are nanoseconds.
 //!
 //! Several JSON records may describe one step. For example, the first has its name and input, and the second its end.
 
@@ -69,8 +69,7 @@ impl TracedStep {
         }
     }
 
-    /// How much the step counts towards the import's memory limit: its text, and a fixed `base_weight` in units of
-    /// about 512 bytes.
+    /// The step's [weight](crate::import::memory): a fixed base, and its text.
     pub(super) fn memory_usage(&self, id: &Value) -> MemoryUsage {
         let names = [id, &self.name, &self.trace].into_iter().filter_map(Value::as_str);
         let message_bytes = self.status_message.to_string().len();
