@@ -78,7 +78,6 @@ impl Mock {
             path if ErrorFormat::for_path(path) == ErrorFormat::Stripe => self.stripe.handle(&request).await,
             _ => json_api::handle(&self.engine, &request).await,
         };
-        // Without a response, the connection is reset.
         attempt.end(response.map(into_reply).ok_or_else(reset))
     }
 }

@@ -111,8 +111,6 @@ impl Proxy {
             engine.record_unmatched_put_patch_or_delete();
         }
 
-        // After `POST /orders` fails, a client may fall back to `POST /backup/orders`. If `--match` leaves that route
-        // out, this *unmatched retry* could make a duplicate that the lab does not see.
         let unmatched_retry = engine.record_if_unmatched_retry(head);
         let reply = self.pass_through_and_compare(head, body).await?;
         if let Some(retry) = unmatched_retry {

@@ -1,6 +1,6 @@
 //! How far a probe has come, and how long it will still take.
 //!
-//! The probe runs one *check* after another. Each tests one property of the service, such as replaying a response.
+//! The probe runs one [check](crate::probe) after another.
 
 use std::cell::{Cell, RefCell};
 use std::time::{Duration, Instant};

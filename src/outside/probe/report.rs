@@ -1,7 +1,6 @@
 //! The result of a probe, and the parts that its output formats share.
 //!
-//! A *check* tests one property of a service. For example, `replay` tests that a retry gets the first response again. A
-//! *trial* is one experiment of a check, such as a request and its retry. A *finding* is the check's result.
+//! The [probe](crate::probe) defines checks, trials and findings.
 
 mod json;
 mod junit;

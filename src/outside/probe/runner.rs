@@ -219,8 +219,8 @@ impl<'a> Runner<'a> {
 
     /// Retries a request while the service's lock on its key may still be in the way.
     ///
-    /// For example, a retry gets "409, in progress" twice, and then the stored 201. That is a *final answer*: the
-    /// operation's result, or this service's usual refusal of a completed operation, such as "409, already done".
+    /// For example, a retry gets "409, in progress" twice, and then the stored 201. That is a [final
+    /// answer](crate::probe::judge).
     ///
     /// The usual time limit is the *lock wait*, after which the probe regards the key as stuck.
     pub(super) async fn retry_until_final_answer(&mut self, request: &Request) {

@@ -216,8 +216,8 @@ impl Ledger {
     ///
     /// Call this just before the delivery is credited.
     ///
-    /// Two things can hide who wrote. Deliveries that overlap in time form a *batch*, whose effects the lab can only
-    /// count together. And a service may make *late writes*, which come after their response, as with "202 Accepted".
+    /// Two things can hide who wrote. The lab can only count a batch's effects together. And a service may make *late
+    /// writes*, which come after their response, as with "202 Accepted".
     ///
     /// - A credit is *certain* if its task has just run alone, and the service has made no late writes.
     /// - Any other credit is a *guess*. The verdict checks the guesses at the end of the run. It gives more trust to a

@@ -3,8 +3,8 @@
 //! A *bulk request* such as `{"items": ["book", "lamp"]}` may have one effect for each item. If a second effect may be
 //! such an item, the lab does not mark it as a duplicate.
 //!
-//! The hard case is a *repeat*: a delivery whose task has already taken effect through another delivery. Deliveries
-//! that overlap in time form a *batch*, and the lab can only guess which of them raised the service's count. So an
+//! The hard case is a *repeat*: a delivery whose task has already taken effect through another delivery. The lab can
+//! only guess which delivery of a [batch](crate::evidence::ledger::attribution) raised the service's count. So an
 //! effect that it credits to a repeat may be an item of the same task, or even of another task.
 
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};

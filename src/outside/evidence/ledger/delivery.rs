@@ -15,8 +15,7 @@ pub(super) struct Delivery {
     pub returned_object: ReturnedObject,
     /// How many effects have been credited to it.
     pub effects: u32,
-    /// The first delivery of its *batch*. Deliveries that overlap in time form a batch, because the lab can only count
-    /// their effects together. The batch ends when the lab takes a count while no delivery is in flight.
+    /// The first delivery of its [batch](crate::evidence::ledger::attribution).
     pub batch_id: DeliveryId,
     /// Whether the batch also has a delivery of another task.
     pub overlaps_other_task: bool,
@@ -78,9 +77,7 @@ impl Ledger {
         self.record_whether_handler_was_reached(self.deliveries[id].call, response.outcome);
 
         match self.counting {
-            // The lab counts the service's effects.
             Counting::Total => self.credit_after_delivery(id, total),
-            // The lab has only the responses to go by.
             Counting::Responses => self.credit_effect_shown_by_success(id),
             // The lab's mock service reports each effect itself.
             Counting::PerCall => {}

@@ -63,7 +63,6 @@ impl Judge<'_> {
 
         Assessment {
             verdict: None,
-            // The number of tasks that took effect.
             effective: self.tasks_with_effect().count(),
             missing: 0,
             // The run proves nothing about the tasks that no injected fault touched.

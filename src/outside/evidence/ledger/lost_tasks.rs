@@ -126,9 +126,8 @@ impl Judge<'_> {
     /// Checks whether one caller's order may be lost, while another caller's equal order took effect twice.
     ///
     /// For example, Ann and Bob each order one book, with their own access tokens. Ann's order is lost, and Bob's is
-    /// duplicated, so the total is right. Their requests are *similar*: equal in route and payload, apart from free
-    /// text such as a `note`. Without this check, the lab would take Bob's request for Ann's retry, and her order as
-    /// done.
+    /// duplicated, so the total is right. Their requests are [similar](super::links::LinkRule). Without this check, the
+    /// lab would take Bob's request for Ann's retry, and her order as done.
     ///
     /// The loss is only a suspicion, since the second token could also be Ann's after a refresh.
     fn duplicate_may_hide_other_callers_loss(&self) -> bool {

@@ -135,7 +135,6 @@ impl Judge<'_> {
     fn was_read_only_request_credited_during_replay(&self) -> bool {
         let ledger = self.ledger;
         let replays = ledger.deliveries.iter().filter(|delivery| looks_like_replay(delivery));
-        // Deliveries that overlap in time form a *batch*, and have the same `batch_id`.
         let batches_with_replay: HashSet<_> =
             replays.filter(|replay| replay.overlaps_other_task).map(|replay| replay.batch_id).collect();
         ledger.deliveries.iter().any(|delivery| {

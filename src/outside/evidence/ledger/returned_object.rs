@@ -39,7 +39,6 @@ impl Ledger {
         if let Some(id_and_body) = response.id_and_body() {
             self.first_recipients.entry(id_and_body).or_insert(task);
         }
-        // Remember the object for comparisons with this task's later responses.
         if let Some(object) = response.object_fingerprint() {
             self.returned_objects.insert((task, object));
         }

@@ -10,7 +10,7 @@
 //!   retry.
 //! - `PossibleRepeat`: two tasks look like the same order from a job that was started twice.
 //!
-//! A task has *failed* if its client never received a success, whether or not it took effect.
+//! The [ledger](super) defines when a task has failed.
 
 mod failover;
 

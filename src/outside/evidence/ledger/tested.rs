@@ -61,8 +61,8 @@ impl Judge<'_> {
         }
     }
 
-    /// Whether this task resends the request of a failed task that a fault hit. The two requests must be *similar*:
-    /// equal in route and payload, apart from a remark such as `note` or `memo`.
+    /// Whether this task resends the request of a failed task that a fault hit. The two requests must be
+    /// [similar](super::links::LinkRule).
     fn resends_faulted_request(&self, task: usize) -> bool {
         let rule = if self.ledger.task_identity(task).operation_id.is_some() {
             // This rule compares the operation ID as well as any key. It ignores the caller, because a retry of order 7

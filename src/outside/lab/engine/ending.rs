@@ -65,7 +65,6 @@ impl Engine {
         self.update_if_current_run(run_number, |state| state.current_run.is_closed = true);
         let Some(simulate_until) = self.complete_requests_in_flight(run_number) else { return };
         self.update_if_current_run(run_number, |state| {
-            // Simulate the remaining events, and judge the run.
             state.conclude(simulate_until, self.options());
             // No request can be delivered any more, so free the callbacks that hold them for forwarding.
             state.current_run.forwarders.clear();
@@ -220,7 +219,6 @@ impl Engine {
 
     /// The timeout must allow for the longest quiet period that the lab may choose.
     fn final_count_timeout(&self) -> Duration {
-        // The user can set the period with `--settle`.
         let base_period = self.options().settle.unwrap_or(LONGEST_DEFAULT_QUIET_PERIOD);
 
         // The *lag* is how long an effect took to appear in the count. The lab extends the period for a slow service,

@@ -165,7 +165,6 @@ impl EngineState {
 
         let is_last_call = |number: u32| number as usize == self.simulator.calls();
         let mut judgement = Judgement {
-            // Decided above.
             assessment,
             at_most_once_violation,
             has_client_failed_without_baseline,
@@ -177,7 +176,6 @@ impl EngineState {
             has_several_request_kinds,
             has_stopped_at_injected_error,
 
-            // Copied from the ledger.
             expectation: ledger.expectation,
             warnings: ledger.warnings,
             repeated_effect: ledger.repeated_effect,

@@ -178,6 +178,5 @@ fn new_simulator(setup: &Setup) -> Live {
     // The fault `concurrent` delivers several copies of a request at once. The mock may need a longer processing time,
     // so that the copies arrive while it is still handling the first one.
     let scenario = with_overlapping_copies(&setup.scenario);
-    // `setup.when` says which calls get the fault, such as every third one.
     Live::new(scenario, setup.when, EVENTS_KEPT)
 }

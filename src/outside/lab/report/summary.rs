@@ -1,8 +1,8 @@
 //! A run's result together with its evidence.
 //!
-//! The fields are in the order of the JSON output. [`RunSummary::new`] fills them in when a run ends,
-//! `failure` decides whether the run passes, and `text` puts it into words. `fault_free` compares it with a
-//! *fault-free run*: a run of the same client without a fault.
+//! The fields are in the order of the JSON output. [`RunSummary::new`] fills them in when a run ends, `failure` decides
+//! whether the run passes, and `text` puts it into words. `fault_free` compares it with a run of the same client
+//! without a fault.
 //!
 //! A run can have the right verdict, and still prove little. A *shortfall* is a reason why the whole run tested too
 //! little. For example:

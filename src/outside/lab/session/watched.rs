@@ -1,7 +1,6 @@
 //! The client side of `lab --watch`: follows a lab in another process through a local socket.
 //!
-//! The lab sends JSON lines. `{"run":…}` is the header of a run's *record*, whose further lines are the run's events.
-//! `{"now":1250}` gives the lab's time in milliseconds.
+//! The [server side](super::watch) describes the lines that the lab sends.
 
 use std::io::{BufRead as _, BufReader, ErrorKind, Write as _};
 use std::thread;

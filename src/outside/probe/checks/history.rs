@@ -7,8 +7,8 @@
 //! The times of the steps are percentages of the service's response time. If a response takes 200 ms, then steps at 40
 //! and at 90 are sent 100 ms apart.
 //!
-//! At the end, the probe retries each operation until it gets a *final answer*: the result, or a refusal such as "409,
-//! already done". A key is *stuck* if no such answer comes, as with an endless "409, in progress".
+//! At the end, the probe retries each operation until it gets a [final answer](crate::probe::judge), or its key is
+//! stuck.
 
 mod shrink;
 

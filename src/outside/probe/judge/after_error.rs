@@ -64,7 +64,6 @@ impl Judge<'_> {
     fn outcome_of_retry_after_error(&self) -> RetryOutcome {
         let retry = self.trial.last();
         let is_handler_error = seems_to_be_handler_error(self.trial.first(), retry);
-        // A *final answer* is the operation's result, or the service's usual way of saying "already done".
         let has_ended = is_handler_error || self.retry_got_final_answer();
         if !has_ended {
             return RetryOutcome::StillPending;

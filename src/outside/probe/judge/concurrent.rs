@@ -2,7 +2,7 @@
 //! and then a retry. Did the service make only one order?
 //!
 //! For example, the round passes if one copy gets "201, order 7", the others get 409, and the retry gets order 7. If
-//! the retry still gets "409, in progress" instead of such a *final answer*, the key is *stuck*.
+//! the retry still gets "409, in progress" instead of such a [final answer](crate::probe::judge), the key is stuck.
 
 use super::{Cause, Defect, Finding, Judge, RuleResult, pass, unknown, warn};
 use crate::probe::Check;

@@ -1,8 +1,7 @@
 //! Judges the `disconnect` check. The probe has hung up on an order, in the middle of its body or after it, and has
 //! then retried. Did the service make exactly one order?
 //!
-//! The last retry must get a *final answer*: either the result, "201, order 7", or the service's usual refusal, "409,
-//! already done". If it still gets "409, in progress", the key is *stuck*.
+//! The last retry must get a [final answer](crate::probe::judge).
 
 use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, warn};
 use crate::probe::trial::{Exchange, Role};

@@ -1,8 +1,8 @@
 //! Judges the probe's `history` check. Each key must have one effect, and each retry must get the original result.
 //!
-//! A *history* is one experiment, or *trial*, that interleaves the requests of several *operations*, each under a key
-//! of its own. For example, it sends A, hangs up on B, retries A and retries B. That must give two effects, and the
-//! retry of A must get the same result as A.
+//! A *history* is a [trial](crate::probe) that interleaves the requests of several *operations*, each under a key of
+//! its own. For example, it sends A, hangs up on B, retries A and retries B. That must give two effects, and the retry
+//! of A must get the same result as A.
 //!
 //! Besides ordinary requests and retries, a history has three kinds of *disturbance*:
 //!
@@ -54,8 +54,8 @@ impl Judge<'_> {
         operations.iter().try_for_each(|operation| self.narrowed_to(operation).ensure_no_duplicate())
     }
 
-    /// A retry should get a *final answer*: the result, or a refusal such as "409, already done". Otherwise its key is
-    /// *stuck*. The probe stops at the first stuck key, so only the last request needs to be looked at.
+    /// A retry should get a [final answer](crate::probe::judge). The probe stops at the first stuck key, so only the
+    /// last request needs to be looked at.
     fn ensure_no_key_is_stuck(&self, operations: &[Trial]) -> RuleResult {
         if self.retry_got_final_answer() {
             return Ok(());

@@ -1,8 +1,7 @@
 //! `retryscope probe` has completed an order, and retried it after a change: for example after a restart, with
 //! reordered JSON, or at a second instance of the service. Did the service still recognise the retry?
 //!
-//! There must be one effect, and the retry must get a *final answer*: either the result, "201, order 7", or the
-//! service's usual refusal, "409, already done".
+//! There must be one effect, and the retry must get a [final answer](crate::probe::judge).
 
 use super::{Finding, Judge, RuleResult, pass, unknown, warn};
 use crate::probe::Check;

@@ -1,9 +1,9 @@
 //! Judges the probe's checks whose second request is a separate operation, and so must not get the first one's
 //! response.
 //!
-//! A *trial* is one experiment with two requests. The response to the first is the *original*. The second request
-//! differs in one part: the key, the payload, the user or the endpoint. A *control* sends that second request under a
-//! fresh key, which shows how the service responds when it does carry it out.
+//! Each [trial](crate::probe) has two requests. The response to the first is the *original*. The second request differs
+//! in one part: the key, the payload, the user or the endpoint. A [control](crate::probe::judge) shows how the service
+//! responds when it does carry that request out.
 //!
 //! `self.counted_effects` is the number of effects in the whole trial: normally 2 if both requests ran, and 1 if the
 //! second was replayed or refused. It is `None` without a reliable `--count`.

@@ -1,7 +1,6 @@
 //! The probe's report as JSON.
 //!
-//! Each *check* tests one property of the service, and its result is a *finding*. A check consists of *trials*, or
-//! experiments. Each *exchange* of a trial is one request with its result.
+//! It lists the [checks](crate::probe), with their findings, trials and requests.
 
 use serde_json::{Value, json};
 

@@ -4,8 +4,8 @@
 //! For example, the count rises by one while one order succeeds and another gets a 500. The success has the better
 //! [`CandidateRank`], so it gets the effect. The other stays a candidate, in case the count rises again.
 //!
-//! Deliveries that overlap in time form a *batch*. A batch ends when the lab counts while no request is in flight. A
-//! delivery of an earlier batch can only be the cause if the service wrote after it responded.
+//! A delivery of an earlier [batch](crate::evidence::ledger::attribution) can only be the cause if the service wrote
+//! after it responded.
 //!
 //! The [ledger](crate::evidence::ledger) defines an endpoint.
 

@@ -35,7 +35,6 @@ impl Judge<'_> {
     /// An excuse is confirmed if the task got a replay, or if its key or operation ID took effect in another task.
     pub(in crate::evidence::ledger) fn tasks_with_unconfirmed_excuse(&self) -> impl Iterator<Item = TaskId> {
         let tasks = &self.ledger.tasks.all;
-        // Collect the idempotency keys and the operation IDs under which tasks took effect.
         let mut tasks_with_effect_per_key: HashMap<_, usize> = HashMap::new();
         let mut ids_with_effect = HashSet::new();
         for task in self.tasks_with_effect() {

@@ -7,8 +7,7 @@
 //! The task without an effect can be either attempt. In that example, it is the retry. If the first order had failed
 //! without writing, and the retry had taken effect, it would be the first attempt.
 //!
-//! A [`LinkRule`] says which parts must match. *Similar* requests have the same route and payload, apart from free text
-//! such as a `note`.
+//! A [`LinkRule`] says which parts must match, and which requests are similar.
 
 use crate::evidence::Outcome;
 use crate::evidence::ledger::ReturnedObject;

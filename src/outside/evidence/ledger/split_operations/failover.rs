@@ -51,7 +51,6 @@ impl Judge<'_> {
         for task in self.tasks_with_effect().map(|task| &tasks.all[task]) {
             let caller_and_payload = (task.identity.caller, task.identity.payload.stable);
 
-            // Try this task as the retry of an earlier task.
             let is_possible_retry = task.began_while_other_task_awaited_retry
                 && TaskFact::of_possible_originals(&task.identity)
                     .filter_map(|fact| last_call_by_fact.get(&(caller_and_payload, fact)))
@@ -60,7 +59,6 @@ impl Judge<'_> {
                 return true;
             }
 
-            // Remember this task as a possible original for the tasks that follow.
             for fact in TaskFact::of(&task.identity, &tasks.calls[task.last_call]) {
                 let last_call = last_call_by_fact.entry((caller_and_payload, fact)).or_default();
                 *last_call = task.last_call.max(*last_call);

@@ -1,8 +1,4 @@
-//! Collects where a run's requests had their idempotency keys, for the report. A key's *place* is the header, field or
-//! query parameter that holds it.
-//!
-//! A key is *accepted* if it is where the service reads it. Anywhere else it is *misplaced*, such as a key in the body
-//! for a vendor that reads only a header.
+//! Collects the [places](super) in which a run's requests had their idempotency keys, for the report.
 
 use std::collections::BTreeSet;
 

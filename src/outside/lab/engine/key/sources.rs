@@ -1,4 +1,4 @@
-//! Reads a key from a *place* in a request: a header, a field of the body or a query parameter.
+//! Reads a key from a [place](super) in a request.
 //!
 //! The report tells the user where the key was, so the place is returned with the value. A search for `token` at any
 //! depth of `{"meta": {"token": "k1"}}` gives the field `meta.token` and the value `k1`.

@@ -43,7 +43,6 @@ impl SentRequest {
         let [first, retry] = [self, later].map(|request| request.features(hints));
         // For operation IDs and keys, `None` means that one of the requests has none to compare.
         let has_same_operation_id = first.identity.has_same_operation_id(&retry.identity);
-        // If all requests share one route, the *procedure* says what each does. An example is the method in JSON-RPC.
         let has_other_procedure = first.procedure.zip(retry.procedure).is_some_and(|(first, retry)| first != retry);
         if has_same_operation_id == Some(false) || has_other_procedure {
             return None;

@@ -3,7 +3,7 @@
 //! A transport passes each message to `McpServer::dispatch`, which answers everything but a valid tool call at once. A
 //! tool call may be delayed by a fault, so the transport then awaits `McpServer::execute`.
 //!
-//! A *stateless* message uses revision 2026-07-28, which needs no `initialize` first.
+//! A [`stateless`] message needs no `initialize` first.
 
 use std::sync::Arc;
 

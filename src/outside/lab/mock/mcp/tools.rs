@@ -41,7 +41,6 @@ pub(super) fn definitions(contract: &Contract, annotations: Annotations) -> Vec<
     if contract.reads.path == ReadPath::None {
         tools.retain(|tool| tool["annotations"]["readOnlyHint"] == false);
     }
-    // Inverted hints test whether a client trusts them.
     if annotations == Annotations::Wrong {
         let hints_per_tool = tools.iter_mut().filter_map(|tool| tool["annotations"].as_object_mut());
         for hint in hints_per_tool.flat_map(Map::values_mut) {

@@ -1,7 +1,7 @@
 //! The Stripe objects of one run, except its charges, which are in the engine's ledger.
 //!
-//! Idempotency keys are split in the same way. The engine deduplicates *payments*, the requests that authorise a card.
-//! For any other write, such as `POST /v1/customers`, the account stores the response under its key and replays it.
+//! Idempotency keys are split in the same way. The engine deduplicates [payments](super). For any other write, such as
+//! `POST /v1/customers`, the account stores the response under its key and replays it.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::SystemTime;

@@ -3,9 +3,7 @@
 //! A payment has two steps. The `prepare_*` methods validate the request and check its card, without any fault. Then
 //! [`StripeMock::pay`] submits it to the engine, which injects faults, deduplicates by key and records the charge.
 //!
-//! A *payment intent* is Stripe's object for one payment, and confirming it charges the card. The [`Account`] stores
-//! the intents. The exception is an intent that is paid on creation (`confirm=true`), of which only the charge is
-//! stored, in the ledger.
+//! [`intents`](super::intents) explains which payment intents the [`Account`] stores.
 
 use hyper::header::HeaderMap;
 use retryscope_core::model::Contract;

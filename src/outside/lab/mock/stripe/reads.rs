@@ -1,13 +1,8 @@
 //! Stripe's GET requests.
 //!
-//! A *payment intent* is Stripe's object for one payment, and paying it creates a charge. The mock has two kinds:
-//!
-//! - An intent that was paid on creation (`confirm=true`) exists only as its charge in the ledger.
-//! - Any other intent is *stored* in a table of the account.
-//!
-//! Charges and payment intents are read through the engine, which simulates the ledger. Such a read is a *lookup*. A
-//! lookup can fail, be lost, or *lag*, which means that it misses a recent charge. Other objects come straight from the
-//! account's tables.
+//! Charges and [payment intents](super::intents) are read through the engine, which simulates the ledger. Such a read
+//! is a *lookup*. A lookup can fail, be lost, or *lag*, which means that it misses a recent charge. Other objects come
+//! straight from the account's tables.
 //!
 //! Lists are newest first, and continue after a *cursor*: with `starting_after=ch_3`, a page starts at `ch_2`.
 
@@ -128,7 +123,6 @@ impl StripeMock {
         let query = Query::Charge(parse_charge_id_only(id).ok_or_else(not_found)?);
         let charge = self.look_up(query).await?.first_page.pop().ok_or_else(not_found)?;
         let account = self.account();
-        // The settlement says whether the charge has since been captured or refunded.
         Ok(account.render_charge(&charge, account.settlement(&charge)))
     }
 

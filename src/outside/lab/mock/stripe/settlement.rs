@@ -1,7 +1,7 @@
 //! Captures and refunds. They change the state of a charge and add nothing to the ledger.
 //!
 //! *Authorising* a card reserves the money, and *capturing* takes it. A payment does both at once, unless it asks for
-//! manual capture. An *intent*, or payment intent, is Stripe's object for one payment.
+//! manual capture. It may belong to an [intent](super::intents).
 
 use retryscope_core::sim::live::Charge;
 use serde_json::{Value, json};
@@ -114,7 +114,6 @@ impl Account {
             |other: &Value| ["charge", "amount", "metadata"].iter().all(|name| other[name] == refund[name]);
         let mut earlier_refunds = self.refunds.rows.iter().rev().skip(1);
         if earlier_refunds.any(is_identical) {
-            // This warning also makes the run's verdict unknown.
             self.engine.warn_unknown(REPEATED_REFUND);
         }
         Ok(refund)

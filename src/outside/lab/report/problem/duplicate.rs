@@ -38,8 +38,7 @@ impl Problem {
             None => Self::of_unknown_request_pair(judgement, simulator),
         };
 
-        // A key is *misplaced* if the client sent it where the service does not look, such as in the body instead of a
-        // header. That is the better explanation, unless the API has no keys or there is no retry to blame.
+        // A misplaced key is the better explanation, unless the API has no keys or there is no retry to blame.
         let is_key_misplaced = judgement.key_places.misplacement_warning(judgement.protocol).is_some();
         let could_key_help = !matches!(problem, Self::KeylessApi | Self::CopiedToKeylessApi | Self::UnexplainedEffects);
         if is_key_misplaced && could_key_help { Self::MisplacedKey } else { problem }

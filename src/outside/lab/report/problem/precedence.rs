@@ -3,8 +3,8 @@
 //! For example, the lab stops a client at the time limit while its write has no response, and the task has no effect.
 //! The problem is `StoppedDuringWrite`, because that may explain the missing effect too.
 //!
-//! The facts come from the `summary`, which is the report for the user, and from the engine's `judgement`. Its
-//! *shortfall* is a reason why the run tested too little, such as a fault that hit only a login.
+//! The facts come from the `summary`, which is the report for the user, and from the engine's `judgement`, which has
+//! any [shortfall](crate::lab::engine::TestShortfall).
 
 use retryscope_core::sim::live::Live;
 use retryscope_core::trace::{OutcomeKind, Verdict};

@@ -8,7 +8,7 @@
 //! - `--strict` also fails some doubtful runs, such as one with a task that no fault touched.
 //! - A scenario file can expect another outcome, even a duplicate. The parameter `scenario_expect` holds that outcome.
 //!
-//! A *shortfall* is a reason why the run tested too little. There are two kinds:
+//! There are two kinds of [shortfall](crate::lab::engine::TestShortfall):
 //!
 //! - The write may not have been tested at all, as when the fault only hit a login. That always fails the run.
 //! - The write was delayed, but too briefly to provoke a retry. That sets `delay_too_short`, and fails the run only

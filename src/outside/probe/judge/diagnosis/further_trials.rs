@@ -1,4 +1,4 @@
-//! A check of the running probe has failed. Could further *trials*, or experiments, show more about the cause?
+//! A check of the running probe has failed. Could further [trials](crate::probe) show more about the cause?
 //!
 //! For example, the plain retry of the `replay` check made a duplicate, and all simultaneous copies of the `concurrent`
 //! check ran too. The service then ignores keys, and there is nothing left to explain. The duplicate is the *defect*,
