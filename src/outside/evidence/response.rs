@@ -14,6 +14,7 @@ use serde_json::Value;
 use self::body::BodyFingerprints;
 pub(super) use self::comparison::IdChange;
 pub use self::effect_range::{EffectRange, estimate};
+use self::ids::PrimaryIds;
 pub(crate) use self::ids::is_object_id_field;
 pub use self::ids::object_id;
 pub(crate) use self::replay_values::ReplayValues;
@@ -74,11 +75,8 @@ pub struct Response {
     pub status: Option<u16>,
     /// `Retry-After`, in seconds.
     pub retry_after_s: Option<u16>,
-    /// The best guess at the returned object's id.
-    primary_id: Option<Fingerprint>,
+    primary_ids: Option<PrimaryIds>,
     location: Option<Fingerprint>,
-    /// The body is hashed in two parts: `numbers` has the words with a digit, and `wording` has the rest. Both leave
-    /// out the fields that change with every response, such as `timestamp`.
     body: Option<BodyFingerprints>,
     /// Whether this comes from a tool that is assumed to execute every call. Set by [`Self::as_execution`].
     pub(super) each_success_is_effect: bool,
@@ -97,7 +95,7 @@ impl Response {
             outcome,
             status: None,
             retry_after_s: None,
-            primary_id: None,
+            primary_ids: None,
             location: None,
             body: None,
             each_success_is_effect: false,
@@ -113,16 +111,17 @@ impl Response {
 
     /// Adds the object id and fingerprint of a body. The outcome does not change.
     pub fn with_body(self, body: &Value) -> Self {
-        Self { primary_id: object_id(body).map(Fingerprint::of), body: Some(BodyFingerprints::of(body)), ..self }
+        Self { primary_ids: PrimaryIds::of(body), body: Some(BodyFingerprints::of(body)), ..self }
     }
 
-    pub(crate) const fn primary_id(&self) -> Option<Fingerprint> {
-        self.primary_id
+    /// One hash of all the [primary ids](ids).
+    pub(crate) fn primary_id(&self) -> Option<Fingerprint> {
+        self.primary_ids.map(|ids| ids.all)
     }
 
     /// Replaces the guess at the returned object's id.
     pub(crate) const fn with_primary_id(self, id: Fingerprint) -> Self {
-        Self { primary_id: Some(id), ..self }
+        Self { primary_ids: Some(PrimaryIds::single(id)), ..self }
     }
 
     /// Marks this as the result of a tool that is assumed to execute every call. The lab's ledger then counts each
@@ -171,13 +170,13 @@ impl Response {
 
     /// A hash that identifies an object within one task: by its id, its `Location` or the numbers in its body.
     pub(super) fn object_fingerprint(&self) -> Option<Fingerprint> {
-        self.primary_id.or(self.location).or(self.body.map(|body| body.numbers))
+        self.primary_id().or(self.location).or(self.body.map(|body| body.numbers))
     }
 
     /// A hash that identifies an object across tasks: by both its id and its body. The id alone is not enough there,
     /// because an order and an email may both have the id 1. `None` without an id.
     pub(super) fn id_and_body(&self) -> Option<Fingerprint> {
-        self.primary_id.zip(self.body).map(|(id, body)| Fingerprint::of((id, body.numbers, body.wording)))
+        self.primary_id().zip(self.body).map(|(id, body)| Fingerprint::of((id, body.numbers, body.wording)))
     }
 
     pub(super) fn field_names(&self) -> Option<Fingerprint> {

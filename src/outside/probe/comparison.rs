@@ -14,7 +14,7 @@
 //! 1. A top-level field named `id`. If it differs, there are normally two orders.
 //! 2. The distinguishing fields.
 //! 3. The *object id*, which is a looser guess at the order's id. It is the outermost field with a name such as `id` or
-//!    `order_id`, or else the `Location` header.
+//!    `order_id`, or else the `Location` header. Several such fields form one object id together.
 
 use std::collections::BTreeSet;
 
@@ -42,6 +42,8 @@ pub(super) struct ResponseComparison {
     changed_by_retry: BTreeSet<String>,
     /// Whether the object id differs between separate orders.
     has_unique_object_ids: bool,
+    /// Whether separate orders share a part of their object id, such as the `shopId` beside an `orderId`.
+    has_shared_id_part: bool,
     /// Whether even a retry of the same order gets a new object id. A new id then does not show a new order.
     object_id_is_per_response: bool,
 }
@@ -71,13 +73,15 @@ impl ResponseComparison {
 
         let has_unique_object_ids =
             separate.len() > 1 && neighbours(separate).all(|(one, next)| one.has_different_object_id(next));
+        let has_shared_id_part =
+            neighbours(separate).any(|(one, next)| one.evidence.differs_in_some_primary_ids(&next.evidence));
         let retry_changes_object_id = neighbours(repeated).any(|(one, next)| one.has_different_object_id(next));
 
         // Suppose that a retry changes the `Location` from `/receipts/a` to `/receipts/b`. If `order_number` stays 7,
         // each response simply has its own receipt. Without such a field, the retry may have made a second order.
         let has_distinguishing_field = !distinguishing.is_empty();
         let object_id_is_per_response = retry_changes_object_id && has_distinguishing_field;
-        Self { distinguishing, changed_by_retry, has_unique_object_ids, object_id_is_per_response }
+        Self { distinguishing, changed_by_retry, has_unique_object_ids, has_shared_id_part, object_id_is_per_response }
     }
 
     /// Whether each order gets an object id of its own.
@@ -134,7 +138,9 @@ impl ResponseComparison {
     /// An equal id proves nothing if all orders share it, as with `shop_id`. A different id proves nothing if even a
     /// retry gets a new one.
     fn compare_object_ids(&self, one: &Reply, other: &Reply) -> ResultRelation {
-        if one.has_same_object_id(other) && self.has_unique_object_ids {
+        let may_agree_only_in_shared_part =
+            self.has_shared_id_part && one.evidence.primary_id() != other.evidence.primary_id();
+        if one.has_same_object_id(other) && self.has_unique_object_ids && !may_agree_only_in_shared_part {
             ResultRelation::ProbablySame
         } else if one.has_different_object_id(other) && !self.object_id_is_per_response {
             ResultRelation::Different

@@ -178,7 +178,7 @@ impl Reply {
     /// Whether the object ids differ. Without ids, whether the texts differ only in numbers, as "order 1" and
     /// "order 2" do. Other wording, such as "already done 5 s ago", does not count: its number may mean something else.
     pub(super) fn names_another_object(&self, other: &Self) -> bool {
-        self.evidence.is_distinct_from(&other.evidence)
+        self.has_different_object_id(other) || self.evidence.is_distinct_from(&other.evidence)
     }
 
     /// Whether this is the same response, or its counterpart for another object, as "409, order 2 exists" is for
@@ -195,7 +195,7 @@ impl Reply {
     }
 
     pub(super) fn has_different_object_id(&self, other: &Self) -> bool {
-        self.evidence.same_object(&other.evidence) == Some(false)
+        self.evidence.differs_in_any_primary_id(&other.evidence)
     }
 
     /// Whether the object ids are equal, and no further id has changed. Tracing ids, such as `reqId`, may differ.
@@ -205,7 +205,7 @@ impl Reply {
 
     /// Whether both responses have an id field, or both have a `Location`.
     pub(super) fn has_comparable_object_id(&self, other: &Self) -> bool {
-        self.evidence.same_object(&other.evidence).is_some()
+        self.has_same_object_id(other) || self.has_different_object_id(other)
     }
 
     pub(super) fn has_object_id(&self) -> bool {

@@ -35,7 +35,7 @@ impl Judge<'_> {
         let further_objects = self.deliveries(task).filter(|delivery| {
             // A further object has another id or `Location` than the first success. Any other difference
             // between the responses does not count.
-            let differs_from_first = delivery.response.has_other_primary_id_or_location(first_success);
+            let differs_from_first = delivery.response.differs_in_any_primary_id(first_success);
             // If the responses name orders 1, 2 and 2, order 2 must be counted only once.
             let is_first_mention = delivery.returned_object == ReturnedObject::DiffersFromEarlier;
             differs_from_first && is_first_mention

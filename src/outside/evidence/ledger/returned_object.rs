@@ -64,7 +64,15 @@ impl Ledger {
         };
         let first_response = &self.deliveries[first].response;
 
-        match response.id_change(first_response) {
+        // Without a count, a new object is credited as an effect, so all its primary ids must be new. With a count, it
+        // only explains an effect or raises a doubt, and one new id is enough.
+        let has_count = !self.infers_effects_from_responses();
+        let change = if has_count && response.differs_in_some_primary_ids(first_response) {
+            IdChange::Primary
+        } else {
+            response.id_change(first_response)
+        };
+        match change {
             IdChange::Unchanged => ReturnedObject::SameAsEarlier,
             // The id differs from the first response's. But an attempt in between may already have returned this id.
             IdChange::Primary => {

@@ -104,7 +104,9 @@ impl Ledger {
         self.deliveries_of(task).any(|delivery| {
             let only_earlier_request_got_201 =
                 delivery.response.status == Some(201) && write.response.status != Some(201);
-            only_earlier_request_got_201 || delivery.response.has_same_primary_id_or_location(&write.response)
+            let may_share_id = delivery.response.has_same_primary_id_or_location(&write.response)
+                || delivery.response.differs_in_some_primary_ids(&write.response);
+            only_earlier_request_got_201 || may_share_id
         })
     }
 

@@ -2,15 +2,15 @@
 //!
 //! For example, "Created order 1" and "Created order 2" have the same `wording` and different `numbers`. That shows
 //! that the service has made a second order.
-//!
-//! A `Response` itself keeps one id of the returned object, such as `orderId`. But two bodies may share their
-//! `orderId`, and differ in their `paymentId`. To reveal that, all the ids in a JSON body are hashed here too.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use super::ids::candidate_ids;
 use crate::evidence::{Fingerprint, fields, outline};
+
+/// How the names of times and durations end, as in `createdAt` and `took_ms`.
+pub(super) const TIME_ENDINGS: [&str; 6] = ["_at", "At", "time", "Time", "_ms", "Ms"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct BodyFingerprints {
@@ -71,8 +71,6 @@ impl BodyFingerprints {
 
 /// Whether a field may differ between two responses that describe the same object.
 fn may_change_on_replay(name: &str) -> bool {
-    // `is_volatile` knows particular names, such as `attempt` and `timestamp`. The endings catch other times and
-    // durations, such as `took_ms`.
-    let is_time = ["_at", "At", "time", "Time", "_ms", "Ms"].iter().any(|end| name.ends_with(end));
+    let is_time = TIME_ENDINGS.iter().any(|end| name.ends_with(end));
     is_time || fields::is_volatile(name)
 }

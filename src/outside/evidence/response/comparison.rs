@@ -1,12 +1,12 @@
 //! Do two responses describe the same object, as after a replay, or two objects, as after a duplicate?
 //!
-//! A body may have several *candidates* for the object's id, as `{"orderId": 7, "paymentId": 1, "reqId": 5}` does. One
-//! is chosen as the *primary* id: the field `id`, or else the name that sorts first. The others are *further ids*.
+//! A body may have several [candidates](super::ids) for the object's id, as `{"orderId": 7, "payment": {"id": 1},
+//! "reqId": 5}` does. Those that are not primary are *further ids*.
 //!
 //! | Field | Role |
 //! |---|---|
 //! | `orderId` | The primary id |
-//! | `paymentId` | A further id that is *secondary*: the call may really have created a payment. |
+//! | `payment.id` | A further id that is *secondary*: the call may really have created a payment. |
 //! | `reqId` | A further id for *tracing*: it probably identifies only the request. |
 //!
 //! Names on a fixed list, such as `customerId` and `requestId`, are never candidates. Other spellings, such as
@@ -24,7 +24,7 @@ pub(in crate::evidence) enum IdChange {
     Unchanged,
     /// `reqId` has changed. A second object is unlikely, because even a replay may have a new id for its request.
     Tracing,
-    /// `paymentId` has changed, so there may be a second object.
+    /// `payment.id` has changed, or only some of several primary ids have. So there may be a second object.
     Secondary,
     /// `orderId` has changed, or the `Location` that stands in for it. This counts as proof of a second object.
     Primary,
@@ -33,6 +33,7 @@ pub(in crate::evidence) enum IdChange {
 impl Response {
     pub(in crate::evidence) fn id_change(&self, other: &Self) -> IdChange {
         match self.same_object(other) {
+            None if self.differs_in_some_primary_ids(other) => IdChange::Secondary,
             None => IdChange::NotComparable,
             Some(false) => IdChange::Primary,
             Some(true) => self.change_beside_primary_id(other),
@@ -40,17 +41,29 @@ impl Response {
     }
 
     /// Whether two responses have the same primary id, or else the same `Location`. `None` if neither can be compared.
+    ///
+    /// Also `None` if only some of several ids differ, as with a new `orderId` beside the same `shopId`.
     pub fn same_object(&self, other: &Self) -> Option<bool> {
-        if let (Some(id), Some(other_id)) = (self.primary_id, other.primary_id) {
-            return Some(id == other_id);
+        if let (Some(ids), Some(other_ids)) = (self.primary_ids, other.primary_ids) {
+            return ids.same_object(&other_ids);
         }
         Some(self.location? == other.location?)
+    }
+
+    /// Whether the primary ids differ, but not provably all of them.
+    pub(crate) fn differs_in_some_primary_ids(&self, other: &Self) -> bool {
+        self.primary_ids.is_some() && other.primary_ids.is_some() && self.same_object(other).is_none()
+    }
+
+    /// Whether any primary id differs, or else the `Location`.
+    pub(crate) fn differs_in_any_primary_id(&self, other: &Self) -> bool {
+        self.same_object(other) == Some(false) || self.differs_in_some_primary_ids(other)
     }
 
     /// Compares the further ids of two responses whose primary id or `Location` is the same.
     fn change_beside_primary_id(&self, other: &Self) -> IdChange {
         // An equal `Location` names the object outright, so no further id can be its real id.
-        let matched_by_location = self.primary_id.is_none() || other.primary_id.is_none();
+        let matched_by_location = self.primary_ids.is_none() || other.primary_ids.is_none();
         if matched_by_location {
             return IdChange::Unchanged;
         }
@@ -74,6 +87,9 @@ impl Response {
     pub fn is_distinct_from(&self, other: &Self) -> bool {
         if let Some(is_same) = self.same_object(other) {
             return !is_same;
+        }
+        if self.differs_in_some_primary_ids(other) {
+            return false;
         }
         // There are no ids to compare. After "Created order 1", "Created order 2" shows a second order. Other wording,
         // such as "Already done 5 s ago", proves nothing, because its number may mean something else.
@@ -110,6 +126,30 @@ impl Response {
 mod tests {
     use super::*;
     use crate::evidence::{EffectRange, estimate};
+
+    #[test]
+    fn the_order_of_the_names_does_not_decide_which_id_counts() {
+        for (first, second, expected) in [
+            (r#"{"NAMEId":7,"reqId":1}"#, r#"{"NAMEId":7,"reqId":2}"#, IdChange::Tracing),
+            (r#"{"NAMEId":7,"reqId":1}"#, r#"{"NAMEId":8,"reqId":1}"#, IdChange::Primary),
+            (r#"{"NAMEId":7,"shopId":1}"#, r#"{"NAMEId":8,"shopId":1}"#, IdChange::Secondary),
+            (r#"{"NAMEId":7,"shopId":8}"#, r#"{"NAMEId":8,"shopId":9}"#, IdChange::Primary),
+            (r#"{"NAMEId":7}"#, r#"{"NAMEId":7,"paymentId":1}"#, IdChange::Unchanged),
+            (r#"{"NAME":{"id":7},"shop":{"id":1}}"#, r#"{"NAME":{"id":8},"shop":{"id":1}}"#, IdChange::Secondary),
+            (
+                r#"{"NAMEId":7,"bId":1,"cId":1,"dId":1,"eId":1}"#,
+                r#"{"NAMEId":8,"bId":1,"cId":1,"dId":1,"eId":1}"#,
+                IdChange::Secondary,
+            ),
+        ] {
+            for name in ["alert", "ticket"] {
+                let [one, other] =
+                    [first, second].map(|body| Response::http(201, [], Some(body.replace("NAME", name).as_bytes())));
+
+                assert_eq!(one.id_change(&other), expected, "{name} in {second}");
+            }
+        }
+    }
 
     #[test]
     fn a_change_in_a_secondary_id_can_raise_a_doubt_but_proves_no_duplicate() {

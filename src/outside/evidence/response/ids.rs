@@ -1,24 +1,127 @@
 //! Which id in a response's body belongs to the object that the call created? Only the fields' names give a hint.
 //!
-//! In `{"orderId": 1, "cartId": 7, "requestId": 9}`, the `requestId` is ruled out by its name. That leaves the
-//! *candidates* 7 and 1. The best guess is 7, merely because `serde_json` sorts fields by name.
+//! In `{"orderId": 1, "cartId": 7, "payment": {"id": 3}, "requestId": 9}`, the `requestId` is ruled out by its name.
+//! That leaves three *candidates*. The outermost ones, 1 and 7, are the *primary* ids. Either may be the object's, so
+//! neither is preferred.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
-use crate::evidence::payload;
+use crate::evidence::{Fingerprint, fields};
 
-/// The outermost `id`, `orderId` or similar in a body. Fields such as `request_id` and `customer_id` do not count.
+/// How many primary ids of one response are compared one by one. This keeps a response small.
+const TIED_IDS_MAX: usize = 4;
+
+/// The outermost `id`, `orderId` or similar in a body. Fields such as `request_id` and `customer_id` do not count, and a
+/// tracing id such as `reqId` counts only if there is no other.
 ///
-/// Within one object, a field named just `id` wins, and otherwise the first id in the sorted order of the names.
+/// Within one object, a field named just `id` wins. If several ids remain, this returns the first in the sorted order of
+/// the names. To compare all of them, use [`Response::same_object`](super::Response::same_object).
 pub fn object_id(body: &Value) -> Option<String> {
-    payload::find_outermost(body, |value| {
-        let present = || value.as_object().into_iter().flatten().filter(|(_, field)| !field.is_null());
-        if let Some((_, id)) = present().find(|(name, _)| name.eq_ignore_ascii_case("id")) {
-            return Some(unquoted_text(id));
+    primary_ids(body).first().map(|id| unquoted_text(id.value))
+}
+
+struct FoundId<'a> {
+    rank: Rank,
+    path: Fingerprint,
+    value: &'a Value,
+}
+
+/// The ids with the lowest rank are the primary ids.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    is_for_tracing: bool,
+    depth: usize,
+}
+
+fn primary_ids(body: &Value) -> Vec<FoundId<'_>> {
+    best_ids(body, Fingerprint::of(()), Rank::default())
+}
+
+/// A list is represented by its first item with the best rank.
+fn best_ids(value: &Value, path: Fingerprint, rank: Rank) -> Vec<FoundId<'_>> {
+    let depth = rank.depth + 1;
+    if let Value::Array(items) = value {
+        let ids_by_item = items.iter().map(|item| best_ids(item, path, Rank { depth, ..rank }));
+        return ids_by_item.filter(|ids| !ids.is_empty()).min_by_key(|ids| ids[0].rank).unwrap_or_default();
+    }
+
+    let members = || value.as_object().into_iter().flatten().filter(|(_, member)| !member.is_null());
+    let has_plain_id = members().any(|(name, _)| name.eq_ignore_ascii_case("id"));
+    let mut ids = Vec::new();
+    for (name, member) in members().filter(|(name, _)| !has_plain_id || name.eq_ignore_ascii_case("id")) {
+        let path = Fingerprint::of((path, name));
+        let rank = Rank { is_for_tracing: rank.is_for_tracing || fields::is_for_tracing(name), depth };
+        if has_plain_id || is_object_id_field(name) {
+            ids.push(FoundId { rank, path, value: member });
+        } else {
+            ids.extend(best_ids(member, path, rank));
         }
-        present().find(|(name, _)| is_object_id_field(name)).map(|(_, id)| unquoted_text(id))
-    })
+    }
+
+    let best_rank = ids.iter().map(|id| id.rank).min();
+    ids.retain(|id| Some(id.rank) == best_rank);
+    ids
+}
+
+/// The hashes of a response's primary ids.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct PrimaryIds {
+    pub all: Fingerprint,
+    paths: u32,
+    /// The first `count` are in use.
+    values: [u32; TIED_IDS_MAX],
+    /// Zero if there are more than [`TIED_IDS_MAX`].
+    count: u8,
+}
+
+impl PrimaryIds {
+    pub(super) const fn single(id: Fingerprint) -> Self {
+        Self { all: id, paths: 0, values: [shorten(id); TIED_IDS_MAX], count: 1 }
+    }
+
+    pub(super) fn of(body: &Value) -> Option<Self> {
+        let ids = primary_ids(body);
+        let mut values: Vec<Fingerprint> = ids.iter().map(|id| Fingerprint::of(unquoted_text(id.value))).collect();
+        if values.len() <= 1 {
+            return values.pop().map(Self::single);
+        }
+
+        let paths: Vec<Fingerprint> = ids.iter().map(|id| id.path).collect();
+        let short_values = std::array::from_fn(|index| values.get(index).copied().map_or(0, shorten));
+        let count = u8::try_from(values.len()).ok().filter(|count| usize::from(*count) <= TIED_IDS_MAX).unwrap_or(0);
+        values.sort_unstable();
+        Some(Self { all: Fingerprint::of(values), paths: shorten(Fingerprint::of(paths)), values: short_values, count })
+    }
+
+    /// `None` if only some of the ids have changed, or if there are too many to tell.
+    pub(super) fn same_object(&self, other: &Self) -> Option<bool> {
+        if self.all == other.all {
+            return Some(true);
+        }
+        let mut both = [self, other].map(|ids| &ids.values[..usize::from(ids.count)]);
+        both.sort_by_key(|values| values.len());
+        let [fewer, more] = both;
+        if fewer.is_empty() {
+            return None;
+        }
+
+        // Compare field by field if possible, because an order and a payment may have the same number.
+        let shared = if self.paths == other.paths {
+            fewer.iter().zip(more).filter(|(one, another)| one == another).count()
+        } else {
+            fewer.iter().filter(|id| more.contains(id)).count()
+        };
+        if shared == 0 {
+            return Some(false);
+        }
+        // The same `{"orderId": 7}` may get its `paymentId` later.
+        (shared == fewer.len() && shared < more.len()).then_some(true)
+    }
+}
+
+const fn shorten(fingerprint: Fingerprint) -> u32 {
+    (fingerprint.bits() >> 32) as u32
 }
 
 /// Lists the ids, at any depth, that could identify the returned object. Skips the fields for which `is_ignored` is

@@ -9,10 +9,13 @@ use std::collections::{BTreeMap, HashMap};
 use chrono::NaiveDateTime;
 use retryscope_core::model::json::unquoted_text;
 use retryscope_core::model::key::names_replay;
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use super::body::TIME_ENDINGS;
 use super::is_object_id_field;
+use crate::evidence::arguments::is_retry_setting;
 use crate::evidence::outline::is_clock_reading;
+use crate::evidence::reader::{self, CallInfo, RawResponse, ResponseKind};
 use crate::evidence::{Fingerprint, fields, words};
 
 /// Bounds the memory that one response takes. Any further values share one hash.
@@ -96,12 +99,21 @@ fn may_change_in_replay(name: &str, value: &Value, now_unix_s: u64) -> bool {
 
     let last_word = words::split(name).pop().unwrap_or_default();
     let is_replay_marker = value.is_boolean() && last_word.starts_with("replay");
-    let is_status = matches!(last_word.as_str(), "status" | "state");
-    let is_time =
-        matches!(last_word.as_str(), "at" | "time" | "timestamp" | "ts" | "ms" | "took" | "elapsed" | "duration")
-            || is_clock_reading(value, now_unix_s)
-            || value.as_str().is_some_and(is_date_and_time);
-    is_replay_marker || is_status || is_time
+    let has_time_form = is_clock_reading(value, now_unix_s) || value.as_str().is_some_and(is_date_and_time);
+    let has_time_name = TIME_ENDINGS.iter().any(|ending| ending.eq_ignore_ascii_case(&last_word));
+    // A volatile number such as `took` is a time, unless it counts attempts or is a nonce.
+    let is_measurement = value.is_number()
+        && fields::is_volatile(name)
+        && !is_retry_setting(name)
+        && !fields::may_identify_request(name);
+    is_replay_marker || has_time_form || has_time_name || is_measurement || is_read_as_status(&last_word)
+}
+
+/// Whether the response reader understands both an HTTP status and a state in a field with this name.
+fn is_read_as_status(name: &str) -> bool {
+    let kind_of =
+        |body: Value| reader::classify(RawResponse::Http { status: 200, body: Some(&body) }, CallInfo::default()).kind;
+    kind_of(json!({ name: 503 })).is_error() && kind_of(json!({ name: "queued" })) == ResponseKind::Pending
 }
 
 /// True for `2026-03-01 12:07:00`, which only a fraction of a second and a time zone may follow.
@@ -113,8 +125,6 @@ fn is_date_and_time(text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     const NOW: u64 = 1_772_366_820;
@@ -129,6 +139,14 @@ mod tests {
     fn any_other_change_is_found() {
         for (name, values) in [
             ("number", json!([1, 2])),
+            ("attempts", json!([1, 2])),
+            ("resend_count", json!([1, 2])),
+            ("nonce", json!([1, 2])),
+            ("airtime", json!([1, 2])),
+            ("duration", json!([1, 2])),
+            ("code", json!([1, 2])),
+            ("message", json!([1, 2])),
+            ("result", json!([1, 2])),
             ("seat", json!(["A", "B"])),
             ("signature", json!(["a", "b"])),
             ("liked", json!([true, false])),
@@ -147,6 +165,8 @@ mod tests {
     fn times_tracing_ids_markers_and_the_status_may_change() {
         for (name, values) in [
             ("updatedAt", json!([1, 2])),
+            ("took", json!([1, 2])),
+            ("state", json!(["new", "paid"])),
             ("generated", json!([NOW, NOW + 1])),
             ("expires", json!(["2030-01-01T00:00:01Z", "2030-01-01T00:00:02Z"])),
             ("meta", json!([{ "reqId": 1 }, { "reqId": 2 }])),

@@ -453,3 +453,20 @@ fn a_new_key_between_attempts_is_doubted_unless_the_paths_name_different_objects
         assert_eq!(finish(&service.lab).result.verdict == PASS, passes, "{first} {second}");
     }
 }
+
+#[test]
+fn a_new_id_that_the_count_missed_is_doubted_whatever_its_name() {
+    for name in ["orderId", "ticketId"] {
+        let ids = Mutex::new(1..3);
+        let service = Counted::open("lost-ack", Options::default(), move |_, rows| {
+            rows.resize(1, String::new());
+            (201, json!({ name: ids.lock().expect("no panic").next(), "shopId": 7 }))
+        });
+
+        for _ in 0..2 {
+            service.post("/orders", "idempotency-key: a\r\n", &json!({ "sku": "lamp" }));
+        }
+
+        assert_eq!(finish(&service.lab).doubts, [Doubt::CountIncomplete], "{name}");
+    }
+}
