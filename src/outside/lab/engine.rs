@@ -51,7 +51,7 @@ use retryscope_core::trace::{Report, Response, Trace};
 use tokio::sync::{Notify, oneshot};
 
 pub(super) use self::at_most_once::AtMostOnceViolation;
-pub(super) use self::attempts::{AttemptHandle, RetryDifference};
+pub(super) use self::attempts::{AttemptHandle, PendingWrite, RetryDifference};
 pub(super) use self::baseline::Baseline;
 use self::call::Call;
 pub use self::deprecated::aliases::*;

@@ -79,3 +79,79 @@ fn every_value_of_a_repeated_form_field_tells_tasks_apart() {
         assert_eq!(lab.engine.settle().result.verdict, Some(Verdict::ExactlyOnce), "{name}");
     }
 }
+
+const BOOK: &str = r#"{"item":"a book"}"#;
+/// As many open writes as the lab compares.
+const MANY: u32 = 256;
+
+fn post(lab: &Lab, path: &str, body: &str) {
+    _ = exchange(lab, &request("POST", path, &format!("idempotency-key: {path}\r\n"), body));
+}
+
+#[test]
+fn an_open_writes_payload_outside_the_match_is_doubted() {
+    for (body, verdict) in [(BOOK, None), (r#"{"log":"failed"}"#, Some(Verdict::ExactlyOnce))] {
+        let lab = open("lost-ack", |options| options.any_path_writes = vec!["POST /orders".parse().unwrap()]);
+
+        post(&lab, "/orders", BOOK);
+        post(&lab, "/buy", body);
+
+        let summary = lab.engine.settle();
+        assert_eq!(summary.result.verdict, verdict, "{body}");
+        assert_eq!(summary.text(None).contains("Widen --match"), verdict.is_none());
+    }
+}
+
+#[test]
+fn many_open_writes_hide_no_retry_on_another_route() {
+    let lab = open("none", |_| ());
+    let lost_ack = setup("lost-ack").scenario.fault;
+    let paths: Vec<String> = (0..=MANY).map(|order| format!("/orders/{order}/refund")).collect();
+
+    for path in &paths {
+        lab.engine.arm(&lost_ack);
+        post(&lab, path, BOOK);
+    }
+    post(&lab, "/orders/0/repay", BOOK);
+    for path in &paths {
+        post(&lab, path, BOOK);
+    }
+
+    assert_eq!(serde_json::json!(lab.engine.settle().doubts), serde_json::json!(["possible-retry"]));
+}
+
+#[test]
+fn many_open_writes_hide_no_retry_outside_the_match() {
+    let lab = open("none", |options| {
+        options.any_path_writes = vec!["POST /orders/*".parse().unwrap()];
+        options.expect = std::num::NonZeroU32::new(MANY + 1);
+    });
+    let lost_ack = setup("lost-ack").scenario.fault;
+    let order = |number: u32| post(&lab, &format!("/orders/{number}"), &format!("item={number}"));
+
+    for number in 0..=MANY {
+        lab.engine.arm(&lost_ack);
+        order(number);
+    }
+    post(&lab, "/buy", &format!("item={MANY}"));
+    (0..MANY).for_each(order);
+
+    assert_eq!(lab.engine.settle().result.verdict, None);
+
+    order(MANY);
+
+    assert_eq!(lab.engine.settle().result.verdict, Some(Verdict::ExactlyOnce));
+}
+
+#[test]
+fn a_queue_for_three_routes_passes_if_two_of_its_requests_are_lost() {
+    let lab = open("lost-request", |_| ());
+
+    for path in ["/pay", "/mail", "/ship", "/pay", "/ship"] {
+        post(&lab, path, BOOK);
+    }
+
+    let result = lab.engine.settle().result;
+    assert_eq!(result.verdict, Some(Verdict::ExactlyOnce));
+    assert!(result.line().contains("replays: 0"), "{}", result.line());
+}

@@ -10,26 +10,28 @@
 //! | A write with "a book" goes outside `--match`, and the order stays open | [`Doubt::Uncounted`] | A count |
 //! | "A lamp" is rejected, "one book" makes the total right, and the order stays open | [`Doubt::IdenticalTasks`] | `--key` |
 //! | "One book" takes effect under a new key, and the order then succeeds | A pass that states its assumption | `--expect` |
+//! | "A book" succeeds at `/mails` and then at `/shipments`, under new keys, and the order then succeeds | A pass that states its assumption | `--expect` |
 //!
-//! The last case passes because a sound retry queue looks exactly the same.
+//! The last two cases pass because a sound retry queue looks exactly the same.
 
-use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use retryscope_core::trace::Verdict;
 
 use super::judge::Judge;
 use super::links::LinkRule;
-use super::{CallId, Ledger, TaskId};
+use super::{CallId, Counting, Ledger, TaskId};
 use crate::evidence::tasks::Task;
 use crate::evidence::values::PayloadValues;
 use crate::evidence::{Assessment, Doubt, Fingerprint, Identity};
 
 /// How many open writes one request is compared with. This keeps the work proportional to the number of requests.
+/// With more open writes, the request is assumed to repeat one of them.
 const OPEN_WRITES_MAX: usize = 256;
 
 /// A call that took effect while another task's write was open.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct InterveningEffect {
     pub open_call: CallId,
     pub later_call: CallId,
@@ -44,8 +46,9 @@ impl Judge<'_> {
             assessment.doubts.insert(doubt);
             assessment.verdict = None;
         } else if !self.knows_intended_effect_count() {
-            assessment.assumed_separate_task =
-                self.intervening_effect(|request| Some(request.outline.method_and_last_segment), |_, _| true);
+            assessment.assumed_separate_task = self.fan_outs().into_iter().min().or_else(|| {
+                self.intervening_effect(|request| Some(request.outline.method_and_last_segment), |_, _| true)
+            });
         }
     }
 
@@ -60,7 +63,50 @@ impl Judge<'_> {
     }
 
     fn payload_took_effect_on_other_route(&self) -> bool {
-        self.intervening_effect(|request| request.outline.payload, |open, later| open.route != later.route).is_some()
+        let in_fan_out: HashSet<CallId> = self.fan_outs().iter().map(|effect| effect.open_call).collect();
+        let is_suspect = |open: &Task, later: &Task| {
+            // The first write of a fan-out may also take effect late, while one of the next is open.
+            let first_call = open.first_call.min(later.first_call);
+            open.identity.route != later.identity.route && !in_fan_out.contains(&first_call)
+        };
+        self.intervening_effect(|request| request.outline.payload, is_suspect).is_some()
+    }
+
+    /// Finds the open writes whose payload succeeded on a second route, and then went on to a third. A failover would
+    /// have stopped at that success, so this client probably intends a write on each route.
+    fn fan_outs(&self) -> Vec<InterveningEffect> {
+        let mut tasks_by_payload: HashMap<Fingerprint, Vec<&Task>> = HashMap::new();
+        for task in self.tasks_with_effect().map(|task| &self.ledger.tasks.all[task]) {
+            if let Some(payload) = task.identity.outline.payload {
+                tasks_by_payload.entry(payload).or_default().push(task);
+            }
+        }
+
+        let mut fan_outs = Vec::new();
+        for tasks in tasks_by_payload.values().filter(|tasks| self.are_separate_steps(tasks)) {
+            for steps in tasks.windows(3) {
+                if let [open, second, third] = steps
+                    && second.success_precedes(third.first_call)
+                    && !open.success_precedes(third.first_call)
+                {
+                    fan_outs.push(InterveningEffect { open_call: open.first_call, later_call: second.first_call });
+                }
+            }
+        }
+        fan_outs
+    }
+
+    /// Whether the client kept a separate key for each task until it succeeded, and no two routes end alike, as
+    /// `/eu/orders` and `/us/orders` do.
+    fn are_separate_steps(&self, tasks: &[&Task]) -> bool {
+        let keys: HashSet<_> = tasks.iter().filter_map(|task| task.identity.key).collect();
+        let endings: HashSet<_> = tasks.iter().map(|task| task.identity.outline.method_and_last_segment).collect();
+        let all_succeeded_under_first_key = tasks.iter().all(|task| {
+            let kept_key =
+                task.first_call == task.last_call || self.ledger.tasks.calls[task.last_call].reuses_first_calls_key;
+            kept_key && task.client_saw_success()
+        });
+        keys.len() == tasks.len() && endings.len() == tasks.len() && all_succeeded_under_first_key
     }
 
     /// Finds an effect during an open write that also took effect. The two must have the same `shared_part`, satisfy
@@ -68,33 +114,32 @@ impl Judge<'_> {
     fn intervening_effect(
         &self,
         shared_part: fn(&Identity) -> Option<Fingerprint>,
-        is_suspect: fn(&Identity, &Identity) -> bool,
+        is_suspect: impl Fn(&Task, &Task) -> bool,
     ) -> Option<InterveningEffect> {
         let ledger = self.ledger;
-        let mut open_by_part: HashMap<Fingerprint, VecDeque<&Task>> = HashMap::new();
+        let mut open_by_part: HashMap<Fingerprint, Vec<&Task>> = HashMap::new();
         for (call, grouped) in ledger.tasks.calls.iter().enumerate() {
             let task = &ledger.tasks.all[grouped.task];
             let Some(part) = shared_part(&task.identity) else { continue };
 
-            if let Some(open_writes) = open_by_part.get_mut(&part) {
+            if ledger.calls_with_effect.contains(&call)
+                && let Some(open_writes) = open_by_part.get_mut(&part)
+            {
                 open_writes.retain(|open| !open.success_precedes(call));
-                let original = open_writes.iter().find(|open| {
-                    open.first_call != task.first_call
-                        && is_suspect(&open.identity, &task.identity)
-                        && !are_told_apart(&open.identity, &task.identity)
-                });
-                if let Some(original) = original
-                    && ledger.calls_with_effect.contains(&call)
-                {
+                let mut others = open_writes.iter().filter(|open| open.first_call != task.first_call);
+                let original = if open_writes.len() > OPEN_WRITES_MAX {
+                    others.next()
+                } else {
+                    others.rfind(|open| is_suspect(open, task) && !are_told_apart(&open.identity, &task.identity))
+                };
+                if let Some(original) = original {
                     return Some(InterveningEffect { open_call: original.first_call, later_call: call });
                 }
             }
 
             let has_reason_to_retry = task.was_faulted || task.client_saw_ambiguous_failure();
             if call == task.first_call && has_reason_to_retry && ledger.has_effect(grouped.task) {
-                let open_writes = open_by_part.entry(part).or_default();
-                open_writes.push_front(task);
-                open_writes.truncate(OPEN_WRITES_MAX);
+                open_by_part.entry(part).or_default().push(task);
             }
         }
         None
@@ -120,10 +165,12 @@ fn are_told_apart(one: &Identity, other: &Identity) -> bool {
     one.has_same_operation_id(other) == Some(false) || one.route_objects.differ_from(other.route_objects)
 }
 
-/// The writes outside `--match` that may have repeated an open write. It stays empty if the lab has a count.
+/// The writes outside `--match` that may have repeated an open write. It stays empty under `--count`.
 #[derive(Debug, Default)]
 pub(super) struct UnmatchedWrites {
     open_writes: Vec<OpenWrite>,
+    /// The writes beyond [`OPEN_WRITES_MAX`]. If one stays open, any later write outside `--match` may be its retry.
+    uncompared_writes: Vec<UncomparedWrite>,
     suspects: BTreeMap<UnmatchedWriteId, UnmatchedWrite>,
     last_id: usize,
 }
@@ -138,6 +185,12 @@ struct OpenWrite {
 }
 
 #[derive(Debug)]
+struct UncomparedWrite {
+    task: TaskId,
+    sent_after: UnmatchedWriteId,
+}
+
+#[derive(Debug)]
 struct UnmatchedWrite {
     /// The method and path with secrets masked, or the tool.
     route: String,
@@ -147,7 +200,7 @@ struct UnmatchedWrite {
 impl Ledger {
     /// Keeps the [values](crate::evidence::lasting_values) of a task's latest call for as long as the task is open.
     pub(crate) fn keep_values_while_open(&mut self, task: TaskId, values: &[Fingerprint]) {
-        if !self.infers_effects_from_responses() || values.is_empty() {
+        if self.counting == Counting::Total || values.is_empty() {
             return;
         }
         self.forget_settled_writes();
@@ -155,6 +208,9 @@ impl Ledger {
         open_writes.retain(|open| open.task != task);
         if open_writes.len() < OPEN_WRITES_MAX {
             open_writes.push(OpenWrite { task, values: values.into() });
+        } else {
+            let sent_after = UnmatchedWriteId(self.unmatched_writes.last_id);
+            self.unmatched_writes.uncompared_writes.push(UncomparedWrite { task, sent_after });
         }
     }
 
@@ -162,7 +218,7 @@ impl Ledger {
     pub(crate) fn add_unmatched_write(&mut self, route: impl FnOnce() -> String) -> Option<UnmatchedWriteId> {
         self.forget_settled_writes();
         let writes = &mut self.unmatched_writes;
-        if writes.open_writes.is_empty() {
+        if writes.open_writes.is_empty() && writes.uncompared_writes.is_empty() {
             return None;
         }
         writes.last_id += 1;
@@ -175,7 +231,7 @@ impl Ledger {
         let Some(write) = self.unmatched_writes.suspects.get_mut(&id) else { return };
         write.possible_originals.retain(|open| open.values.iter().all(|value| payload.contains(*value)));
         write.possible_originals.shrink_to_fit();
-        if write.possible_originals.is_empty() {
+        if write.possible_originals.is_empty() && self.unmatched_writes.uncompared_writes.is_empty() {
             self.dismiss_unmatched_write(id);
         }
     }
@@ -187,6 +243,11 @@ impl Ledger {
 
     fn forget_settled_writes(&mut self) {
         self.unmatched_writes.open_writes.retain(|open| !self.tasks.all[open.task].client_saw_success());
+
+        // Trimming only the end takes constant time for each write, and still empties the list once all have succeeded.
+        let uncompared = &mut self.unmatched_writes.uncompared_writes;
+        let last_open = uncompared.iter().rposition(|write| !self.tasks.all[write.task].client_saw_success());
+        uncompared.truncate(last_open.map_or(0, |index| index + 1));
     }
 
     /// The route of the first write outside `--match` that has the values of a write that is still open.
@@ -199,9 +260,14 @@ impl Ledger {
             |task: &Task| (task.identity.key_or_operation_id(), task.identity.outline.without_clock_readings);
         let succeeded: HashSet<_> =
             self.tasks.all.iter().filter(|task| task.client_saw_success()).map(request_of).collect();
-        let is_still_open = |open: &OpenWrite| !succeeded.contains(&request_of(&self.tasks.all[open.task]));
+        let is_still_open = |task: TaskId| !succeeded.contains(&request_of(&self.tasks.all[task]));
 
-        let mut suspects = self.unmatched_writes.suspects.values();
-        suspects.find(|write| write.possible_originals.iter().any(is_still_open)).map(|write| write.route.as_str())
+        let writes = &self.unmatched_writes;
+        let first_uncompared = writes.uncompared_writes.iter().find(|write| is_still_open(write.task));
+        let (_, suspect) = writes.suspects.iter().find(|(id, write)| {
+            write.possible_originals.iter().any(|open| is_still_open(open.task))
+                || first_uncompared.is_some_and(|open| open.sent_after < **id)
+        })?;
+        Some(&suspect.route)
     }
 }

@@ -19,6 +19,7 @@ use self::entry::{AttemptEnding, AttemptEntry, prune};
 pub(crate) use self::handle::AttemptHandle;
 pub(super) use self::suspicions::RunEffects;
 use self::suspicions::{DefectSuspicion, DefectSuspicions};
+pub(crate) use self::unmatched_retry::PendingWrite;
 use super::key::KeyPlace;
 use super::retry::{PathChange, RetryCertainty, RetryDefect, SentRequest, TaskHints};
 

@@ -14,7 +14,7 @@ use serde_json::json;
 
 use crate::http::buffer::RequestBuffer;
 use crate::http::{ApiError, BufferedResponse, Reply, closing, encoding, into_reply, reset};
-use crate::lab::engine::call::{Call, ShownKeyKind, with_key_sources};
+use crate::lab::engine::call::{Call, ShownKeyKind, read_payload, with_key_sources};
 use crate::lab::engine::key::{KeyRule, VendorRule};
 use crate::lab::engine::{AttemptHandle, CallEnd, CallHooks, Engine, UrlWrite};
 use crate::lab::error_format::{ErrorFormat, mark_replayed, with_guessed_type};
@@ -54,7 +54,7 @@ impl AnyPathMock {
 
         let is_write = self.is_write(head, &body);
         if !is_write {
-            self.record_non_write(head);
+            self.record_non_write(head, &body);
             attempt.set_body(&body, is_write);
             return Ok(into_reply(self.success(None)));
         }
@@ -104,12 +104,18 @@ impl AnyPathMock {
     }
 
     /// The report may warn about requests that were not treated as writes.
-    fn record_non_write(&self, head: &Parts) {
+    fn record_non_write(&self, head: &Parts, body: &Bytes) {
         if !self.engine.options().has_any_path_with_match() && matches!(head.method, Method::PUT | Method::DELETE) {
             // A PUT or DELETE changes data but is not tested by default, so it gets a warning of its own.
             self.engine.record_unmatched_put_patch_or_delete();
         }
         self.engine.record_unmatched();
+
+        // The real API might carry out a retry that the mock ignores.
+        if let Some(write) = self.engine.record_if_unmatched_write(head) {
+            let payload = read_payload(body, &head.headers, self.engine.options().task_field());
+            self.engine.record_unmatched_payload(write, &payload);
+        }
     }
 
     fn describe_write(&self, head: &Parts, body: &Bytes) -> Call {

@@ -42,9 +42,10 @@ use crate::evidence::{Fingerprint, payload};
 use crate::http::ApiError;
 use crate::http::key::truncate_key;
 use crate::lab::engine::call::{Call, ShownKeyKind};
-use crate::lab::engine::{CallEnd, CallHooks, Dispatch, Engine};
+use crate::lab::engine::{CallEnd, CallHooks, Dispatch, Engine, PendingWrite};
 use crate::lab::error_format::mcp::failed_call_response;
 use crate::mcp::message::Message;
+use crate::mcp::rpc::CALLS_MAX;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const READ_ONLY_TOOLS_MAX: usize = 10_000;
@@ -184,15 +185,18 @@ impl Interceptor {
         }
     }
 
+    /// Returns `None` unless a message that passes through is a tool call that could repeat a write.
+    fn record_if_unmatched_write(&self, message: &Message) -> Option<PendingWrite> {
+        let tool = message.called_tool_name().filter(|tool| !self.is_read_only(tool))?;
+        self.engine.record_unmatched_tool_call(tool, &message.json["params"]["arguments"])
+    }
+
     /// Inspects a client message that is about to pass through to the server. Warns if the message hides a tool call,
     /// and records any cancellation.
     async fn inspect_passing_message(&self, scope: Fingerprint, message: &Message) {
         // A tool call inside a batch or a malformed message cannot be intercepted. That makes the verdict unknown.
         if message.hides_tool_call() {
             self.engine.warn_unknown(NOT_INTERCEPTED);
-        }
-        if let Some(tool) = message.called_tool_name().filter(|tool| !self.is_read_only(tool)) {
-            self.engine.record_unmatched_tool_call(tool, &message.json["params"]["arguments"]);
         }
 
         let Some(cancelled_id) = message.cancelled_id() else { return };
@@ -206,6 +210,37 @@ impl Interceptor {
     /// The JSON-RPC response that reports an error in the style of `--errors`.
     fn error_response(&self, request: &Message, error: &ApiError) -> Value {
         failed_call_response(request.id(), error, self.engine.setup().errors)
+    }
+}
+
+/// The calls of unselected tools that await their responses on one stream, by request id. A call that is not listed
+/// stays a possible retry, whatever its response.
+#[derive(Debug, Default)]
+struct UnmatchedCalls(Mutex<HashMap<Fingerprint, PendingWrite>>);
+
+impl UnmatchedCalls {
+    fn record_client_message(&self, message: &Message, write: Option<PendingWrite>) {
+        if !message.is_request() {
+            return;
+        }
+        let id = Fingerprint::of(message.id());
+        let mut calls = self.0.lock();
+        // If two requests share an id, a rejection could be meant for either.
+        let is_id_reused = calls.remove(&id).is_some();
+        if let Some(write) = write
+            && !is_id_reused
+            && calls.len() < CALLS_MAX
+        {
+            calls.insert(id, write);
+        }
+    }
+
+    fn record_server_message(&self, message: &Message, engine: &Engine) {
+        if !message.is_response() {
+            return;
+        }
+        let Some(write) = self.0.lock().remove(&Fingerprint::of(message.id())) else { return };
+        engine.record_unmatched_tool_outcome(write, message.classify_tool_response().outcome);
     }
 }
 

@@ -497,6 +497,9 @@ fn shortfall_advice(shortfall: TestShortfall, context: &AdviceContext<'_>) -> (&
 /// The cause and fix for a run whose verdict is unknown. `doubt` says why, for example that no effects were counted.
 fn doubt_advice(doubt: Doubt, context: &AdviceContext<'_>) -> (&'static str, Fix) {
     let (cause, fix) = match doubt {
+        Doubt::Uncounted if context.service == ServiceKind::AnyPath => {
+            ("A request outside --match may have repeated a write.", "Widen --match to include that request.")
+        }
         Doubt::Uncounted => {
             ("Responses alone do not show how many effects there were.", context.missing_count_option_hint())
         }

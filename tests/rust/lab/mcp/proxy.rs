@@ -178,3 +178,20 @@ fn a_count_tool_that_returns_no_count_is_an_error() {
     assert_eq!(verdict(&fixture.lab), None);
     assert!(fixture.lab.engine.error().unwrap().starts_with("--count-tool other: "));
 }
+
+#[test]
+fn a_retry_by_an_unselected_tool_is_doubted_unless_it_is_rejected() {
+    for transport in TRANSPORTS {
+        for (tool, orders, expected) in [("buy", 2, None), ("reserve", 1, Some(Verdict::ExactlyOnce))] {
+            let shop = Shop::open(over(transport));
+            let lab = shop.behind_lab_matching("POST /* order", resetting("lost-ack"), Options::default());
+            let mut buyer = Buyer::new(&lab, transport, "a");
+
+            buyer.order(book());
+            buyer.request("tools/call", &json!({ "name": tool, "arguments": { "item": "book" } })).unwrap();
+
+            assert_eq!(shop.state().orders.len(), orders);
+            assert_eq!(verdict(&lab), expected, "{tool} over {transport:?}");
+        }
+    }
+}

@@ -108,8 +108,12 @@ impl Shop {
     }
 
     pub(super) fn behind_lab(&self, setup: Setup, options: Options) -> Lab {
+        self.behind_lab_matching("POST /*", setup, options)
+    }
+
+    pub(super) fn behind_lab_matching(&self, pattern: &str, setup: Setup, options: Options) -> Lab {
         let address = format!("http://{}", self.address).parse().unwrap();
-        let upstream = Upstream { address, struck: vec!["POST /*".parse().unwrap()], count: None, key: None };
+        let upstream = Upstream { address, struck: vec![pattern.parse().unwrap()], count: None, key: None };
         Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup, Some(upstream), options).unwrap()
     }
 }
@@ -200,7 +204,10 @@ impl Server {
         let needs_input = self.behaviour.style == ResultStyle::AfterConfirmation && params["inputResponses"].is_null();
         match params["name"].as_str() {
             Some("order") if needs_input => json!({ "resultType": "input_required", "requestState": "s" }),
-            Some("order") => self.order(params, user),
+            Some("order" | "buy") => self.order(params, user),
+            Some("reserve") => {
+                json!({ "isError": true, "content": [{ "type": "text", "text": "Unknown tool: reserve" }] })
+            }
             Some("count") => text(&self.state().orders.len().to_string()),
             _ => {
                 json!({ "tools": [{ "name": "order" }, { "name": "count", "annotations": { "readOnlyHint": true } }] })

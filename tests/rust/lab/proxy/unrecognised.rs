@@ -242,3 +242,36 @@ fn key_tells_a_corrected_task_from_a_reworded_retry() {
         assert_eq!(finish_expecting(&run.lab).result.verdict, Some(verdict), "{body}");
     }
 }
+
+/// Sends the book to each path, with a separate key for each.
+fn post_to_each(paths: &[&str]) -> Run {
+    let run = Run::start(COUNTED);
+    for path in paths {
+        run.post(path, &format!("idempotency-key: {path}\r\n"), BOOK);
+    }
+    run
+}
+
+#[test]
+fn a_queue_that_goes_on_to_a_third_route_passes_and_states_its_assumption() {
+    let run = post_to_each(&["/pay", "/mail", "/ship", "/pay"]);
+
+    let line = run.assert_passes().result.line();
+
+    assert_eq!(run.rows.lock().expect("no panic").len(), 3);
+    assert!(line.contains("Request 2 arrived before request 1 had succeeded"), "{line}");
+}
+
+#[test]
+fn a_third_route_does_not_excuse_a_failover() {
+    for paths in [
+        &["/eu/orders", "/us/orders", "/audit", "/eu/orders"][..],
+        &["/eu/orders", "/mail", "/audit", "/us/orders", "/eu/orders"],
+        &["/payments/create", "/payments/submit", "/payments/create", "/audit"],
+        &["/payments/create", "/payments/submit", "/audit"],
+    ] {
+        let run = post_to_each(paths);
+
+        assert_eq!(finish_expecting(&run.lab).doubts, [Doubt::PossibleRetry], "{paths:?}");
+    }
+}

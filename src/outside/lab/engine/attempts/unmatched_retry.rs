@@ -35,7 +35,7 @@ pub(crate) struct PendingRetry {
 }
 
 /// An unmatched write that awaits its payload and its reply.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct PendingWrite {
     id: UnmatchedWriteId,
     run_number: u32,
@@ -78,10 +78,16 @@ impl Engine {
         self.add_unmatched_write(|| SentRequest::new(head).masked_route())
     }
 
-    /// For a tool that is neither selected nor known to be read-only. The lab does not read its result.
-    pub(crate) fn record_unmatched_tool_call(&self, tool: &str, arguments: &Value) {
-        if let Some(write) = self.add_unmatched_write(|| format!("The tool {tool:?}")) {
-            self.record_unmatched_payload(write, arguments);
+    /// For a tool that is neither selected nor known to be read-only.
+    pub(crate) fn record_unmatched_tool_call(&self, tool: &str, arguments: &Value) -> Option<PendingWrite> {
+        let write = self.add_unmatched_write(|| format!("The tool {tool:?}"))?;
+        self.record_unmatched_payload(write, arguments);
+        Some(write)
+    }
+
+    pub(crate) fn record_unmatched_tool_outcome(&self, write: PendingWrite, outcome: Outcome) {
+        if matches!(outcome, Outcome::Rejected | Outcome::Replay) {
+            self.update_ledger_of_run(write.run_number, |ledger| ledger.dismiss_unmatched_write(write.id));
         }
     }
 

@@ -167,7 +167,7 @@ fn separate_task_warning(assessment: &Assessment) -> Option<String> {
     let effect = assessment.assumed_separate_task?;
     Some(format!(
         "Request {} arrived before request {} had succeeded. The lab assumed that it is another task, and not a \
-         reworded retry. To check that, pass --expect.",
+         retry in other words or on another route. To check that, pass --expect.",
         effect.later_call + 1,
         effect.open_call + 1
     ))
@@ -238,6 +238,9 @@ fn imitation_warning(simulator: &Live) -> Option<String> {
 /// warning says what to change instead: "Raise --settle".
 pub(in crate::lab::engine) fn doubt_warning(doubt: Doubt, options: &Options) -> String {
     let warning = match doubt {
+        Doubt::Uncounted if options.any_path.is_some() => {
+            "The mock records no effect for a request outside --match. Widen --match to include every write."
+        }
         Doubt::Unsettled if options.settle.is_some() => {
             "The service accepted a request, but its effect has not been counted. Raise --settle to the longest time \
              that its worker needs."

@@ -29,6 +29,10 @@ use crate::lab::proxy::meter::EffectMeter;
 use crate::mcp::MESSAGE_BYTES_MAX;
 use crate::mcp::http::{SESSION_HEADER, VERSION_HEADER, find_response};
 use crate::mcp::message::Message;
+use crate::mcp::outcome::classify_http_response;
+
+/// How much of an unselected tool's response is searched for a rejection or a replay.
+const UNMATCHED_RESPONSE_BYTES_MAX: usize = 64 * 1024;
 
 /// The proxy for MCP over HTTP.
 #[derive(Debug)]
@@ -95,12 +99,31 @@ pub(in crate::lab::proxy) async fn handle(
     }
 
     interceptor.inspect_passing_message(request_id_scope(&request.head), &message).await;
+    let unmatched_write = interceptor.record_if_unmatched_write(&message);
+    if let Some(stream) = legacy_streams.find(&request.head.uri) {
+        stream.unmatched_calls.record_client_message(&message, unmatched_write);
+    }
+
     let reply = proxy.forwarder.pass_through(&request.head, Full::new(request.body)).await?;
     if message.json["method"] == "initialize" {
         // The new session must not be refused, even if it has the id of one that `--lost session` has ended.
         interceptor.reconnect_tracker.forget_reissued_session(&reply);
     }
-    Ok(if message.json["method"] == "tools/list" { watch_tool_list(Arc::clone(proxy), reply) } else { reply })
+    if message.json["method"] == "tools/list" {
+        let proxy = Arc::clone(proxy);
+        return Ok(watch_response(reply, MESSAGE_BYTES_MAX, move |list| {
+            proxy.interceptor.update_read_only_tools(list)
+        }));
+    }
+
+    let Some(write) = unmatched_write else { return Ok(reply) };
+    let engine = interceptor.engine.clone();
+    let status = reply.status();
+    let headers = reply.headers().clone();
+    engine.record_reply_to_unmatched_write(write, &reply);
+    Ok(watch_response(reply, UNMATCHED_RESPONSE_BYTES_MAX, move |response| {
+        engine.record_unmatched_tool_outcome(write, classify_http_response(status, &headers, Some(response)).outcome);
+    }))
 }
 
 /// Identifies the scope in which JSON-RPC request ids are unique: the session, or else the URL and the caller. In the
@@ -112,18 +135,18 @@ pub(super) fn request_id_scope(head: &Parts) -> Fingerprint {
     }
 }
 
-/// Reads a `tools/list` response as it streams through, to learn which tools are read-only.
-fn watch_tool_list(proxy: Arc<McpProxy>, reply: Reply) -> Reply {
+/// Reads a JSON-RPC response as it streams through.
+fn watch_response(reply: Reply, bytes_max: usize, on_response: impl Fn(&Message) + Send + 'static) -> Reply {
     let headers = reply.headers().clone();
     let mut received = Vec::new();
     reply.map(|body| {
         let body = body.map_frame(move |frame| {
             if let Some(data) = frame.data_ref()
-                && received.len() <= MESSAGE_BYTES_MAX
+                && received.len() <= bytes_max
             {
                 received.extend_from_slice(data);
                 if let Some(message) = find_response(&headers, &Bytes::copy_from_slice(&received)) {
-                    proxy.interceptor.update_read_only_tools(&message);
+                    on_response(&message);
                 }
             }
             frame

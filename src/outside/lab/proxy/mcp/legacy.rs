@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use serde_json::Value;
 
 use super::http::{HeldCall, McpProxy, request_id_scope};
-use super::{DeliveryResult, Interception};
+use super::{DeliveryResult, Interception, UnmatchedCalls};
 use crate::http::reference;
 use crate::http::sse::{self, Event, EventReader, EventSender};
 use crate::http::{Reply, ReplyBody, empty_response, into_reply, remove_body_headers, reset};
@@ -41,6 +41,7 @@ pub(super) struct LegacyStream {
     client: Mutex<Option<EventSender>>,
     /// The forwarded tool calls whose responses have not arrived yet.
     pending: PendingRequests,
+    pub(super) unmatched_calls: UnmatchedCalls,
 }
 
 impl LegacyStreams {
@@ -77,8 +78,12 @@ async fn relay(proxy: Arc<McpProxy>, uri: Uri, mut reader: EventReader<ReplyBody
     let Some(endpoint_event) = endpoint_event else { return };
 
     let endpoint = resolve_endpoint(proxy.forwarder.upstream_url(), &uri, &endpoint_event.data);
-    let stream =
-        Arc::new(LegacyStream { uri, client: Mutex::new(Some(client.clone())), pending: PendingRequests::default() });
+    let stream = Arc::new(LegacyStream {
+        uri,
+        client: Mutex::new(Some(client.clone())),
+        pending: PendingRequests::default(),
+        unmatched_calls: UnmatchedCalls::default(),
+    });
     proxy.legacy_streams.by_endpoint.lock().insert(endpoint.clone(), Arc::clone(&stream));
     stream.send_to_client(Ok(sse::encode("endpoint", &endpoint))).await;
     tokio::select! {
@@ -134,6 +139,7 @@ impl LegacyStream {
                 // A response that `deliver_once` waits for is taken here. Any other message goes on to the client.
                 let Some(message) = self.pending.deliver_or_return(Message::parse(event.data)) else { continue };
                 proxy.interceptor.update_read_only_tools(&message);
+                self.unmatched_calls.record_server_message(&message, &proxy.interceptor.engine);
             }
             self.send_to_client(Ok(event.raw.into())).await;
         }

@@ -25,7 +25,7 @@ use tokio::sync::watch;
 use tokio::task::{JoinSet, spawn_blocking, yield_now};
 use tokio::time::sleep;
 
-use super::{DeliveryResult, Interception, Interceptor, POLL_INTERVAL, no_response};
+use super::{DeliveryResult, Interception, Interceptor, POLL_INTERVAL, UnmatchedCalls, no_response};
 use crate::count::{CountTool, Counter};
 use crate::evidence::{self, Fingerprint, object_id};
 use crate::http::BoxError;
@@ -79,6 +79,7 @@ pub(in crate::lab) struct StdioProxy {
     /// Sends lines to the client, and is `None` once the client has gone. Calls watch it to learn of that disconnect.
     client: watch::Sender<Option<LineSender>>,
     pending: PendingRequests,
+    unmatched_calls: UnmatchedCalls,
     /// The protocol version and capabilities of the client's latest call, which `--count-tool` calls repeat.
     count_session: Mutex<Session>,
 }
@@ -97,6 +98,7 @@ impl StdioProxy {
                 server_input: Mutex::new(Some(server_pipes.outgoing)),
                 client: watch::Sender::new(Some(client.outgoing)),
                 pending: PendingRequests::default(),
+                unmatched_calls: UnmatchedCalls::default(),
                 count_session: Mutex::default(),
             }
         });
@@ -160,6 +162,8 @@ impl StdioProxy {
     async fn on_client_message(self: &Arc<Self>, message: Message) {
         if !message.called_tool_name().is_some_and(|tool| self.should_intercept(tool)) {
             self.interceptor.inspect_passing_message(request_id_scope(), &message).await;
+            let write = self.interceptor.record_if_unmatched_write(&message);
+            self.unmatched_calls.record_client_message(&message, write);
             self.send_to_server(message.text).await;
         } else if self.interceptor.engine.inspect(|simulator, _| simulator.waiting()) >= CALLS_MAX {
             self.send_to_client(too_many_calls(message.id()).to_string()).await;
@@ -231,6 +235,7 @@ impl StdioProxy {
         // A response to a delivery or to `--count-tool` is taken here. Any other message goes on to the client.
         let Some(message) = self.pending.deliver_or_return(message) else { return };
         self.interceptor.update_read_only_tools(&message);
+        self.unmatched_calls.record_server_message(&message, &self.interceptor.engine);
         self.send_to_client(message.text).await;
     }
 
