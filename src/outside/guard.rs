@@ -58,6 +58,7 @@ mod tools;
 pub use error::Error;
 pub use journal::journal_path;
 pub use options::Options;
+pub(crate) use output_schema::pattern::Pattern;
 pub use proxy::serve;
 pub use record::Resolution;
 pub use review::{UnresolvedCall, resolve, resolve_all, unresolved};

@@ -57,3 +57,4 @@ pub use options::{Options, Selection};
 pub use overview::Detail;
 pub use propose::Proposal;
 pub(crate) use shell::programs_that_write;
+pub(crate) use spans::sql;

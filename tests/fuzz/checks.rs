@@ -24,6 +24,9 @@ pub const SHELL: Parser = Parser { parse: shell, allocated_per_byte: 20_000, hel
 pub const KEYS: Parser = Parser { parse: keys, allocated_per_byte: 500, held_per_byte: 200 };
 pub const EVENTS: Parser = Parser { parse: events, allocated_per_byte: 2_000, held_per_byte: 400 };
 pub const JSON: Parser = Parser { parse: json_document, allocated_per_byte: 20_000, held_per_byte: 1_000 };
+pub const MULTIPART: Parser = Parser { parse: multipart, allocated_per_byte: 2_000, held_per_byte: 400 };
+pub const PATTERN: Parser = Parser { parse: pattern, allocated_per_byte: 20_000, held_per_byte: 2_000 };
+pub const SQL: Parser = Parser { parse: sql, allocated_per_byte: 2_000, held_per_byte: 200 };
 
 impl Parser {
     /// Panics if the parser breaks a rule on this input. Returns how many bytes it allocated.
@@ -81,4 +84,46 @@ fn json_document(input: &[u8]) {
         assert!(error.at.is_some_and(|(line, _)| (1..=line_count).contains(&line)), "no valid position: {error:?}");
         assert!(!error.to_string().contains(is_hidden), "not safe to print: {error:?}");
     }
+}
+
+/// The input's first line is the content type, and the rest is the body.
+fn multipart(input: &[u8]) {
+    let mut lines = input.splitn(2, |byte| *byte == b'\n');
+    let content_type = lines.next().unwrap_or_default();
+    let body = lines.next().unwrap_or_default();
+    let contents = parsers::multipart_contents(content_type, body).unwrap_or_default();
+    assert!(contents.concat().len() <= body.len(), "the parts overlap");
+
+    // A sender must choose a boundary that starts no line of the file.
+    if body.split(|byte| *byte == b'\n').any(|line| line.starts_with(b"--edge")) {
+        return;
+    }
+    for line_ending in [b"\r\n".as_slice(), b"\n"] {
+        let upload = [b"--edge".as_slice(), b"", body, b"--edge--"].join(line_ending);
+        let contents = parsers::multipart_contents(b"multipart/mixed; boundary=edge", &upload);
+        assert!(contents == Some(vec![body]), "an uploaded file has changed");
+    }
+}
+
+fn pattern(input: &[u8]) {
+    let source = String::from_utf8_lossy(input);
+    let Some(plain) = parsers::pattern_schema(&source) else { return };
+    // The lookahead may exceed the limit on length or depth, and cannot contain another one.
+    let Some(negated) = parsers::pattern_schema(&format!("^(?!{source})")) else { return };
+
+    let forbidden = &negated["else"]["allOf"][1]["not"]["pattern"];
+    assert_eq!(*forbidden, format!("^(?:{source})"), "a lookahead ends at the wrong parenthesis");
+    assert_eq!(negated["if"], plain["if"], "a lookahead changes which strings are disputed");
+}
+
+fn sql(input: &[u8]) {
+    let text = String::from_utf8_lossy(input);
+    assert!(parsers::sql_has_write(&format!("DELETE FROM a; {text}")), "later text hides a write");
+
+    let comment = format!("/* {} */", text.replace("*/", "* /"));
+    let literal = format!("'{}'", text.replace('\'', "''"));
+    let identifier = format!("\"{}\"", text.replace('"', "\"\""));
+    let read = format!("SELECT {comment} {literal}");
+    assert!(!parsers::sql_has_write(&read), "a comment or a string literal is read as a write");
+    assert!(parsers::sql_has_write(&format!("{read} AS {identifier}; DELETE FROM a")), "quoted text hides a write");
 }

@@ -104,6 +104,21 @@ fn explaining_invalid_json_takes_proportional_work() {
     check_seeds(&checks::JSON, include_str!("../fuzz/seeds/json.txt"));
 }
 
+#[test]
+fn splitting_a_multipart_body_takes_proportional_work() {
+    check_seeds(&checks::MULTIPART, include_str!("../fuzz/seeds/multipart.txt"));
+}
+
+#[test]
+fn reading_a_schemas_pattern_takes_proportional_work() {
+    check_seeds(&checks::PATTERN, include_str!("../fuzz/seeds/pattern.txt"));
+}
+
+#[test]
+fn reading_sql_takes_proportional_work() {
+    check_seeds(&checks::SQL, include_str!("../fuzz/seeds/sql.txt"));
+}
+
 /// A pattern cannot express this, because each level escapes the one inside it.
 #[test]
 fn a_response_that_is_nested_in_strings_takes_proportional_work() {

@@ -18,7 +18,7 @@
 
 mod dialect;
 mod formats;
-mod pattern;
+pub(super) mod pattern;
 mod quirks;
 mod rewrite;
 mod survey;

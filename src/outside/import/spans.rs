@@ -16,7 +16,7 @@ pub(super) mod record;
 pub(super) mod request;
 mod roles;
 pub(super) mod span;
-pub(super) mod sql;
+pub(crate) mod sql;
 mod tasks;
 mod tree;
 mod unsent;

@@ -1,9 +1,13 @@
 //! Entry points to the private parsers, for the fuzz targets and the test that their work grows linearly.
 
+use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use serde_json::{Value, json};
 
 use crate::evidence::reader::{self, CallInfo, RawResponse, ResponseKind};
+use crate::guard::Pattern;
+use crate::http::multipart::Multipart;
 use crate::http::sse;
+use crate::import::sql;
 
 /// Reads `text` as an HTTP body, an RPC result and a log entry, none of them flagged as an error.
 pub fn read_response(text: &str) {
@@ -47,6 +51,23 @@ fn kind_of(response: RawResponse<'_>, body: &Value) -> ResponseKind {
 /// The programs of a shell command that have side effects.
 pub fn shell_writes(line: &str) -> Vec<String> {
     crate::import::programs_that_write(line)
+}
+
+/// Whether a database script has a write. This also runs the other functions that read a script.
+pub fn sql_has_write(script: &str) -> bool {
+    std::hint::black_box((sql::is_understood(script), sql::operation_and_table(script)));
+    sql::is_write(script)
+}
+
+/// The schema with which the guard checks a `pattern`, or `None` if the pattern is not portable.
+pub fn pattern_schema(source: &str) -> Option<Value> {
+    Pattern::parse(source).map(|pattern| pattern.to_schema())
+}
+
+/// The content of each part of a multipart body, or `None` if the content type is invalid or names no boundary.
+pub fn multipart_contents<'a>(content_type: &[u8], body: &'a [u8]) -> Option<Vec<&'a [u8]>> {
+    let headers = HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_bytes(content_type).ok()?)]);
+    Some(Multipart::read(&headers, body)?.parts.iter().map(|part| part.content).collect())
 }
 
 /// A stream of server-sent events, as the parser reads it.

@@ -32,7 +32,7 @@ struct NotPortable;
 /// Our validator has no lookaheads, but those at the start, as in Zod's pattern for an email address, can be checked
 /// separately. `^(?!a)b` means that `^b` is required and `^a` is forbidden.
 #[derive(Default)]
-pub(super) struct Pattern {
+pub(crate) struct Pattern {
     /// A valid string matches all of these expressions.
     required: Vec<String>,
     /// A valid string matches none of these.
@@ -45,7 +45,7 @@ impl Pattern {
     /// `None` if the pattern is too long, is not portable, or has a lookahead that cannot be checked separately.
     ///
     /// For example, `^(?=a)(?!ab).` requires `^(?:a)` and `^.`, and forbids `^(?:ab)`. `a(?!b)` gives `None`.
-    pub(super) fn parse(source: &str) -> Option<Self> {
+    pub(crate) fn parse(source: &str) -> Option<Self> {
         if source.len() > SOURCE_BYTES_MAX {
             return None;
         }
@@ -83,7 +83,7 @@ impl Pattern {
 
     /// A schema that does the work of the keyword `pattern`. For a disputed string, the schema answers "cannot tell",
     /// through [`undecidable`].
-    pub(super) fn to_schema(&self) -> Value {
+    pub(crate) fn to_schema(&self) -> Value {
         let required = self.required.iter().map(|part| json!({ "pattern": part }));
         // `pattern` accepts every non-string. Without `type`, its negation would therefore reject the number 7.
         let forbidden = self.forbidden.iter().map(|part| json!({ "not": { "type": "string", "pattern": part } }));

@@ -47,7 +47,7 @@ pub(in crate::import) enum TransactionBoundary {
 /// Classifies a script of statements that are separated by `;`. The write that is least safe to repeat decides, so
 /// `UPDATE ...; INSERT ...` is an insert. Without a write, the first recognised statement decides, if there is one.
 pub(in crate::import) fn classify(script: &str) -> Option<Statement> {
-    let script = unquoted(script).to_lowercase();
+    let script = bare_text(script).to_lowercase();
     let tokens = tokens(&script);
     let mut statements = tokens.split(|token| *token == ";").filter_map(classify_one);
     let write_kinds = statements.clone().filter_map(|statement| match statement {
@@ -58,13 +58,13 @@ pub(in crate::import) fn classify(script: &str) -> Option<Statement> {
     write_kinds.max().map(Statement::Write).or_else(|| statements.next())
 }
 
-pub(in crate::import) fn is_write(script: &str) -> bool {
+pub(crate) fn is_write(script: &str) -> bool {
     matches!(classify(script), Some(Statement::Write(_)))
 }
 
 /// Whether every statement of a script is understood. An unknown statement, such as `DO` or `COPY`, may write.
-pub(in crate::import) fn is_understood(script: &str) -> bool {
-    let script = unquoted(script).to_lowercase();
+pub(crate) fn is_understood(script: &str) -> bool {
+    let script = bare_text(script).to_lowercase();
     tokens(&script).split(|token| *token == ";").all(|statement| {
         let Some(verb) = statement.first() else { return true };
         // A change to a setting or to the schema is safe to repeat.
@@ -140,8 +140,8 @@ fn increments(tokens: &[&str]) -> bool {
 }
 
 /// The operation and table, such as `INSERT orders`. OpenTelemetry's conventions name a span that way.
-pub(in crate::import) fn operation_and_table(statement: &str) -> Option<String> {
-    let statement = unquoted(statement);
+pub(crate) fn operation_and_table(statement: &str) -> Option<String> {
+    let statement = bare_text(statement);
     let tokens = tokens(&statement);
     let is_listed = |token: &str, list: &str| words::list_contains(list, &token.to_lowercase());
     let start = tokens.iter().position(|token| is_listed(token, "insert update delete")).unwrap_or(0);
@@ -150,23 +150,40 @@ pub(in crate::import) fn operation_and_table(statement: &str) -> Option<String> 
     Some(format!("{} {table}", tokens[start].to_uppercase()))
 }
 
-/// Removes the quotes around identifiers, so that `"stock"."n"` is one word.
-fn unquoted(statement: &str) -> String {
-    statement.replace(['"', '`', '[', ']'], "")
-}
-
-/// The words of a statement and its symbols `=+-(;`, without comments and string literals.
-fn tokens(statement: &str) -> Vec<&str> {
-    let is_word_letter = |letter: char| letter.is_alphanumeric() || "_.".contains(letter);
-    let mut tokens = Vec::new();
+/// Removes comments, string literals and the quotes around identifiers, so that `"stock"."n"` is one word. These need
+/// one pass, because each can contain the start of another, as in `"owner's name"`.
+fn bare_text(statement: &str) -> String {
+    let mut bare = String::new();
     let mut rest = statement;
     while let Some(first) = rest.chars().next() {
         let skipped = [("/*", "*/"), ("--", "\n"), ("'", "'")].into_iter().find(|(open, _)| rest.starts_with(open));
         if let Some((open, close)) = skipped {
             rest = rest[open.len()..].split_once(close).map_or("", |(_, after)| after);
+            bare.push(' ');
             continue;
         }
 
+        rest = &rest[first.len_utf8()..];
+        match first {
+            '"' | '`' => {
+                let (identifier, after) = rest.split_once(first).unwrap_or(("", rest));
+                bare.push_str(identifier);
+                rest = after;
+            }
+            // Brackets quote an identifier in SQL Server, but may contain string literals in PostgreSQL.
+            '[' | ']' => {}
+            _ => bare.push(first),
+        }
+    }
+    bare
+}
+
+/// The words and the symbols `=+-(;` in a statement's [bare text](bare_text).
+fn tokens(statement: &str) -> Vec<&str> {
+    let is_word_letter = |letter: char| letter.is_alphanumeric() || "_.".contains(letter);
+    let mut tokens = Vec::new();
+    let mut rest = statement;
+    while let Some(first) = rest.chars().next() {
         let length = if is_word_letter(first) {
             rest.find(|letter| !is_word_letter(letter)).unwrap_or(rest.len())
         } else {
@@ -195,6 +212,9 @@ mod tests {
             ("WITH x AS (SELECT 1) INSERT INTO a SELECT * FROM x", insert),
             ("SET NOCOUNT ON; INSERT INTO [a] VALUES (1)", insert),
             ("UPDATE \"stock\" SET \"n\" = (\"stock\".\"n\" - 1)", increment),
+            ("SELECT 1 AS \"owner's name\"; INSERT INTO a VALUES (1)", insert),
+            ("SELECT `a--b` FROM c; INSERT INTO a VALUES (1)", insert),
+            ("/* files[*]/owner's */ INSERT INTO a VALUES (1)", insert),
             ("UPDATE a SET status = $1", overwrite),
             ("INSERT INTO a VALUES (1) ON CONFLICT DO NOTHING", overwrite),
             ("SELECT create_order($1)", overwrite),
