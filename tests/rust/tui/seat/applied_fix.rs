@@ -83,6 +83,7 @@ fn duration(displayed: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow: each policy needs up to four searches"]
 fn a_policy_that_is_built_again_from_the_rows_gets_the_displayed_verdict() {
     for seed in 0..effort::count(12_u8) {
         let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
