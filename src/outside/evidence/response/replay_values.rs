@@ -9,13 +9,12 @@ use std::collections::{BTreeMap, HashMap};
 use chrono::NaiveDateTime;
 use retryscope_core::model::json::unquoted_text;
 use retryscope_core::model::key::names_replay;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::body::TIME_ENDINGS;
 use super::is_object_id_field;
 use crate::evidence::arguments::is_retry_setting;
 use crate::evidence::outline::is_clock_reading;
-use crate::evidence::reader::{self, CallInfo, RawResponse, ResponseKind};
 use crate::evidence::{Fingerprint, fields, words};
 
 /// Bounds the memory that one response takes. Any further values share one hash.
@@ -106,14 +105,8 @@ fn may_change_in_replay(name: &str, value: &Value, now_unix_s: u64) -> bool {
         && fields::is_volatile(name)
         && !is_retry_setting(name)
         && !fields::may_identify_request(name);
-    is_replay_marker || has_time_form || has_time_name || is_measurement || is_read_as_status(&last_word)
-}
-
-/// Whether the response reader understands both an HTTP status and a state in a field with this name.
-fn is_read_as_status(name: &str) -> bool {
-    let kind_of =
-        |body: Value| reader::classify(RawResponse::Http { status: 200, body: Some(&body) }, CallInfo::default()).kind;
-    kind_of(json!({ name: 503 })).is_error() && kind_of(json!({ name: "queued" })) == ResponseKind::Pending
+    let is_status = matches!(last_word.as_str(), "status" | "state");
+    is_replay_marker || has_time_form || has_time_name || is_measurement || is_status
 }
 
 /// True for `2026-03-01 12:07:00`, which only a fraction of a second and a time zone may follow.
@@ -125,6 +118,8 @@ fn is_date_and_time(text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     const NOW: u64 = 1_772_366_820;
@@ -146,6 +141,7 @@ mod tests {
             ("duration", json!([1, 2])),
             ("code", json!([1, 2])),
             ("message", json!([1, 2])),
+            ("outcome", json!([1, 2])),
             ("result", json!([1, 2])),
             ("seat", json!(["A", "B"])),
             ("signature", json!(["a", "b"])),
