@@ -112,7 +112,7 @@ pub(in crate::lab::proxy) async fn handle(
     if message.json["method"] == "tools/list" {
         let proxy = Arc::clone(proxy);
         return Ok(watch_response(reply, MESSAGE_BYTES_MAX, move |list| {
-            proxy.interceptor.update_read_only_tools(list)
+            proxy.interceptor.update_read_only_tools(list);
         }));
     }
 
