@@ -1,7 +1,7 @@
 //! The mock MCP server's Streamable HTTP transport. POST carries messages, GET resumes a stream, DELETE ends a session.
 //!
 //! A client starts with the *handshake*: it posts `initialize`, and gets a session id to send with later requests. A
-//! [stateless](crate::lab::mock::mcp::stateless) request has no handshake and no sessions. In both cases, a tool call
+//! [stateless] request has no handshake and no sessions. In both cases, a tool call
 //! is answered with one JSON body or with a stream of server-sent events.
 
 mod tool_call;
