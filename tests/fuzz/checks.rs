@@ -120,10 +120,25 @@ fn sql(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
     assert!(parsers::sql_has_write(&format!("DELETE FROM a; {text}")), "later text hides a write");
 
-    let comment = format!("/* {} */", text.replace("*/", "* /"));
-    let literal = format!("'{}'", text.replace('\'', "''"));
-    let identifier = format!("\"{}\"", text.replace('"', "\"\""));
-    let read = format!("SELECT {comment} {literal}");
+    // Without these characters, every dialect agrees on where the comment and the string end.
+    let read = format!("SELECT /* {} */ ' {}'", text.replace('*', ""), text.replace('\\', "").replace('\'', "''"));
     assert!(!parsers::sql_has_write(&read), "a comment or a string literal is read as a write");
-    assert!(parsers::sql_has_write(&format!("{read} AS {identifier}; DELETE FROM a")), "quoted text hides a write");
+
+    // Each input tries one way of quoting, which keeps a run fast.
+    let escaped = |quote: char| text.replace('\\', r"\\").replace(quote, &format!(r"\{quote}"));
+    let quoted = match input.len() % 12 {
+        0 => format!("'{}'", text.replace('\'', "''")),
+        1 => format!("\"{}\"", text.replace('"', "\"\"")),
+        2 => format!("`{}`", text.replace('`', "``")),
+        3 => format!("[{}]", text.replace(']', "]]")),
+        4 => format!("\"{}\"", escaped('"')),
+        5 => format!(r"E'{}', '\'", escaped('\'')),
+        6 => format!("'''{}'s'''", escaped('\'')),
+        7 => format!("$t${}$t$", text.replace("$t", "$ t")),
+        8 => format!("q'[{}]'", text.replace("]'", "] '")),
+        9 => format!("# {}\n", text.replace('\n', " ")),
+        10 => format!("/* {} */", text.replace("*/", "* /")),
+        _ => format!("/* /* */ {} */", text.replace('*', " * ")),
+    };
+    assert!(parsers::sql_has_write(&format!("SELECT {quoted}; CALL a")), "quoted text hides a write");
 }

@@ -24,6 +24,7 @@ mod round_trip;
 mod secrets;
 mod shell;
 mod spellings;
+mod sql;
 mod transcript_formats;
 mod transcripts;
 mod unrecognised;

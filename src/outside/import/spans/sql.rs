@@ -4,7 +4,12 @@
 //! such as `orders.insertOne`. The verb decides, and some clauses refine it: `UPDATE a SET n = 1` is an overwrite, but
 //! `UPDATE a SET n = n + 1` is an increment, which is not safe to repeat. A write of unknown kind, such as a procedure
 //! call, also counts as an overwrite, because it may be idempotent: two runs of it need not be two effects.
+//!
+//! Databases disagree on quotes and comments, so a script writes if it does in any of its [readings](dialects).
 
+mod dialects;
+
+use self::dialects::readings;
 use crate::evidence::{Fingerprint, words};
 use crate::import::access::Access;
 use crate::import::write_kind::WriteKind;
@@ -17,6 +22,10 @@ const OVERWRITES: &str = "update updateone updatemany updateitem findandmodify f
 const READS: &str = "select show explain find findone aggregate count get mget hget hgetall exists getitem query scan";
 /// The words after `CREATE` in a change to the schema. `or` is for `CREATE OR REPLACE`.
 const SCHEMA_WORDS: &str = "table index unique temp temporary view schema or";
+/// The first words of statements that can run a write without a `;` before it. SQL Server needs none at all.
+const ENCLOSING_VERBS: &str = "select with begin end commit rollback set declare if while do use print go";
+/// Built-in functions that are named like writes.
+const READING_FUNCTIONS: &str = "replace insert generate_series generate_subscripts";
 /// Clauses with which an insert adds no second row if the row exists.
 const CONDITIONS: [[&str; 2]; 6] = [
     ["on", "conflict"],
@@ -47,15 +56,24 @@ pub(in crate::import) enum TransactionBoundary {
 /// Classifies a script of statements that are separated by `;`. The write that is least safe to repeat decides, so
 /// `UPDATE ...; INSERT ...` is an insert. Without a write, the first recognised statement decides, if there is one.
 pub(in crate::import) fn classify(script: &str) -> Option<Statement> {
-    let script = bare_text(script).to_lowercase();
-    let tokens = tokens(&script);
-    let mut statements = tokens.split(|token| *token == ";").filter_map(classify_one);
-    let write_kinds = statements.clone().filter_map(|statement| match statement {
-        Statement::Write(kind) => Some(kind),
-        Statement::Read | Statement::Transaction(_) => None,
-    });
-    // The order is `Overwrite < Increment < Insert`.
-    write_kinds.max().map(Statement::Write).or_else(|| statements.next())
+    let mut first = None;
+    // The order is `None < Overwrite < Increment < Insert`.
+    let mut write_kind = None;
+    for reading in readings(script) {
+        let text = reading.with_names.to_lowercase();
+        for statement in statements(&tokens(&text)).filter_map(classify_one) {
+            match statement {
+                Statement::Write(kind) => write_kind = write_kind.max(Some(kind)),
+                Statement::Read | Statement::Transaction(_) => first = first.or(Some(statement)),
+            }
+        }
+
+        // An enclosed write may depend on a condition, so its kind is unknown.
+        if write_kind.is_none() && statements(&tokens(&reading.without_names.to_lowercase())).any(encloses_write) {
+            write_kind = Some(WriteKind::Overwrite);
+        }
+    }
+    write_kind.map(Statement::Write).or(first)
 }
 
 pub(crate) fn is_write(script: &str) -> bool {
@@ -64,12 +82,22 @@ pub(crate) fn is_write(script: &str) -> bool {
 
 /// Whether every statement of a script is understood. An unknown statement, such as `DO` or `COPY`, may write.
 pub(crate) fn is_understood(script: &str) -> bool {
-    let script = bare_text(script).to_lowercase();
-    tokens(&script).split(|token| *token == ";").all(|statement| {
-        let Some(verb) = statement.first() else { return true };
-        // A change to a setting or to the schema is safe to repeat.
-        words::list_contains("set create alter drop", verb) || classify_one(statement).is_some()
+    let readings = readings(script);
+    let is_truncated = readings.iter().all(|reading| reading.is_unclosed);
+    readings.iter().all(|reading| {
+        let mut text = reading.with_names.to_lowercase();
+        // A database that finds a quote unclosed would reject the last statement.
+        if reading.is_unclosed && !is_truncated {
+            text.truncate(text.rfind(';').unwrap_or(0));
+        }
+        statements(&tokens(&text)).all(is_known)
     })
+}
+
+fn is_known(statement: &[&str]) -> bool {
+    let Some(verb) = statement.first() else { return true };
+    // A change to a setting or to the schema is safe to repeat.
+    words::list_contains("set create alter drop", verb) || classify_one(statement).is_some()
 }
 
 /// `None` for a change to the schema, and for a statement that is empty or has an unknown verb.
@@ -81,16 +109,12 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
         return Some(Statement::Transaction(boundary));
     }
 
-    match (verb, &tokens[1..]) {
-        // `CREATE TABLE` and `CREATE OR REPLACE VIEW` change the schema, whereas an operation named `create` inserts.
-        ("create", [next_word, ..]) if words::list_contains(SCHEMA_WORDS, next_word) => {
-            return None;
-        }
-        // `SELECT create_order($1)` calls a function whose name suggests a write.
-        ("select", [function, "(", ..]) if Access::name_suggests_write(function) => {
-            return Some(Statement::Write(WriteKind::Overwrite));
-        }
-        _ => {}
+    // `CREATE TABLE` and `CREATE OR REPLACE VIEW` change the schema, whereas an operation named `create` inserts.
+    if verb == "create" && tokens.get(1).is_some_and(|word| words::list_contains(SCHEMA_WORDS, word)) {
+        return None;
+    }
+    if verb == "select" && calls_writing_function(tokens) {
+        return Some(Statement::Write(WriteKind::Overwrite));
     }
 
     if words::list_contains(INSERTS, verb) {
@@ -106,6 +130,40 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
     } else {
         None
     }
+}
+
+/// True for `SELECT create_order($1)` and `SELECT * FROM create_order($1)`, because the name suggests a write.
+fn calls_writing_function(tokens: &[&str]) -> bool {
+    tokens.windows(3).any(|window| {
+        let ["select" | "from", function, "("] = window else { return false };
+        Access::name_suggests_write(function) && !words::list_contains(READING_FUNCTIONS, function)
+    })
+}
+
+/// Whether a statement runs a write that its verb does not show, as `BEGIN INSERT INTO ...` does.
+fn encloses_write(tokens: &[&str]) -> bool {
+    let Some(&verb) = tokens.first() else { return false };
+    // `EXPLAIN` only plans its statement, but `EXPLAIN ANALYZE` runs it.
+    let is_analysis = verb == "explain" && tokens.iter().any(|token| matches!(*token, "analyze" | "analyse"));
+    if is_analysis && calls_writing_function(tokens) {
+        return true;
+    }
+    if !is_analysis && !words::list_contains(ENCLOSING_VERBS, verb) {
+        return false;
+    }
+
+    let last_set = tokens.iter().rposition(|token| *token == "set");
+    (0..tokens.len()).any(|index| match tokens[index..] {
+        // These are a function, such as MySQL's `INSERT(...)`, and a column.
+        ["insert", "(", ..] | ["exec" | "execute", "from", ..] => false,
+        ["insert" | "merge" | "replace", "into", ..]
+        | ["insert", _, "into" | "values" | "select" | "default" | "(", ..]
+        | ["delete", "from" | "top", ..]
+        | ["delete", _, "from" | "where", ..]
+        | ["exec" | "execute", _, ..] => true,
+        ["update", ..] => last_set.is_some_and(|set| set > index),
+        _ => false,
+    })
 }
 
 /// The index of the token that says what a statement does.
@@ -141,8 +199,9 @@ fn increments(tokens: &[&str]) -> bool {
 
 /// The operation and table, such as `INSERT orders`. OpenTelemetry's conventions name a span that way.
 pub(crate) fn operation_and_table(statement: &str) -> Option<String> {
-    let statement = bare_text(statement);
-    let tokens = tokens(&statement);
+    let readings = readings(statement);
+    let reading = readings.iter().find(|reading| !reading.is_unclosed).or(readings.first())?;
+    let tokens = tokens(&reading.with_names);
     let is_listed = |token: &str, list: &str| words::list_contains(list, &token.to_lowercase());
     let start = tokens.iter().position(|token| is_listed(token, "insert update delete")).unwrap_or(0);
     // The table is the word after `INTO`, `FROM` or `UPDATE`.
@@ -150,35 +209,11 @@ pub(crate) fn operation_and_table(statement: &str) -> Option<String> {
     Some(format!("{} {table}", tokens[start].to_uppercase()))
 }
 
-/// Removes comments, string literals and the quotes around identifiers, so that `"stock"."n"` is one word. These need
-/// one pass, because each can contain the start of another, as in `"owner's name"`.
-fn bare_text(statement: &str) -> String {
-    let mut bare = String::new();
-    let mut rest = statement;
-    while let Some(first) = rest.chars().next() {
-        let skipped = [("/*", "*/"), ("--", "\n"), ("'", "'")].into_iter().find(|(open, _)| rest.starts_with(open));
-        if let Some((open, close)) = skipped {
-            rest = rest[open.len()..].split_once(close).map_or("", |(_, after)| after);
-            bare.push(' ');
-            continue;
-        }
-
-        rest = &rest[first.len_utf8()..];
-        match first {
-            '"' | '`' => {
-                let (identifier, after) = rest.split_once(first).unwrap_or(("", rest));
-                bare.push_str(identifier);
-                rest = after;
-            }
-            // Brackets quote an identifier in SQL Server, but may contain string literals in PostgreSQL.
-            '[' | ']' => {}
-            _ => bare.push(first),
-        }
-    }
-    bare
+fn statements<'a>(tokens: &'a [&'a str]) -> impl Iterator<Item = &'a [&'a str]> {
+    tokens.split(|token| *token == ";")
 }
 
-/// The words and the symbols `=+-(;` in a statement's [bare text](bare_text).
+/// The words and the symbols `=+-(;` in the text of a [reading](dialects::Reading).
 fn tokens(statement: &str) -> Vec<&str> {
     let is_word_letter = |letter: char| letter.is_alphanumeric() || "_.".contains(letter);
     let mut tokens = Vec::new();
