@@ -90,6 +90,8 @@ fn a_read_may_mention_a_write() {
         "--DELETE FROM a; DELETE FROM b;\nSELECT n --update this later\nFROM a",
         "# Let's count; then decide.\nSELECT count(*) FROM a",
         "SELECT * FROM generate_series(1, 3)",
+        "SELECT * FROM order_items (NOLOCK)",
+        "SELECT * FROM a WHERE day > (SELECT DATE_ADD(min(day), INTERVAL 1 DAY) FROM a)",
     ] {
         assert!(retry_passes(script), "{script}");
     }

@@ -25,7 +25,8 @@ const SCHEMA_WORDS: &str = "table index unique temp temporary view schema or";
 /// The first words of statements that can run a write without a `;` before it. SQL Server needs none at all.
 const ENCLOSING_VERBS: &str = "select with begin end commit rollback set declare if while do use print go";
 /// Built-in functions that are named like writes.
-const READING_FUNCTIONS: &str = "replace insert generate_series generate_subscripts";
+const READING_FUNCTIONS: &str = "replace insert generate_series generate_subscripts regexp_replace date_add add_months \
+    make_date make_interval array_append array_remove set_config";
 /// Clauses with which an insert adds no second row if the row exists.
 const CONDITIONS: [[&str; 2]; 6] = [
     ["on", "conflict"],
@@ -134,9 +135,13 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
 
 /// True for `SELECT create_order($1)` and `SELECT * FROM create_order($1)`, because the name suggests a write.
 fn calls_writing_function(tokens: &[&str]) -> bool {
-    tokens.windows(3).any(|window| {
-        let ["select" | "from", function, "("] = window else { return false };
-        Access::name_suggests_write(function) && !words::list_contains(READING_FUNCTIONS, function)
+    (0..tokens.len()).any(|index| match tokens[index..] {
+        // In SQL Server, `FROM order_items (NOLOCK)` is a table with a hint.
+        ["from", _, "(", "nolock", ..] => false,
+        ["select" | "from", function, "(", ..] => {
+            Access::name_suggests_write(function) && !words::list_contains(READING_FUNCTIONS, function)
+        }
+        _ => false,
     })
 }
 
