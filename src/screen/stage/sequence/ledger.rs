@@ -119,7 +119,11 @@ impl Stage<'_> {
     fn draw_first_line(&self, frame: &mut Frame<'_>, row_index: usize, label: Label, time: Option<String>) {
         let line = self.ledger_line(row_index);
         let label = self.with_cause_numbers(self.grey_unless_in_focus(label, row_index), row_index, Pane::Ledger);
-        let free_columns = self.draw_time_at_right(frame, line, time, label.required_columns());
+        let time = time.map(|time| {
+            let is_too_long = label.required_columns() + " ".len() + time.len() > usize::from(line.width);
+            if is_too_long && self.axis_shows_entry_minute(row_index) { self.shortened_time(time) } else { time }
+        });
+        let free_columns = self.draw_time_at_right(frame, line, time);
         let words = label.fit_to_width(free_columns).into_line();
         write_line(frame, Rect { width: free_columns, ..line }, &words);
 
@@ -174,10 +178,8 @@ impl Stage<'_> {
     fn entry_time(&self, row_index: usize) -> Option<String> {
         let row = &self.diagram.rows[row_index];
         let at = row.ledger?.at;
-        // In the row that playback has reached, the axis shows the running clock in place of the row's time. Once that
-        // clock has passed the entry, the entry needs its own time.
-        let axis_shows_clock = row_index == self.present_row && !self.scene.is_finished();
-        let has_clock_passed_entry = axis_shows_clock && at < self.scene.snapshot.at;
+        // Once the running clock has passed the entry, the entry needs its own time.
+        let has_clock_passed_entry = self.axis_shows_clock_in(row_index) && at < self.scene.snapshot.at;
         if at == row.at && !has_clock_passed_entry {
             return None;
         }
@@ -187,18 +189,22 @@ impl Stage<'_> {
         Some(if self.columns.ledger.width >= EXACT_TIME_WIDTH_MIN { at.to_string() } else { self.axis_time_text(at) })
     }
 
-    /// Draws a time at the right end of a line, and returns the columns that remain before it. The time is shortened if
-    /// it would leave the entry's words fewer than `word_columns_min`.
-    fn draw_time_at_right(
-        &self,
-        frame: &mut Frame<'_>,
-        line: Rect,
-        time: Option<String>,
-        word_columns_min: usize,
-    ) -> u16 {
+    /// In the row that playback has reached, the axis shows the running clock in place of the row's time.
+    fn axis_shows_clock_in(&self, row_index: usize) -> bool {
+        row_index == self.present_row && !self.scene.is_finished()
+    }
+
+    fn axis_shows_entry_minute(&self, row_index: usize) -> bool {
+        const MINUTE_MS: u64 = 60_000;
+
+        let row = &self.diagram.rows[row_index];
+        let on_axis = if self.axis_shows_clock_in(row_index) { self.scene.snapshot.at } else { row.at };
+        row.ledger.is_some_and(|cell| cell.at.as_ms() / MINUTE_MS == on_axis.as_ms() / MINUTE_MS)
+    }
+
+    /// Draws a time at the right end of a line, and returns the columns that remain before it.
+    fn draw_time_at_right(&self, frame: &mut Frame<'_>, line: Rect, time: Option<String>) -> u16 {
         let Some(time) = time else { return line.width };
-        let is_too_long = word_columns_min + " ".len() + time.len() > usize::from(line.width);
-        let time = if is_too_long { self.shortened_time(time) } else { time };
         let x = line.right().saturating_sub(capped_u16(width(&time))).max(line.x);
         let style = self.scene.appearance.style(StyleRole::Dim);
         write_clipped(frame, (x, line.y), &time, (line.right() - x).into(), style);
@@ -239,7 +245,7 @@ impl Stage<'_> {
         }
 
         // Otherwise `00:33` goes at the right edge: `no new charge  00:33`.
-        let free_columns = self.draw_time_at_right(frame, line, time, 0);
+        let free_columns = self.draw_time_at_right(frame, line, time);
         write_line(frame, Rect { width: free_columns, ..line }, &label.fit_to_width(free_columns).into_line());
     }
 }

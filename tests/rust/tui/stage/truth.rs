@@ -20,6 +20,13 @@ fn second(text: &str) -> Option<u64> {
     time_in(text).map(|at| at.as_ms() / 1_000)
 }
 
+/// The second with which an entry ends. A shortened time, such as `…:07`, takes its minute from the axis.
+fn second_at_end(entry: &str, axis_second: Option<u64>) -> Option<u64> {
+    let word = entry.split_whitespace().next_back()?;
+    let Some(seconds) = word.strip_prefix("…:") else { return second(word) };
+    Some(axis_second? / 60 * 60 + second(&format!("00:{seconds}"))?)
+}
+
 /// Each row, with the latest time on the axis.
 fn dated(stage: &Stage) -> Vec<(Option<u64>, &Row)> {
     let mut latest = None;
@@ -39,14 +46,16 @@ fn happens(trace: &Trace, second: u64, is_it: impl Fn(EventKind) -> bool) -> boo
 /// Checks that the time that a reader gives an entry, its own or else that of its row, is the time of its event.
 fn assert_dated_truly(trace: &Trace, stage: &Stage) {
     use EventKind::{Began, Committed, HarnessCrashed, Read, Refused, Replayed, Reported, Stood};
+    let key_and_time = Regex::new(r"^(key )?[0-9A-F]{4} +(at )?[0-9:.…]+$").expect("a pattern");
     for (index, (row_time, row)) in dated(stage).into_iter().enumerate() {
         let entry = &row.ledger;
         let says = |words: &[&str]| words.iter().any(|word| entry.contains(word));
-        let time_at_end = |entry: &str| entry.split_whitespace().next_back().and_then(second);
+        let time_at_end = |entry: &str| second_at_end(entry, row_time);
         let is_second_line = |below: &&Row| {
             let starts = ["at ", "$", "with", "no new", "× no new", "nothing new", "not new", "same"];
             below.ledger.split_whitespace().count() <= 2 && !below.ledger.contains(char::is_lowercase)
                 || starts.iter().any(|start| below.ledger.starts_with(start))
+                || key_and_time.is_match(&below.ledger)
         };
         let second_line = stage.rows.get(index + 1).filter(is_second_line);
         let own_time = time_at_end(entry).or_else(|| time_at_end(&second_line?.ledger));
@@ -89,6 +98,8 @@ fn assert_dated_truly(trace: &Trace, stage: &Stage) {
 fn assert_names_unique(stage: &Stage) {
     let arrival = Regex::new(r" ([^─━│┃]*\d[^─━│┃]*) [─━]*▶$").expect("a pattern");
     let key = Regex::new(r" +(no key|(key )?[0-9A-F]{4})$").expect("a pattern");
+    // An arrow that has no room for the request's name shows only its agent, and whether it is a copy.
+    let nameless = Regex::new(r"^(\S+|agent \d+:|(#\d+|\S*-\d+|agent \d+:) copy)$").expect("a pattern");
     let mut names = BTreeSet::new();
     for row in &stage.rows {
         let Some(found) = arrival.captures(&row.in_flight) else { continue };
@@ -99,8 +110,7 @@ fn assert_names_unique(stage: &Stage) {
             .split(' ')
             .next()
             .filter(|word| word.starts_with("task-") && row.in_flight.starts_with(['─', '━']));
-        // A column that has no room for the request's name shows only its agent.
-        assert!(!name.contains(' ') || names.insert((sender, name.to_string())), "{name}\n{}", stage.screen);
+        assert!(nameless.is_match(&name) || names.insert((sender, name.to_string())), "{name}\n{}", stage.screen);
     }
 }
 
@@ -160,6 +170,18 @@ fn so_do_those_of_the_presets_and_the_incidents() {
             assert_duplicates_look_alike(app.trace(), &stage);
         }
     }
+}
+
+#[test]
+fn a_time_keeps_its_minute_if_the_axis_shows_another() {
+    // The retry leaves at 24:00:59, and is refused 2 s later.
+    let file = r#"{"strategy": {"name": "mine", "key": "none", "verify": "none", "maxAttempts": 2, "timeout": "59s",
+        "backoff": "24h"}, "contract": {"keys": "required"}, "fault": "lost-request"}"#;
+    let app = at_end(&Scenario::from_json(file).expect("a scenario"));
+
+    let stage = Stage::of(&app, (60, 18));
+
+    assert!(stage.ledger().concat().contains("24:01:01"), "{}", stage.screen);
 }
 
 #[test]
