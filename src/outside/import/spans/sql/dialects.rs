@@ -42,9 +42,12 @@ enum Extension {
     CarriageReturnEndsLine,
 }
 
-#[expect(clippy::enum_glob_use, reason = "the table names every variant")]
 const DIALECTS: [&[Extension]; 8] = {
-    use Extension::*;
+    use Extension::{
+        BackslashInDoubleQuotes, BackslashInSingleQuotes, BracketedNames, CarriageReturnEndsLine, ChosenDelimiters,
+        DollarQuotes, DoubleMinus, EscapeStrings, ExecutableComments, HashComments, NestedComments, SlashComments,
+        TripleQuotes,
+    };
     [
         // SQLite
         &[BracketedNames],
