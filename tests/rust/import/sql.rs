@@ -77,6 +77,78 @@ fn a_write_need_not_start_its_statement() {
 }
 
 #[test]
+fn a_batch_needs_no_semicolon_before_a_write() {
+    let harmless = [
+        "SELECT 1",
+        "CREATE TABLE #t (n int)",
+        "DROP VIEW v",
+        "ALTER TABLE t ADD n int",
+        "SET NOCOUNT ON",
+        "DECLARE @n int",
+        "USE shop",
+        "WAITFOR DELAY '0:01'",
+    ];
+    let writes = [
+        "INSERT INTO a VALUES (1)",
+        "INSERT a WITH (TABLOCK) VALUES (1)",
+        "INSERT a OUTPUT inserted.n DEFAULT VALUES",
+        "BULK INSERT a FROM 'file'",
+        "UPDATE TOP (1) a SET n += 1",
+        "DELETE a",
+        "DELETE a WITH (ROWLOCK) WHERE n = 1",
+        "MERGE a USING b ON a.n = b.n WHEN MATCHED THEN DELETE",
+        "EXEC @status = settle 7",
+    ];
+
+    for first in harmless {
+        for write in writes {
+            let script = format!("{first} {write}; SELECT 1");
+
+            assert!(!retry_passes(&script), "{script}");
+        }
+    }
+}
+
+#[test]
+fn a_function_that_is_named_like_a_write_counts_in_any_position() {
+    for script in [
+        "SELECT id, pay(id) FROM a",
+        "SELECT replace(create_order(1), 'a', 'b')",
+        "SELECT * FROM a JOIN LATERAL shop.send_invoice(a.id) ON true",
+        "SELECT 1 WHERE charge(7) > 0",
+        "SET @id = create_order(1); SELECT @id",
+        "VALUES (create_order(1))",
+        "(SELECT create_order(1))",
+        "CREATE TEMP TABLE t AS SELECT create_order(1)",
+    ] {
+        assert!(!retry_passes(script), "{script}");
+    }
+}
+
+#[test]
+fn an_unknown_statement_may_write() {
+    for script in ["COPY a FROM 'file'", "LOAD DATA INFILE 'file' INTO TABLE a", "BEGIN frobnicate(7); COMMIT"] {
+        assert!(!retry_passes(script), "{script}");
+    }
+}
+
+#[test]
+fn a_description_a_setting_or_a_definition_is_safe_to_repeat() {
+    for script in [
+        "DESCRIBE a",
+        "PRAGMA table_info(a)",
+        "USE shop; SELECT 1",
+        "BEGIN READ ONLY; SELECT 1; END",
+        "(SELECT 1) UNION (SELECT 2)",
+        "CREATE TABLE order_items (n int REFERENCES post (id) ON UPDATE CASCADE ON DELETE SET NULL)",
+        "CREATE TEMP TABLE t (n int) ON COMMIT DELETE ROWS",
+        "CREATE OR REPLACE FUNCTION pay() RETURNS void AS $$ INSERT INTO a VALUES (1) $$ LANGUAGE sql",
+    ] {
+        assert!(retry_passes(script), "{script}");
+    }
+}
+
+#[test]
 fn a_read_may_mention_a_write() {
     for script in [
         "EXPLAIN INSERT INTO a VALUES (1)",
@@ -89,6 +161,10 @@ fn a_read_may_mention_a_write() {
         r"SELECT 'it\'s late; sorry'",
         "--DELETE FROM a; DELETE FROM b;\nSELECT n --update this later\nFROM a",
         "# Let's count; then decide.\nSELECT count(*) FROM a",
+        "SELECT exec, call, count(*), merge FROM a JOIN b USING (n)",
+        "SELECT n, json_set(data, '$.n', 1), make_time(1, 2, 3) FROM a",
+        r#"SELECT sum(n) AS "Total refund (USD)" FROM a"#,
+        "WITH order_ids(id) AS (SELECT 1) SELECT * FROM order_ids CROSS APPLY (SELECT 2) AS post(n)",
         "SELECT * FROM generate_series(1, 3)",
         "SELECT * FROM order_items (NOLOCK)",
         "SELECT * FROM a WHERE day > (SELECT DATE_ADD(min(day), INTERVAL 1 DAY) FROM a)",

@@ -8,10 +8,11 @@
 //! Databases disagree on quotes and comments, so a script writes if it does in any of its [readings](dialects).
 
 mod dialects;
+mod enclosed;
 
 use self::dialects::readings;
+use self::enclosed::{encloses_write, selects_writing_function};
 use crate::evidence::{Fingerprint, words};
-use crate::import::access::Access;
 use crate::import::write_kind::WriteKind;
 
 // SQL keywords, and the operation names of MongoDB, Redis and DynamoDB.
@@ -22,11 +23,11 @@ const OVERWRITES: &str = "update updateone updatemany updateitem findandmodify f
 const READS: &str = "select show explain find findone aggregate count get mget hget hgetall exists getitem query scan";
 /// The words after `CREATE` in a change to the schema. `or` is for `CREATE OR REPLACE`.
 const SCHEMA_WORDS: &str = "table index unique temp temporary view schema or";
-/// The first words of statements that can run a write without a `;` before it. SQL Server needs none at all.
-const ENCLOSING_VERBS: &str = "select with begin end commit rollback set declare if while do use print go";
-/// Built-in functions that are named like writes.
-const READING_FUNCTIONS: &str = "replace insert generate_series generate_subscripts regexp_replace date_add add_months \
-    make_date make_interval array_append array_remove set_config";
+/// These describe a table, or change a setting or the schema. That is safe to repeat, unless it [encloses](enclosed) a
+/// write.
+const REPEATABLE_VERBS: &str = "set use declare pragma describe desc values table from create alter drop";
+/// The words after `BEGIN` that start a transaction.
+const TRANSACTION_WORDS: &str = "transaction tran work isolation read deferred deferrable immediate exclusive";
 /// Clauses with which an insert adds no second row if the row exists.
 const CONDITIONS: [[&str; 2]; 6] = [
     ["on", "conflict"],
@@ -96,9 +97,12 @@ pub(crate) fn is_understood(script: &str) -> bool {
 }
 
 fn is_known(statement: &[&str]) -> bool {
-    let Some(verb) = statement.first() else { return true };
-    // A change to a setting or to the schema is safe to repeat.
-    words::list_contains("set create alter drop", verb) || classify_one(statement).is_some()
+    match statement {
+        [] | ["end"] => true,
+        // Before any other word, `BEGIN` starts a block of code, as in `BEGIN settle(7)`.
+        ["begin", next, ..] => words::list_contains(TRANSACTION_WORDS, next) || *next == "select",
+        [verb, ..] => words::list_contains(REPEATABLE_VERBS, verb) || classify_one(statement).is_some(),
+    }
 }
 
 /// `None` for a change to the schema, and for a statement that is empty or has an unknown verb.
@@ -114,7 +118,7 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
     if verb == "create" && tokens.get(1).is_some_and(|word| words::list_contains(SCHEMA_WORDS, word)) {
         return None;
     }
-    if verb == "select" && calls_writing_function(tokens) {
+    if verb == "select" && selects_writing_function(tokens) {
         return Some(Statement::Write(WriteKind::Overwrite));
     }
 
@@ -131,44 +135,6 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
     } else {
         None
     }
-}
-
-/// True for `SELECT create_order($1)` and `SELECT * FROM create_order($1)`, because the name suggests a write.
-fn calls_writing_function(tokens: &[&str]) -> bool {
-    (0..tokens.len()).any(|index| match tokens[index..] {
-        // In SQL Server, `FROM order_items (NOLOCK)` is a table with a hint.
-        ["from", _, "(", "nolock", ..] => false,
-        ["select" | "from", function, "(", ..] => {
-            Access::name_suggests_write(function) && !words::list_contains(READING_FUNCTIONS, function)
-        }
-        _ => false,
-    })
-}
-
-/// Whether a statement runs a write that its verb does not show, as `BEGIN INSERT INTO ...` does.
-fn encloses_write(tokens: &[&str]) -> bool {
-    let Some(&verb) = tokens.first() else { return false };
-    // `EXPLAIN` only plans its statement, but `EXPLAIN ANALYZE` runs it.
-    let is_analysis = verb == "explain" && tokens.iter().any(|token| matches!(*token, "analyze" | "analyse"));
-    if is_analysis && calls_writing_function(tokens) {
-        return true;
-    }
-    if !is_analysis && !words::list_contains(ENCLOSING_VERBS, verb) {
-        return false;
-    }
-
-    let last_set = tokens.iter().rposition(|token| *token == "set");
-    (0..tokens.len()).any(|index| match tokens[index..] {
-        // These are a function, such as MySQL's `INSERT(...)`, and a column.
-        ["insert", "(", ..] | ["exec" | "execute", "from", ..] => false,
-        ["insert" | "merge" | "replace", "into", ..]
-        | ["insert", _, "into" | "values" | "select" | "default" | "(", ..]
-        | ["delete", "from" | "top", ..]
-        | ["delete", _, "from" | "where", ..]
-        | ["exec" | "execute", _, ..] => true,
-        ["update", ..] => last_set.is_some_and(|set| set > index),
-        _ => false,
-    })
 }
 
 /// The index of the token that says what a statement does.
@@ -214,11 +180,15 @@ pub(crate) fn operation_and_table(statement: &str) -> Option<String> {
     Some(format!("{} {table}", tokens[start].to_uppercase()))
 }
 
+/// Each statement loses its leading parentheses, so that `(SELECT 1) UNION (SELECT 2)` starts with its verb.
 fn statements<'a>(tokens: &'a [&'a str]) -> impl Iterator<Item = &'a [&'a str]> {
-    tokens.split(|token| *token == ";")
+    tokens.split(|token| *token == ";").map(|statement| {
+        let parentheses = statement.iter().take_while(|token| **token == "(").count();
+        &statement[parentheses..]
+    })
 }
 
-/// The words and the symbols `=+-(;` in the text of a [reading](dialects::Reading).
+/// The words and the symbols `=+-(,;` in the text of a [reading](dialects::Reading).
 fn tokens(statement: &str) -> Vec<&str> {
     let is_word_letter = |letter: char| letter.is_alphanumeric() || "_.".contains(letter);
     let mut tokens = Vec::new();
@@ -230,7 +200,7 @@ fn tokens(statement: &str) -> Vec<&str> {
             first.len_utf8()
         };
         let (token, after) = rest.split_at(length);
-        if is_word_letter(first) || "=+-(;".contains(first) {
+        if is_word_letter(first) || "=+-(,;".contains(first) {
             tokens.push(token);
         }
         rest = after;

@@ -121,18 +121,23 @@ fn classify_query(tool: &str, name_words: &[String], input: &Map<String, Value>)
 
     // A search for "delete my account" looks like SQL too, so the name of the tool or its argument must suggest a
     // database.
-    if !input.contains_key("sql")
-        && !words::list_contains_any("sql query db database postgres mysql sqlite", name_words)
-    {
+    let names_sql = words::list_contains_any("sql postgres mysql sqlite", name_words);
+    if !input.contains_key("sql") && !names_sql && !words::list_contains_any("query db database", name_words) {
         return None;
     }
+
+    // `mysql_query` takes SQL, but `search_mysql_docs` and `query_docs` take prose.
+    let is_certainly_sql = input.contains_key("sql") || (names_sql && words::list_contains_any("query", name_words));
+    let by_name = Access::of_name(tool).unwrap_or(Access::MayWrite);
     let access = match sql::classify(query) {
         Some(Statement::Write(WriteKind::Insert)) => Access::Create,
         Some(Statement::Read | Statement::Transaction(_)) if sql::is_understood(query) => Access::Read,
         // Another kind of write, or a script with an unknown statement, as in `SELECT 1; COPY ...`.
         Some(_) => Access::MayWrite,
+        // An unknown statement, such as `COPY`, may write.
+        None if is_certainly_sql && !sql::is_understood(query) => by_name.max(Access::MayWrite),
         // No statement was recognised, so only the tool's name is left as evidence.
-        None => Access::of_name(tool).unwrap_or(Access::MayWrite),
+        None => by_name,
     };
     Some((access, ToolKind::Sql))
 }

@@ -9,7 +9,7 @@
 //! SELECT s                         SQLite, in which a second string starts after the `s`, and never ends
 //! ```
 //!
-//! A SQL parser would not do, because logs also hold truncated statements and the commands of other stores, such as Redis.
+//! A SQL parser would not do, because logs also hold truncated statements and the commands of stores such as Redis.
 
 /// A lexical rule that only some databases have.
 #[derive(Clone, Copy, PartialEq, Eq)]
