@@ -20,6 +20,8 @@ const NAMED: &str = "→ ← ↑ ↓ PgUp PgDn Home End Enter Esc Tab BackTab De
 const PAGE_KEYS: [&str; 9] = ["→", "←", "PgDn", "PgUp", "Enter", "Back", "space", "Ctrl-D", "Ctrl-U"];
 /// They turn the page while a run plays, and select an answer afterwards.
 const ARROWS: [&str; 2] = ["↓", "↑"];
+const LIST_HEADLINES: [&str; 3] =
+    ["Open a part of the workshop", "Jump to a chapter of the lesson", "Questions from the audience"];
 
 const TAP: Duration = Duration::from_millis(800);
 const BURST: Duration = Duration::from_millis(120);
@@ -212,8 +214,7 @@ fn check_question_is_kept(start: Start, strokes: &[(String, Timing)]) {
         for (index, pause) in timing.pauses().into_iter().enumerate() {
             let was_asked = host.is_asking() && name != "F5";
             let shown = screen(&host.app, 120, 40);
-            let was_in_list =
-                shown.contains("Open a part of the workshop") || shown.contains("Questions from the audience");
+            let was_in_list = LIST_HEADLINES.iter().any(|headline| shown.contains(headline));
             let turns_page = !was_in_list
                 && (PAGE_KEYS.contains(&name.as_str())
                     || ARROWS.contains(&name.as_str())
