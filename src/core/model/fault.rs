@@ -170,6 +170,12 @@ impl FaultPlan {
     /// Like [`Self::call`], but gives an index that the simulator keeps, so as not to search again for each message.
     #[inline]
     pub(crate) fn index_of_call(&self, call: u32) -> FaultIndex {
+        // A plan that exhausts the retries lists thousands of calls in order, so searching it would be quadratic.
+        let index_if_in_order = call.saturating_sub(1) as usize;
+        if self.calls.get(index_if_in_order).is_some_and(|fault| fault.call.get() == call) {
+            return FaultIndex::new(Some(index_if_in_order));
+        }
+
         FaultIndex::new(self.calls.iter().position(|fault| fault.call.get() == call))
     }
 

@@ -123,6 +123,10 @@ pub fn is_noncharacter(c: char) -> bool {
 
 /// The width of `text` in terminal columns, measured per grapheme as ratatui does.
 pub fn width(text: &str) -> usize {
+    // Every cell of a picture is measured, and most hold one ASCII character.
+    if matches!(text.as_bytes(), [b' '..=b'~']) {
+        return 1;
+    }
     plain_width(text).unwrap_or_else(|| text.graphemes(true).map(UnicodeWidthStr::width).sum())
 }
 

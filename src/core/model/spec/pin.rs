@@ -58,6 +58,11 @@ impl PinOptions {
 
     /// The first material argument in which two calls differ.
     pub fn changed_material_argument<'a>(&self, saved: &'a Args, called: &'a Args) -> Option<&'a str> {
+        // A search asks this for every retry, and most retries change nothing.
+        if saved == called {
+            return None;
+        }
+
         let mut names = saved.map().keys().chain(called.map().keys()).map(String::as_str);
         names.find(|name| self.is_material(name) && saved.map().get(*name) != called.map().get(*name))
     }
