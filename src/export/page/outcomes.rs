@@ -107,3 +107,19 @@ fn with_outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
         .child(element("span").text(format!("{noun} ")))
         .child(element("small").child(element("i").text("reported: ")).text(reports.join(" / ")))
 }
+
+#[cfg(test)]
+mod tests {
+    use retryscope_core::model::Scenario;
+
+    use super::*;
+
+    #[test]
+    fn a_cell_without_a_charge_has_the_plural_noun() {
+        let scenario = Scenario::from_json(r#"{ "strategy": "escalate-at-once", "fault": "lost-request" }"#).unwrap();
+
+        let html = table(&Grid::new(scenario), ShowReports::Always, |_| false, |_| None).to_string();
+
+        assert!(html.contains("0 </b><span>charges </span>"), "{html}");
+    }
+}

@@ -402,13 +402,6 @@ fn a_question_comes_after_the_sentences_that_lead_to_it() {
 }
 
 #[test]
-fn a_cell_without_a_charge_has_the_plural_noun() {
-    let run = json!({ "strategy": "escalate-at-once", "fault": "lost-request" });
-    let page = Page::of_beats(&json!([{ "run": run, "at": "end", "screen": "summary", "say": ["All runs."] }]));
-    assert_eq!(between(&page.html, "0 </b><span>", " </span>"), "charges");
-}
-
-#[test]
 fn the_script_declares_every_field_of_a_step() {
     let script = include_str!("../../../../assets/export/stage.js");
     let step_type = format!(" pictures:{}", between(script, "{{pictures:", "}} Step")).replace('?', "");
