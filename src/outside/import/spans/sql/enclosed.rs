@@ -19,10 +19,16 @@ const STORED_CODE: &str = "function procedure proc trigger rule policy view priv
 /// Built-in functions and keywords that are named like writes.
 const READING_FUNCTIONS: &str = "replace insert generate_series generate_subscripts regexp_replace date_add add_months \
     make_date make_time make_timestamp make_timestamptz make_interval make_set array_append array_remove set_config \
-    set_bit set_byte set_masklen set apply return";
+    set_bit set_byte set_masklen edit_distance create_digest set apply return";
 
 /// Quoted names must have been [replaced](super::dialects::Reading::without_names), because they may hold any word.
 pub(super) fn encloses_write(tokens: &[&str]) -> bool {
+    // SQL Server's `GO` ends a definition, so the statements after it run.
+    let after_definition = tokens.iter().position(|token| *token == "go");
+    runs_write(tokens) || (defines_code(tokens) && after_definition.is_some_and(|start| runs_write(&tokens[start..])))
+}
+
+fn runs_write(tokens: &[&str]) -> bool {
     let Some(&verb) = tokens.first() else { return false };
     let is_executed = match verb {
         // `EXPLAIN` only plans its statement, but `EXPLAIN ANALYZE` runs it.
@@ -59,11 +65,13 @@ fn has_writing_statement(tokens: &[&str]) -> bool {
     let last_using = last("using");
 
     (0..tokens.len()).any(|index| match tokens[index..] {
-        // These are a column, a function such as MySQL's `INSERT(...)`, and the action of a foreign key.
+        // These are a column, a function such as MySQL's `INSERT(...)`, the action of a foreign key, and
+        // `ON COMMIT DELETE ROWS`.
         [_, "," | "=" | "as", ..]
         | ["exec" | "execute" | "update" | "merge", "from", ..]
         | ["insert" | "replace", "(", ..]
-        | ["update" | "delete", "cascade" | "restrict" | "set" | "no" | "current_timestamp" | "rows", ..] => false,
+        | ["update" | "delete", "cascade" | "restrict" | "set" | "no" | "current_timestamp", ..]
+        | ["delete", "rows"] => false,
         ["insert" | "merge" | "replace" | "upsert", "into", ..]
         | ["insert", _, "(", ..]
         | ["bulk", "insert", ..]
@@ -90,7 +98,7 @@ fn calls_writing_function(tokens: &[&str]) -> bool {
     let has_call_at = |index: usize| {
         let name = tokens[index].rsplit('.').next().unwrap_or_default();
         // `AS order_ids(id)` and `WITH order_ids(id) AS ...` name the columns of a table.
-        let is_table = matches!(tokens[index - 1], "as" | "with" | "recursive");
+        let is_table = matches!(tokens[index - 1], "as" | "with" | "recursive" | "table" | "references");
         !is_table && is_writing_call(&tokens[index..]) && access::starts_with_write(&words::split(name))
     };
     selects_writing_function(tokens) || (1..tokens.len()).any(has_call_at)
