@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use insta::assert_snapshot;
 use retryscope::challenge::{Challenge, STARTER};
+use retryscope::model::Strategy;
+use retryscope::model::strategy::KeyPolicy;
 use retryscope::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::theme::Appearance;
@@ -219,7 +221,8 @@ fn other_screens_return_to_the_open_challenge() {
 fn edit_after_abandoning_a_challenge() -> App {
     let mut app = app("naive-retry", "lost-ack", Appearance::default());
     play(&mut app, &format!("j {} Enter", number_of(REWORDED_RETRY)));
-    play(&mut app, "s 4 Enter i");
+    let column = Strategy::presets().iter().position(|strategy| strategy.key == KeyPolicy::PerIntent).unwrap();
+    play(&mut app, &format!("s {} Enter i", column + 1));
     assert_eq!(app.screen, Screen::Edit);
     app
 }
