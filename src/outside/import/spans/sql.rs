@@ -163,8 +163,11 @@ fn boundary(verb: &str, tokens: &[&str]) -> Option<TransactionBoundary> {
 /// Whether an update has an assignment such as `n = n + 1`.
 fn increments(tokens: &[&str]) -> bool {
     // Without table names and parentheses, `n = (stock.n - 1)` becomes `n = n - 1`.
-    let simplified: Vec<&str> =
-        tokens.iter().filter_map(|token| token.rsplit('.').next()).filter(|token| *token != "(").collect();
+    let simplified: Vec<&str> = tokens
+        .iter()
+        .filter_map(|token| token.rsplit('.').next())
+        .filter(|token| !matches!(*token, "(" | ")"))
+        .collect();
     simplified.windows(4).any(|window| matches!(window, [target, "=", source, "+" | "-"] if target == source))
 }
 
@@ -188,7 +191,8 @@ fn statements<'a>(tokens: &'a [&'a str]) -> impl Iterator<Item = &'a [&'a str]> 
     })
 }
 
-/// The words and the symbols `=+-(,;` in the text of a [reading](dialects::Reading).
+/// The words and the symbols `=+-(),;` in the text of a [reading](dialects::Reading). Any other symbol is kept only
+/// before a parenthesis, so that `refund * (1 + rate)` does not look like a call.
 fn tokens(statement: &str) -> Vec<&str> {
     let is_word_letter = |letter: char| letter.is_alphanumeric() || "_.".contains(letter);
     let mut tokens = Vec::new();
@@ -200,7 +204,8 @@ fn tokens(statement: &str) -> Vec<&str> {
             first.len_utf8()
         };
         let (token, after) = rest.split_at(length);
-        if is_word_letter(first) || "=+-(,;".contains(first) {
+        let precedes_parenthesis = || !first.is_whitespace() && after.trim_start().starts_with('(');
+        if is_word_letter(first) || "=+-(),;".contains(first) || precedes_parenthesis() {
             tokens.push(token);
         }
         rest = after;

@@ -67,7 +67,7 @@ fn has_writing_statement(tokens: &[&str]) -> bool {
     (0..tokens.len()).any(|index| match tokens[index..] {
         // These are a column, a function such as MySQL's `INSERT(...)`, the action of a foreign key, and
         // `ON COMMIT DELETE ROWS`.
-        [_, "," | "=" | "as", ..]
+        [_, "," | ")" | "=" | "as", ..]
         | ["exec" | "execute" | "update" | "merge", "from", ..]
         | ["insert" | "replace", "(", ..]
         | ["update" | "delete", "cascade" | "restrict" | "set" | "no" | "current_timestamp", ..]
@@ -96,10 +96,17 @@ pub(super) fn selects_writing_function(tokens: &[&str]) -> bool {
 /// Elsewhere, the name must start with the write, because many built-in functions end with one, as `json_set` does.
 fn calls_writing_function(tokens: &[&str]) -> bool {
     let has_call_at = |index: usize| {
-        let name = tokens[index].rsplit('.').next().unwrap_or_default();
-        // `AS order_ids(id)` and `WITH order_ids(id) AS ...` name the columns of a table.
-        let is_table = matches!(tokens[index - 1], "as" | "with" | "recursive" | "table" | "references");
-        !is_table && is_writing_call(&tokens[index..]) && access::starts_with_write(&words::split(name))
+        let [previous, name, "(", ref rest @ ..] = tokens[index - 1..] else { return false };
+        // `AS order_ids(id)` and `WITH order_ids(id) AS (...)` name the columns of a table.
+        let mut after_columns = rest;
+        while let [_, ",", more @ ..] = after_columns {
+            after_columns = more;
+        }
+        let is_table =
+            matches!(previous, "as" | "table" | "references") || matches!(after_columns, [_, ")", "as", "(", ..]);
+
+        let name_words = words::split(name.rsplit('.').next().unwrap_or(name));
+        !is_table && access::starts_with_write(&name_words) && is_writing_call(&tokens[index..])
     };
     selects_writing_function(tokens) || (1..tokens.len()).any(has_call_at)
 }
