@@ -243,7 +243,7 @@ fn the_page_the_scores_and_the_solved_levels_outlast_a_closed_terminal_and_a_shu
     host.press("q");
     host.wait_for("The quiz is not saved.");
     host.session.send(CTRL_S);
-    host.wait_for("are saved.");
+    host.wait_for("Saved quiz-before.json and quiz-after.json");
     host.press("\x1b[3~");
     host.press(FORWARD);
     host.wait_for("Answer 1/6");
