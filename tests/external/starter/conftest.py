@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+import tempfile
 from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
@@ -72,9 +73,21 @@ def cluster():
 
 
 @pytest.fixture
-def start_worker(exercise):
+def worker_log():
+    """The workers' standard error. Each `read()` returns the text that they have added since the last one.
+
+    `capfd` would lose text: it rewinds a file position that it shares with a worker, which may still be writing.
+    """
+    with tempfile.NamedTemporaryFile("r") as log:
+        yield log
+        # pytest shows this if the test fails.
+        sys.stderr.write(Path(log.name).read_text(errors="replace"))
+
+
+@pytest.fixture
+def start_worker(exercise, worker_log):
     def start(database, kind="plain", runner=None):
-        worker = Worker(exercise, database, kind, runner)
+        worker = Worker(exercise, database, worker_log.name, kind, runner)
         stack.callback(worker.stop)
         return worker
 

@@ -151,10 +151,10 @@ def test_the_index_in_the_readme_is_the_one_that_postgresql_reads(table):
     assert f"Index Scan using {table.index}" in log and "Seq Scan on once_operations" not in log, log
 
 
-def test_a_missing_or_invalid_index_gets_one_warning(exercise, start_worker, cluster, capfd):
+def test_a_missing_or_invalid_index_gets_one_warning(exercise, start_worker, cluster, worker_log):
     def warnings():
         assert [table.listed() for _ in range(3)] == [{"a", "b"}] * 3
-        return re.findall(rf"{table.index} in the database postgres is (\w+)", capfd.readouterr().err)
+        return re.findall(rf"{table.index} in the database postgres is (\w+)", worker_log.read())
 
     table = Table(exercise, start_worker, cluster, None)
     table.insert([table.row(id, "unknown") for id in "ab"])

@@ -168,21 +168,21 @@ def test_the_log_goes_to_standard_error_and_has_no_data(exercise):
 
 
 @pytest.mark.parametrize("name", [":memory:", "file::memory:?cache=shared", "file:test?mode=memory"])
-def test_a_database_in_memory_ends_with_its_process(exercise, start_worker, tmp_path, monkeypatch, capfd, name):
+def test_a_database_in_memory_ends_with_its_process(exercise, start_worker, tmp_path, monkeypatch, worker_log, name):
     folder = tmp_path / "current"
     folder.mkdir()
     monkeypatch.chdir(folder)
     with stub(201) as (url, _):
         for worker in (start_worker(name), start_worker(name)):
             assert [worker.once("a", url)["replayed"] for _ in range(2)] == [False, True]
-        assert (list(folder.iterdir()), "existing file" in capfd.readouterr().err) == ([], False)
+        assert (list(folder.iterdir()), "existing file" in worker_log.read()) == ([], False)
 
         # An earlier release has left a file of that name, whose records must still prevent a second write.
         start_worker(folder / name).once("a", url)
         worker = start_worker(name)
         # Node.js prints a warning only after the call has returned, hence the second call.
         assert [worker.once("a", url)["replayed"] for _ in range(2)] == [True, True]
-        assert f"existing file {folder / name}" in capfd.readouterr().err
+        assert f"existing file {folder / name}" in worker_log.read()
 
 
 @pytest.mark.parametrize("exercise", ["typescript"], indirect=True)

@@ -14,18 +14,21 @@ from pathlib import Path
 
 
 class Worker:
-    def __init__(self, exercise, database, kind="plain", runner=None):
+    def __init__(self, exercise, database, log_path, kind="plain", runner=None):
         script = exercise.file("solution/worker")
         if not script.exists():
             shutil.copy(Path(__file__).parent / exercise.language / script.name, script)
         with suppress(FileExistsError):
             (script.parent / "node_modules").symlink_to(os.environ["NODE_MODULES"])
         self.command = [runner or exercise.runner, script, database, kind]
+        self.log_path = log_path
         self.start()
 
     def start(self):
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
-        self.process = subprocess.Popen(self.command, env=os.environ | {"PYTHONPATH": os.environ["PSYCOPG"]}, **pipes)
+        environment = os.environ | {"PYTHONPATH": os.environ["PSYCOPG"]}
+        with open(self.log_path, "a") as log:
+            self.process = subprocess.Popen(self.command, env=environment, stderr=log, **pipes)
 
     def stop(self):
         self.process.kill()
