@@ -115,6 +115,10 @@ fn a_batch_needs_no_semicolon_before_a_write() {
 fn a_function_that_is_named_like_a_write_counts_in_any_position() {
     for script in [
         "SELECT id, pay(id) FROM a",
+        "SELECT apply(id) FROM a",
+        "SELECT id, apply(id), n FROM a",
+        "SELECT id, return(id) FROM a",
+        "SELECT * FROM a CROSS APPLY pay(id)",
         "SELECT replace(create_order(1), 'a', 'b')",
         "SELECT * FROM a JOIN LATERAL shop.send_invoice(a.id) ON true",
         "SELECT 1 WHERE charge(7) > 0",
@@ -125,6 +129,71 @@ fn a_function_that_is_named_like_a_write_counts_in_any_position() {
         "(SELECT create_order(1))",
         "CREATE TEMP TABLE t AS SELECT create_order(1)",
     ] {
+        assert!(!retry_passes(script), "{script}");
+    }
+}
+
+/// Statements that read no table. `CALL` stands for the call of a function.
+const LONE_CALLS: [&str; 15] = [
+    "SELECT CALL",
+    "SELECT 1, coalesce(CALL, 0) * (2)",
+    "SELECT * FROM CALL",
+    "SELECT * FROM CALL t(n)",
+    "WITH x AS (SELECT CALL) SELECT * FROM x",
+    "EXPLAIN ANALYZE SELECT CALL",
+    "USE shop SELECT CALL",
+    "SELECT CALL FROM dual",
+    "SELECT * FROM (SELECT CALL) AS t",
+    "(SELECT CALL) UNION (SELECT 2)",
+    "BEGIN; SELECT CALL; END",
+    "SELECT 1; VALUES (CALL)",
+    "SET @n = CALL; SELECT @n",
+    "DECLARE @n varchar(9) = CALL; SELECT @n",
+    "DECLARE c CURSOR FOR SELECT CALL; SELECT 1",
+];
+
+#[test]
+fn a_statement_that_only_calls_an_unknown_function_may_write() {
+    for statement in LONE_CALLS {
+        for function in ["process(7)", "apply(7)", "dbo.frobnicate()", r#""createOrder"('a')"#, "search.process(7)"] {
+            let script = statement.replace("CALL", function);
+
+            assert!(!retry_passes(&script), "{script}");
+        }
+    }
+}
+
+#[test]
+fn a_statement_that_only_calls_a_reading_function_is_safe_to_repeat() {
+    for statement in LONE_CALLS {
+        for function in ["now()", "pg_catalog.version()", "shop.get_order(7)"] {
+            let script = statement.replace("CALL", function);
+
+            assert!(retry_passes(&script), "{script}");
+        }
+    }
+}
+
+#[test]
+fn a_query_of_a_table_may_use_an_unknown_function() {
+    for source in ["a", "a (NOLOCK)", "((a JOIN b ON (a.n = b.n)))", "(SELECT n FROM a) t", "unnest(x) JOIN a ON true"]
+    {
+        let script = format!("SELECT median(n) FROM {source}");
+
+        assert!(retry_passes(&script), "{script}");
+    }
+}
+
+#[test]
+fn maintenance_is_safe_to_repeat() {
+    for script in ["VACUUM", "VACUUM (VERBOSE, ANALYZE) a", "ANALYZE a; SELECT 1", "REINDEX TABLE a"] {
+        assert!(retry_passes(script), "{script}");
+    }
+}
+
+#[test]
+fn an_analysis_that_runs_a_statement_may_write() {
+    for script in ["ANALYZE UPDATE a SET n = n + 1", "ANALYZE FORMAT=JSON DELETE FROM a", "ANALYZE SELECT 1, pay(7)"] {
         assert!(!retry_passes(script), "{script}");
     }
 }

@@ -9,9 +9,11 @@
 
 mod dialects;
 mod enclosed;
+mod functions;
 
 use self::dialects::readings;
-use self::enclosed::{encloses_write, selects_writing_function};
+use self::enclosed::{defines_code, encloses_write, has_writing_statement};
+use self::functions::{only_calls_unknown_function, selects_writing_function};
 use crate::evidence::{Fingerprint, words};
 use crate::import::write_kind::WriteKind;
 
@@ -26,6 +28,8 @@ const SCHEMA_WORDS: &str = "table index unique temp temporary view schema or";
 /// These describe a table, or change a setting or the schema. That is safe to repeat, unless it [encloses](enclosed) a
 /// write.
 const REPEATABLE_VERBS: &str = "set use declare pragma describe desc values table from create alter drop";
+/// These maintain or inspect a table, and change none of its rows.
+const MAINTENANCE_VERBS: &str = "vacuum analyze analyse reindex optimize checkpoint summarize";
 /// The words after `BEGIN` that start a transaction.
 const TRANSACTION_WORDS: &str = "transaction tran work isolation read deferred deferrable immediate exclusive";
 /// Clauses with which an insert adds no second row if the row exists.
@@ -82,7 +86,8 @@ pub(crate) fn is_write(script: &str) -> bool {
     matches!(classify(script), Some(Statement::Write(_)))
 }
 
-/// Whether every statement of a script is understood. An unknown statement, such as `DO` or `COPY`, may write.
+/// Whether every statement of a script is understood. An unknown statement, such as `DO` or `COPY`, may write. So
+/// may a statement that only calls an unknown [function](functions).
 pub(crate) fn is_understood(script: &str) -> bool {
     let readings = readings(script);
     let is_truncated = readings.iter().all(|reading| reading.is_unclosed);
@@ -97,10 +102,18 @@ pub(crate) fn is_understood(script: &str) -> bool {
 }
 
 fn is_known(statement: &[&str]) -> bool {
+    if !defines_code(statement) && only_calls_unknown_function(statement) {
+        return false;
+    }
+
     match statement {
         [] | ["end"] => true,
         // Before any other word, `BEGIN` starts a block of code, as in `BEGIN settle(7)`.
         ["begin", next, ..] => words::list_contains(TRANSACTION_WORDS, next) || *next == "select",
+        // MariaDB's `ANALYZE` can also run a statement.
+        [verb, ..] if words::list_contains(MAINTENANCE_VERBS, verb) => {
+            !statement.contains(&"select") && !has_writing_statement(statement)
+        }
         [verb, ..] => words::list_contains(REPEATABLE_VERBS, verb) || classify_one(statement).is_some(),
     }
 }
@@ -185,10 +198,12 @@ pub(crate) fn operation_and_table(statement: &str) -> Option<String> {
 
 /// Each statement loses its leading parentheses, so that `(SELECT 1) UNION (SELECT 2)` starts with its verb.
 fn statements<'a>(tokens: &'a [&'a str]) -> impl Iterator<Item = &'a [&'a str]> {
-    tokens.split(|token| *token == ";").map(|statement| {
-        let parentheses = statement.iter().take_while(|token| **token == "(").count();
-        &statement[parentheses..]
-    })
+    tokens.split(|token| *token == ";").map(without_opening_parentheses)
+}
+
+fn without_opening_parentheses<'a>(tokens: &'a [&'a str]) -> &'a [&'a str] {
+    let parentheses = tokens.iter().take_while(|token| **token == "(").count();
+    &tokens[parentheses..]
 }
 
 /// The words and the symbols `=+-(),;` in the text of a [reading](dialects::Reading). Any other symbol is kept only

@@ -2,24 +2,20 @@
 //!
 //! | The write is in | Example |
 //! |---|---|
-//! | A function | `SELECT id, pay(id) FROM orders` |
+//! | A [function](super::functions) | `SELECT id, pay(id) FROM orders` |
 //! | A block or an analysis | `EXPLAIN ANALYZE DELETE FROM orders` |
 //! | A batch of SQL Server, which needs no `;` | `DROP TABLE #old INSERT orders VALUES (1)` |
 //!
 //! A statement is given as its lowercase [tokens](super::tokens).
 
 use super::REPEATABLE_VERBS;
+use super::functions::calls_writing_function;
 use crate::evidence::words;
-use crate::import::access::{self, Access};
 
 /// With [`REPEATABLE_VERBS`], the first words of the statements that are searched. Other text may be prose.
 const ENCLOSING_VERBS: &str = "select with begin end commit rollback save if else while do print go truncate waitfor";
 /// The definition of one of these stores a write, or names a kind of write, but does not run it.
 const STORED_CODE: &str = "function procedure proc trigger rule policy view privileges";
-/// Built-in functions and keywords that are named like writes.
-const READING_FUNCTIONS: &str = "replace insert generate_series generate_subscripts regexp_replace date_add add_months \
-    make_date make_time make_timestamp make_timestamptz make_interval make_set array_append array_remove set_config \
-    set_bit set_byte set_masklen edit_distance create_digest set apply return";
 
 /// Quoted names must have been [replaced](super::dialects::Reading::without_names), because they may hold any word.
 pub(super) fn encloses_write(tokens: &[&str]) -> bool {
@@ -50,7 +46,7 @@ fn starts_statement(word: &str) -> bool {
     words::list_contains(ENCLOSING_VERBS, word) || words::list_contains(REPEATABLE_VERBS, word)
 }
 
-fn defines_code(tokens: &[&str]) -> bool {
+pub(super) fn defines_code(tokens: &[&str]) -> bool {
     let object =
         tokens.iter().find(|word| !words::list_contains("create or replace alter temp temporary default", word));
     object.is_some_and(|object| words::list_contains(STORED_CODE, object))
@@ -58,7 +54,7 @@ fn defines_code(tokens: &[&str]) -> bool {
 
 /// A keyword such as `update` may also be a column or part of a clause. It starts a statement if a word that the
 /// statement requires, such as `set`, follows at any distance.
-fn has_writing_statement(tokens: &[&str]) -> bool {
+pub(super) fn has_writing_statement(tokens: &[&str]) -> bool {
     let last = |list| tokens.iter().rposition(|token| words::list_contains(list, token));
     let last_source = last("into values value select set");
     let last_set = last("set");
@@ -85,37 +81,4 @@ fn has_writing_statement(tokens: &[&str]) -> bool {
         ["merge", ..] => last_using > Some(index),
         _ => false,
     })
-}
-
-/// True for `SELECT order_create($1)` and `SELECT * FROM order_create($1)`. That is how a function is usually run for
-/// its effect, so any word of its name may suggest a write.
-pub(super) fn selects_writing_function(tokens: &[&str]) -> bool {
-    (1..tokens.len()).any(|index| matches!(tokens[index - 1], "select" | "from") && is_writing_call(&tokens[index..]))
-}
-
-/// Elsewhere, the name must start with the write, because many built-in functions end with one, as `json_set` does.
-fn calls_writing_function(tokens: &[&str]) -> bool {
-    let has_call_at = |index: usize| {
-        let [previous, name, "(", ref rest @ ..] = tokens[index - 1..] else { return false };
-        // `AS order_ids(id)` and `WITH order_ids(id) AS (...)` name the columns of a table.
-        let mut after_columns = rest;
-        while let [_, ",", more @ ..] = after_columns {
-            after_columns = more;
-        }
-        let is_table =
-            matches!(previous, "as" | "table" | "references") || matches!(after_columns, [_, ")", "as", "(", ..]);
-
-        let name_words = words::split(name.rsplit('.').next().unwrap_or(name));
-        !is_table && access::starts_with_write(&name_words) && is_writing_call(&tokens[index..])
-    };
-    selects_writing_function(tokens) || (1..tokens.len()).any(has_call_at)
-}
-
-/// Whether the tokens start with the call of a function whose name suggests a write.
-fn is_writing_call(tokens: &[&str]) -> bool {
-    let [name, "(", rest @ ..] = tokens else { return false };
-    // In SQL Server, `order_items (NOLOCK)` is a table with a hint.
-    rest.first() != Some(&"nolock")
-        && Access::name_suggests_write(name)
-        && !words::list_contains(READING_FUNCTIONS, name)
 }
