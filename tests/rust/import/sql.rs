@@ -134,8 +134,10 @@ fn a_function_that_is_named_like_a_write_counts_in_any_position() {
 }
 
 /// Statements that read no table. `CALL` stands for the call of a function.
-const LONE_CALLS: [&str; 15] = [
+const LONE_CALLS: [&str; 17] = [
     "SELECT CALL",
+    "SELECT TOP (1) CALL",
+    "SELECT EXISTS (SELECT CALL)",
     "SELECT 1, coalesce(CALL, 0) * (2)",
     "SELECT * FROM CALL",
     "SELECT * FROM CALL t(n)",
@@ -176,8 +178,15 @@ fn a_statement_that_only_calls_a_reading_function_is_safe_to_repeat() {
 
 #[test]
 fn a_query_of_a_table_may_use_an_unknown_function() {
-    for source in ["a", "a (NOLOCK)", "((a JOIN b ON (a.n = b.n)))", "(SELECT n FROM a) t", "unnest(x) JOIN a ON true"]
-    {
+    for source in [
+        "a",
+        "'a.csv'",
+        "'a.csv' WHERE (n > 1)",
+        "a (NOLOCK)",
+        "((a JOIN b ON (a.n = b.n)))",
+        "(SELECT n FROM a) t",
+        "unnest(x) JOIN a ON true",
+    ] {
         let script = format!("SELECT median(n) FROM {source}");
 
         assert!(retry_passes(&script), "{script}");

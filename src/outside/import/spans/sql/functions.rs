@@ -28,7 +28,7 @@ const READING_FUNCTIONS: &str = "replace insert generate_series generate_subscri
     json_each jsonb_each json_array_elements jsonb_array_elements json_extract json_build_object jsonb_build_object";
 /// Keywords and types that take parentheses.
 const KEYWORDS: &str = "select values from where table as in and or not any all union except intersect distinct top \
-    join on using by case when then else over array row numeric decimal char varchar nvarchar";
+    exists like between filter limit join on using by case when then else over array row numeric decimal char varchar nvarchar";
 
 /// True for `SELECT order_create($1)` and `SELECT * FROM order_create($1)`. That is how a function is usually run for
 /// its effect, so any word of its name may suggest a write.
@@ -56,8 +56,13 @@ pub(super) fn only_calls_unknown_function(tokens: &[&str]) -> bool {
         return false;
     }
 
-    // In `FROM unnest(ids) t(id)`, the name after the parenthesis is an alias.
-    calls(&tokens[query_start..]).any(|call| call.previous != ")" && !call.suggests_read())
+    let query = &tokens[query_start..];
+    let has_source = query.contains(&"from");
+    calls(query).any(|call| {
+        // In `FROM unnest(ids) t(id)`, the name after the parenthesis is an alias.
+        let is_alias = has_source && call.previous == ")";
+        !is_alias && !call.suggests_read()
+    })
 }
 
 /// Whether `FROM` or `JOIN` names a stored table. `dual` is Oracle's placeholder for none.
@@ -68,8 +73,9 @@ fn reads_table(tokens: &[&str]) -> bool {
 
     (0..tokens.len()).filter(|index| matches!(tokens[*index], "from" | "join")).any(|index| {
         match without_opening_parentheses(&tokens[index + 1..]) {
-            [_, "(", "nolock", ..] => true,
-            [] | ["select" | "with" | "lateral" | "dual", ..] | [_, "(", ..] => false,
+            // DuckDB's `FROM 'orders.csv'` has lost its string, so the next clause follows directly.
+            [] | ["where", ..] | [_, "(", "nolock", ..] => true,
+            ["select" | "with" | "lateral" | "dual", ..] | [_, "(", ..] => false,
             [name, ..] => !subqueries.contains(name),
         }
     })
