@@ -28,7 +28,8 @@ const READING_FUNCTIONS: &str = "replace insert generate_series generate_subscri
     json_each jsonb_each json_array_elements jsonb_array_elements json_extract json_build_object jsonb_build_object";
 /// Keywords and types that take parentheses.
 const KEYWORDS: &str = "select values from where table as in and or not any all union except intersect distinct top \
-    exists like between filter limit join on using by case when then else over array row numeric decimal char varchar nvarchar";
+    exists like between filter limit join on using by case when then else over array row \
+    numeric decimal char varchar nvarchar";
 
 /// True for `SELECT order_create($1)` and `SELECT * FROM order_create($1)`. That is how a function is usually run for
 /// its effect, so any word of its name may suggest a write.
