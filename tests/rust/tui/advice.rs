@@ -33,7 +33,10 @@ fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
         ] {
             assert!(shown.contains(part), "{part}\n{shown}");
         }
-        assert!(shown.contains("Enter shows all 7 steps.") && !shown.contains("Not tested"), "{shown}");
+        let fits_all_steps = size == (200, 55);
+        assert_eq!(shown.contains(" 7. "), fits_all_steps, "{shown}");
+        assert_eq!(shown.contains("Enter shows all 7 steps."), !fits_all_steps, "{shown}");
+        assert!(!shown.contains("Not tested"), "{shown}");
         assert_eq!(shown.contains("3. Stop resending 23 hours"), size.0 >= 80, "{shown}");
     }
     press(&mut app, "Enter");
@@ -50,6 +53,42 @@ fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
     assert!(screen(&app).contains("question 10 of 10"), "{}", screen(&app));
     press(&mut app, "Esc");
     assert_eq!(app.screen, Screen::Run);
+}
+
+#[test]
+fn one_key_previews_the_fix_from_any_page_of_the_advice() {
+    for keys in ["=", "Enter =", "Enter Enter ="] {
+        let mut app = opened();
+        press(&mut app, "y = =");
+        assert!(flat(&mut app, (120, 40)).contains("= preview"), "{}", screen(&app));
+
+        press(&mut app, keys);
+
+        for size in SIZES {
+            let shown = flat(&mut app, size);
+            assert!(shown.contains("Preview with the fix: safe, if"), "{keys}\n{shown}");
+            assert!(!shown.contains("= preview"), "{keys}\n{shown}");
+        }
+    }
+}
+
+#[test]
+fn going_back_from_the_preview_restores_the_advice_and_the_answers() {
+    // The second service takes no keys.
+    for (answers, back) in [("y = ← ←", "Esc"), ("1 y ←", "←")] {
+        let mut app = opened();
+        press(&mut app, answers);
+        press(&mut app, "=");
+        let own_advice = flat(&mut app, (120, 40));
+        let own_answers = app.advising().unwrap().scenario().clone();
+        press(&mut app, "=");
+        assert!(flat(&mut app, (120, 40)).contains("Preview with the fix"), "{}", screen(&app));
+
+        press(&mut app, back);
+
+        assert_eq!(words(&text(&paint(&app, (120, 40)))), own_advice, "no search is needed");
+        assert_eq!(app.advising().unwrap().scenario(), &own_answers);
+    }
 }
 
 #[test]
@@ -72,6 +111,7 @@ fn a_safe_policy_shows_its_assumptions_and_a_run_that_it_survives() {
         for part in ["PayPal: safe, if all of these hold:", "exact arguments", "within the 6 h for which", "Ledger"] {
             assert!(shown.contains(part), "{part}\n{shown}");
         }
+        assert!(!shown.contains("= preview"), "there is no fix to preview\n{shown}");
     }
     press(&mut app, "space");
     assert_eq!((app.trace().tally().replays, app.trace().ledger().len()), (1, 1));

@@ -45,9 +45,9 @@ pub(crate) fn act(state: &mut AdviceState, action: Action, window_size: Option<S
         // On a phone, stepping through the services would take a dozen taps.
         Action::Contract(_) if is_seat => state.show_services(),
         Action::Contract(way) => state.cycle_contract(way),
-        // The first press of `=` shows the advice, and the second applies its fix to the answers.
+        // The first press of `=` shows the advice, and the second previews its fix.
         Action::Check if shows_questions => state.show_advice(),
-        Action::Check => state.apply_fix(),
+        Action::Check => state.start_preview(),
         Action::Save => {
             // The advice is computed in the background. If it is not ready, the app saves it later.
             state.request_save();

@@ -55,6 +55,11 @@ impl Phone {
         self.press("=");
         self.search();
     }
+
+    /// Goes from a page of the advice to the first question.
+    fn show_rows(&mut self) {
+        self.keys("1");
+    }
 }
 
 /// The client and the service that a reader would build from nothing but the rows.
@@ -98,11 +103,10 @@ fn a_policy_that_is_built_again_from_the_rows_gets_the_displayed_verdict() {
         }
         let own_advice = phone.get_advice();
         assert!(!own_advice.contains("file"), "{own_advice}");
-        if own_advice.contains(": safe") {
-            phone.keys("Esc");
-        } else {
+        if !own_advice.contains(": safe") {
             phone.apply_fix();
         }
+        phone.show_rows();
 
         let rebuilt = SpecAdvice::judge(&rebuilt_from_rows(|question| phone.row(&question.label)), &NEVER);
 
@@ -147,6 +151,7 @@ fn a_client_that_sends_once_has_one_attempt_and_shows_its_record() {
     phone.get_advice();
 
     phone.apply_fix();
+    phone.show_rows();
 
     assert_eq!(phone.row("Attempts").unwrap(), "1, then ask a person");
     assert_eq!(phone.row("Client key").unwrap(), "a saved call, sent once");
@@ -156,9 +161,8 @@ fn a_client_that_sends_once_has_one_attempt_and_shows_its_record() {
 fn the_pages_after_the_fix_still_list_its_changes() {
     let mut phone = Phone::in_advice(PHONES[0]);
     phone.get_advice();
-    phone.apply_fix();
 
-    phone.get_advice();
+    phone.apply_fix();
 
     let verdict = words(&phone.text());
     assert!(
@@ -175,6 +179,7 @@ fn an_answer_that_changes_after_the_fix_applies_to_the_players_own_client() {
     let mut phone = Phone::in_advice(LAPTOP);
     phone.get_advice();
     phone.apply_fix();
+    phone.show_rows();
     phone.answer("Client key", "a pinned key");
     assert!(phone.text().contains("These answers include the fix."), "a tap on the checked answer changes nothing");
 
@@ -208,6 +213,21 @@ fn the_advice_can_still_be_copied_during_the_preview() {
     phone.apply_fix();
 
     assert_eq!(phone.seat.advice_text(), Some(own_advice));
+}
+
+#[test]
+fn the_preview_has_no_button_for_itself_and_back_ends_it() {
+    let offers_preview = |phone: &mut Phone| phone.frame().buttons.iter().any(|button| button.caption == "=");
+    let mut phone = Phone::in_advice(PHONES[0]);
+    phone.get_advice();
+    let own_advice = phone.text();
+
+    phone.apply_fix();
+    assert!(!offers_preview(&mut phone));
+    phone.press("Esc");
+
+    assert_eq!(phone.text(), own_advice);
+    assert!(offers_preview(&mut phone));
 }
 
 #[test]

@@ -80,8 +80,13 @@ impl AdviceState {
         self.details_scroll_stack.push(sentence_index);
     }
 
-    /// Returns to the previous screenful of the details, or else to the previous page.
+    /// Returns to the previous screenful of the details, or else to the previous page. The page before the preview of
+    /// a fix is the user's own advice.
     pub(crate) fn go_back(&mut self) {
+        if self.page == Page::Advice && self.answers_include_fix() {
+            self.end_preview();
+            return;
+        }
         if self.page == Page::Details && !self.details_scroll_stack.is_empty() {
             self.details_scroll_stack.pop();
             return;

@@ -10,12 +10,12 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use retryscope_core::advise::Advice;
+use retryscope_core::advise::{Advice, Remedy};
 use retryscope_core::internal::advise::{SpecAdvice, Ticket};
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 
 use super::{AdviceState, Assessment, OwnAdvice, Page};
-use crate::runs::task::Spawner;
+use crate::runs::task::{Spawner, Task};
 
 /// A background task publishes each result with its completed and total units of work. This search is a single unit.
 const ALL_WORK_DONE: (usize, usize) = (1, 1);
@@ -132,6 +132,30 @@ impl AdviceState {
         let fixed_run = changes.spec_with_client_changes();
         self.set_answers(&fixed_run);
         self.advice_before_fix = Some(OwnAdvice { advice, ticket });
+    }
+
+    /// Whether the advice has a fix that is not being previewed yet.
+    pub(crate) fn can_preview(&self) -> bool {
+        let has_fix = self.completed_advice().is_some_and(|advice| !matches!(advice.mend, Remedy::Unneeded));
+        has_fix && !self.answers_include_fix()
+    }
+
+    /// Shows the verdict on the fixed client.
+    pub(crate) fn start_preview(&mut self) {
+        if self.can_preview() {
+            self.apply_fix();
+            self.request_fix();
+        }
+    }
+
+    /// Restores the user's own answers, and shows their advice without searching again.
+    pub(super) fn end_preview(&mut self) {
+        let Some(own) = self.advice_before_fix.take() else { return };
+
+        self.set_answers(own.advice.spec());
+        self.request_fix();
+        self.ticket = Arc::new(own.ticket.into());
+        *self.search_mut() = Task::from_result(Assessment::of(own.advice));
     }
 
     pub(crate) const fn answers_include_fix(&self) -> bool {

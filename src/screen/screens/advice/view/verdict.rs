@@ -5,7 +5,7 @@
 //!  Example: the first response is lost.                      its conditions, or the cause of the failure
 //!     Agent          In flight          Ledger               the run
 //!  Change the client (pin the key):
-//!  1. Before sending, save one …                             at most three steps
+//!  1. Before sending, save one …                             as many steps as fit
 //!  Enter shows all 7 steps.
 //! ```
 
@@ -25,7 +25,8 @@ use crate::theme::Appearance;
 use crate::widgets::lines::{capped_u16, width_inside_margins, write_paragraph};
 
 const PREVIEW: &str = "Preview with the fix";
-const STEPS_MAX: usize = 3;
+/// The picture shrinks to make space for this many steps. Later steps use only the rows that it leaves free.
+const MAIN_STEPS: usize = 3;
 const PROMPT_ROWS: usize = 1;
 /// The rows to reserve for the picture of the run. Steps that would take them go to the next page.
 const PICTURE_ROWS: usize = 8;
@@ -33,6 +34,8 @@ const PICTURE_ROWS: usize = 8;
 const PICTURE_ROWS_MIN: u16 = 5;
 /// The limit keeps the steps close to the picture on a tall screen.
 const PICTURE_ROWS_MAX: u16 = 22;
+/// The blank rows above and below the picture.
+const GAP_ROWS: usize = 2;
 /// With at least this many spare rows, the picture gets a blank row above and below it.
 const SPARE_ROWS_FOR_GAPS: usize = 5;
 /// In a smaller area, the paragraph about the harm would displace the steps, so it waits for the next page.
@@ -44,21 +47,27 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let headline = headline(state, ticket);
     let reasons = wrap_all(appearance, &reasons(state, ticket, area), columns);
     let fix = client_lines(state);
-    let rows_with_steps =
-        |count| PICTURE_ROWS + wrap_all(appearance, first_steps(&fix, count), columns).len() + PROMPT_ROWS;
+    let step_count = fix.iter().filter(|line| matches!(line, TicketLine::Step(..))).count();
+    let rows_with_steps = |count| {
+        let picture_rows = if count <= MAIN_STEPS { PICTURE_ROWS } else { usize::from(PICTURE_ROWS_MAX) + GAP_ROWS };
+        picture_rows + wrap_all(appearance, first_steps(&fix, count), columns).len() + PROMPT_ROWS
+    };
 
-    let rows_needed_below = reasons.len() + rows_with_steps(STEPS_MAX);
+    let rows_needed_below = reasons.len() + rows_with_steps(MAIN_STEPS);
     let below_headline = chrome::draw_headline(frame, area, appearance, &headline, rows_needed_below);
     let below_reasons = write_paragraph(frame, below_headline, &reasons);
 
     // List as many steps as leave space for the picture, but at least one.
     let free_rows = usize::from(below_reasons.height);
-    let shown_steps = (1..=STEPS_MAX).rev().find(|count| rows_with_steps(*count) <= free_rows).unwrap_or(1);
+    let shown_steps = (1..=step_count).rev().find(|count| rows_with_steps(*count) <= free_rows).unwrap_or(1);
     let steps = wrap_all(appearance, first_steps(&fix, shown_steps), columns);
 
     let control = input.control_name("Enter", "next page");
-    let step_count = fix.iter().filter(|line| matches!(line, TicketLine::Step(..))).count();
-    let prompt = format!("{control} shows all {step_count} steps.");
+    let prompt = if shown_steps < step_count {
+        format!("{control} shows all {step_count} steps.")
+    } else {
+        format!("{control} shows the rest of the advice.")
+    };
     let above_prompt = draw_prompt(frame, below_reasons, appearance, &prompt);
 
     let [picture, steps_area] = picture_and_steps_areas(above_prompt, steps.len());
