@@ -48,7 +48,7 @@ pub(super) fn classify_text(text: &str, context: Context<'_>) -> Classification 
 /// |---|---|---|
 /// | An error without a cause | A 4xx refusal | That refusal |
 /// | An error without a cause | Anything else | The worse of the two |
-/// | An ordinary error | Anything | The worse of the two |
+/// | An ordinary error, or one that may have had an effect | Anything | The worse of the two |
 /// | Anything else, such as a success or a timeout | Anything | `by_wording` |
 ///
 /// An error often ends with the body that caused it, as in `API error: {"status": 503}`. Only the first and the last
@@ -57,7 +57,9 @@ pub(super) fn classify_text(text: &str, context: Context<'_>) -> Classification 
 fn refine(by_wording: Classification, message: &str, context: Context<'_>) -> Classification {
     // "Error POSTing to endpoint" does not say what went wrong, so it has been read as a possible timeout.
     let is_cause_hidden = by_wording.reason == Reason::ErrorWithoutCause;
-    let body_may_say_more = is_cause_hidden || by_wording.kind == ResponseKind::OrdinaryError;
+    let body_may_say_more = is_cause_hidden
+        || by_wording.kind == ResponseKind::OrdinaryError
+        || by_wording.reason == Reason::PossibleEffect;
     if !body_may_say_more {
         return by_wording;
     }
@@ -145,7 +147,11 @@ fn classify_two_blocks(first: &str, last: &str, context: Context<'_>) -> Classif
 
     // Suppose that the last block is "Error: timed out". After the first block "Payment failed", the timeout is the
     // cause of that failure. After "Here is the log", the timeout may be a line of the log.
-    let opens_with_error = by_first.kind.is_error() && !by_first.is_guess();
+    let opens_with_error = match by_first.reason {
+        // In "Error: the ticket may have been created", only the effect is a guess.
+        Reason::PossibleEffect => text::reports_error(first, context),
+        _ => by_first.kind.is_error() && !by_first.is_guess(),
+    };
     if opens_with_error { worst } else { worst.into_guess_if_ambiguous() }
 }
 

@@ -53,6 +53,25 @@ fn no_other_words_cancel_the_mention_of_a_lost_outcome() {
 }
 
 #[test]
+fn a_possible_effect_does_not_weaken_a_status_in_the_body() {
+    let text = "API error, the ticket may have been created: {\n\"status\": 504,\n\"id\": null\n}";
+
+    assert_reports_lost_outcome(text, Flagged, &json!({}));
+}
+
+#[test]
+fn a_possible_effect_does_not_weaken_a_timeout_in_the_next_block() {
+    for (first, is_guess) in [("Error: the ticket may have been created", false), ("It may have been created", true)] {
+        let blocks = [first, "Error: request timed out"].map(|text| json!({ "type": "text", "text": text }));
+
+        let classification = classify(RawResponse::Rpc(&json!({ "result": { "content": blocks } })), PAY_CALL);
+
+        assert_eq!(classification.kind, ResponseKind::AmbiguousError, "{first}");
+        assert_eq!(classification.is_guess(), is_guess, "{first}");
+    }
+}
+
+#[test]
 fn a_tool_with_a_timeout_argument_can_still_time_out() {
     for text in ["Timeout", "statement timeout", "Query exceeds timeout", "Invalid state: the request timed out"] {
         assert_reports_lost_outcome(text, Flagged, &json!({ "timeout": 5 }));
