@@ -102,7 +102,7 @@ fn classify_result(text: &str) -> Classification {
     reader::classify(RawResponse::Logged { text, is_error: false }, UNKNOWN_CALL)
 }
 
-/// The outcome for a status code of JSON-RPC, or of gRPC after <https://cloud.google.com/apis/design/errors>.
+/// The outcome for a status code of JSON-RPC, gRPC or Connect.
 pub(super) fn outcome_of_rpc_status(code: &str, message: &str) -> CallOutcome {
     if let Ok(code @ ..0) = code.parse::<i32>() {
         let response = serde_json::json!({ "error": { "code": code, "message": message } });
@@ -111,7 +111,22 @@ pub(super) fn outcome_of_rpc_status(code: &str, message: &str) -> CallOutcome {
         }
     }
 
-    // Connect has gRPC's names in lower case.
+    let by_code = outcome_of_grpc_code(code);
+    if by_code.is_success() || by_code.is_ambiguous() {
+        return by_code;
+    }
+
+    // A client makes up a refusal's code if it cannot read the response. Connect for Node.js reports a reset as
+    // `aborted`, and an oversized response is `RESOURCE_EXHAUSTED`.
+    let is_disconnect = outcome_of_transport_error(message) == Some(CallOutcome::ConnectionReset);
+    let is_oversized = by_code == CallOutcome::Status(429) && message.contains("larger than");
+    let may_have_lost_response =
+        is_disconnect || is_oversized || code == "aborted" || message.contains("protocol error");
+    if may_have_lost_response { CallOutcome::Status(500) } else { by_code }
+}
+
+/// Follows <https://cloud.google.com/apis/design/errors>. Connect has gRPC's names in lower case.
+fn outcome_of_grpc_code(code: &str) -> CallOutcome {
     match code.to_ascii_uppercase().as_str() {
         "0" | "OK" => CallOutcome::SUCCESS,
         "1" | "CANCELLED" | "4" | "DEADLINE_EXCEEDED" => CallOutcome::TimedOut,

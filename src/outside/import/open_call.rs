@@ -80,9 +80,9 @@ fn last_outcome(call: &Call) -> Option<TimedOutcome> {
 }
 
 /// Identifies a call with a key across conversations and files. Unrelated logs may share a key such as `k1`, so the
-/// operation and the payload must be equal too.
+/// operation, the destination and the payload must be equal too.
 fn keyed_request(task: &Task, call: &Call) -> Option<Fingerprint> {
-    Some(Fingerprint::of((call.key.text()?, &task.operation, call.stable_payload_hash()?)))
+    Some(Fingerprint::of((call.key.text()?, &task.operation, task.destination, call.stable_payload_hash()?)))
 }
 
 /// Collects the open calls of an import.

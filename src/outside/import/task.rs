@@ -35,6 +35,8 @@ pub(super) struct Task {
     // What the client did.
     /// `POST /charges`, or the name of a tool.
     pub operation: Arc<str>,
+    /// A hash of the first request's host, path and query. `None` unless an HTTP request was logged.
+    pub destination: Option<Fingerprint>,
     /// Whether the operation reads or writes.
     pub access: Access,
     /// In sending order. Never empty.
@@ -124,6 +126,7 @@ impl Task {
             trace_or_session_id: None,
             conversation: None,
             operation,
+            destination: None,
             access: Access::MayWrite,
             calls,
             lookups: Vec::new(),
@@ -146,6 +149,7 @@ impl Task {
         Self {
             file_index: self.file_index,
             trace_or_session_id: self.trace_or_session_id.clone(),
+            destination: self.destination,
             effect_source: self.effect_source,
             has_timestamps: self.has_timestamps,
             is_tool: self.is_tool,

@@ -19,12 +19,16 @@ fn a_failed_write_may_have_been_applied_unless_it_was_refused() {
         ("postgresql", "08P01", "invalid message format", "1 possible"),
         ("postgresql", "40003", "result is ambiguous", "1 possible"),
         ("postgresql", "", "something went wrong", "1 possible"),
+        ("postgresql", "", "Unknown result for insert into unique_codes", "1 possible"),
+        ("postgresql", "", "protocol violation", "1 possible"),
         ("microsoft.sql_server", "40197", "", "1 possible"),
         ("azure.cosmosdb", "408", "", "1 possible"),
         ("postgresql", "23505", "", "1 once"),
         ("postgresql", "40001", "", "1 once"),
         ("postgresql", "", "UniqueViolation", "1 once"),
         ("postgresql", "", "connection refused", "1 once"),
+        ("sqlite", "", "UNIQUE constraint failed: charges.key", "1 once"),
+        ("mysql", "", "ER_DUP_ENTRY", "1 once"),
         ("mysql", "1062", "", "1 once"),
         ("azure.cosmosdb", "429", "", "1 once"),
     ] {
@@ -56,6 +60,33 @@ fn a_rollback_undoes_only_the_writes_to_its_own_database() {
         assert_eq!(judge(on("2", "ROLLBACK", 20)), "1 duplicate", "{attribute}");
         assert_eq!(judge(on("1", "ROLLBACK", 20)), "1 once", "{attribute}");
         assert_eq!(judge(statement("ROLLBACK", 20)), "1 once", "without {attribute}");
+    }
+}
+
+#[test]
+fn a_rollback_proves_nothing_after_a_commit_that_may_be_on_the_same_connection() {
+    let on = |namespace, sql, at| statement(sql, at).with("db.namespace", namespace);
+    for rollback in ["ROLLBACK", "ROLLBACK TO a"] {
+        let statements = [on("shop|sales", INSERT, 10), on("shop", "COMMIT", 20), on("shop|sales", rollback, 30)];
+
+        assert_eq!(verdicts(&retry_after(&statements)), "1 possible", "{rollback}");
+    }
+}
+
+#[test]
+fn a_read_does_not_hide_a_later_write_of_its_batch_or_summary() {
+    let attempts = [lost_ack("a1", 0).running(&[]), success("a2", 2_000)];
+    for (attribute, value, expected) in [
+        ("db.operation.name", "PIPELINE GET RPUSH", "1 duplicate"),
+        ("db.operation.name", "BATCH SELECT INSERT", "1 duplicate"),
+        ("db.operation.name", "MULTI GET ZADD", "1 possible"),
+        ("db.operation.name", "PIPELINE GET HGET", "1 once"),
+        ("db.query.summary", "SELECT carts INSERT orders", "1 possible"),
+        ("db.query.summary", "SELECT carts orders", "1 once"),
+    ] {
+        let first = statement("", 10).with(attribute, value);
+
+        assert_eq!(verdicts(&log(&attempts, &[first])), expected, "{value}");
     }
 }
 
@@ -110,6 +141,27 @@ fn an_rpc_has_its_status_and_its_metadata_under_their_current_names() {
     let replay = rpc("server", "a4", 501, "OK").under("a2").with("rpc.response.metadata.idempotent-replayed", "true");
     let spans = [rpc("client", "a1", 0, "DEADLINE_EXCEEDED"), rpc("server", "a3", 1, "OK").under("a1"), retry, replay];
     assert_eq!(verdicts(&log(&[], &spans)), "1 once");
+}
+
+#[test]
+fn the_code_of_a_refusal_proves_nothing_if_the_client_lost_the_response() {
+    let rpc = |id, at, code| {
+        span("client", id, "shop.Orders/Create", at..at + 50)
+            .with("rpc.system.name", "grpc")
+            .with("rpc.status_code", code)
+    };
+    for (code, message, expected) in [
+        ("aborted", "", "1 possible"),
+        ("10", "read ECONNRESET", "1 possible"),
+        ("invalid_argument", "protocol error: incomplete envelope", "1 possible"),
+        ("RESOURCE_EXHAUSTED", "received message larger than max", "1 possible"),
+        ("RESOURCE_EXHAUSTED", "quota exceeded", "1 unknown"),
+        ("INVALID_ARGUMENT", "the timeout is larger than 60", "1 unknown"),
+    ] {
+        let spans = [rpc("a1", 0, code).failed(message), rpc("a2", 500, "OK")];
+
+        assert_eq!(verdicts(&log(&[], &spans)), expected, "{code} {message}");
+    }
 }
 
 #[test]

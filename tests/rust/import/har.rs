@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::import::harness::{analyze, assert_contains, fixture, import_json, retryscope, text, verdicts};
+use crate::import::harness::{Scratch, analyze, assert_contains, fixture, import_json, retryscope, text, verdicts};
 
 /// A `POST` at `second` that takes `ms` milliseconds.
 fn entry(second: u32, ms: u32, response: Value) -> Value {
@@ -165,5 +165,27 @@ fn a_timeout_in_the_body_of_a_200_leaves_the_call_open() {
         let response = json!({"status": 200, "content": {"text": json!({ "error": error }).to_string()}});
 
         assert_eq!(import_json(har(&[entry(0, 60, response)]))["summary"]["openCalls"], open_calls, "{error}");
+    }
+}
+
+#[test]
+fn a_success_under_the_same_key_settles_only_a_call_to_the_same_url() {
+    let keyed = |second, url, status| {
+        let mut entry = entry(second, 60, json!({ "status": status }));
+        entry["request"]["url"] = json!(url);
+        entry["request"]["headers"] = json!([{"name": "Idempotency-Key", "value": "k1"}]);
+        har(&[entry])
+    };
+    let scratch = Scratch::new("har-destinations");
+    let timed_out = scratch.write("first.har", keyed(0, "https://shop.test/refund?order=7", 504));
+
+    for (url, expected) in [
+        ("https://shop.test/refund?order=7", 0),
+        ("https://shop.test/refund?order=8", 2),
+        ("https://staging.test/refund?order=7", 2),
+    ] {
+        let output = retryscope(&["import", &timed_out, "-", "--check", "--strict"], keyed(5, url, 201));
+
+        assert_eq!(output.status, expected, "{url}: {}", output.stdout);
     }
 }

@@ -13,9 +13,12 @@ use crate::import::write_kind::WriteKind;
 const REFUSING_SQLSTATES: &str = "08001 08004 0A 21 22 23 25 28 3D 3F 40001 40002 40P01 42 44 55 P0";
 /// A connection exception, an unknown completion, and a server's shutdown or I/O error.
 const UNCERTAIN_SQLSTATES: &str = "08 40003 57P 58";
-/// The words with which databases and their drivers report a refusal, as in `UniqueViolation` and "deadlock detected".
-const REFUSAL_WORDS: &str =
-    "duplicate dup unique constraint violates violation integrity deadlock syntax conditional locked wrongtype";
+/// How databases and their drivers report a refusal, as in `UniqueViolation` and "deadlock detected". A single word such
+/// as "unique" would also match the name of a table.
+const REFUSAL_PHRASES: &str = "duplicate key,duplicate entry,dup entry,not unique,violates,unique violation,\
+    key violation,null violation,check violation,constraint violation,integrity violation,integrity error,\
+    unique constraint,key constraint,check constraint,sqlite constraint,constraint failed,deadlock,syntax error,\
+    sql syntax,incorrect syntax,conditional check,conditional request,is locked,wrongtype";
 
 /// Which database a span used.
 #[derive(Clone, Copy, Debug)]
@@ -48,13 +51,7 @@ impl DatabaseId {
 
 /// What a database span did. `None` if that is not recognised, or must be ignored.
 pub(super) fn statement(record: &SpanRecord) -> Option<Statement> {
-    let names = [
-        record.string_attribute(&["db.operation.name", "db.operation"]),
-        record.string_attribute(&["db.query.summary"]),
-        Some(&record.name),
-    ];
-    let by_text = record.statement().and_then(sql::classify);
-    let statement = by_text.or_else(|| names.into_iter().flatten().find_map(classify_operation))?;
+    let statement = record.statement().and_then(sql::classify).or_else(|| classify_by_names(record))?;
     if !record.has_failed {
         return Some(statement);
     }
@@ -70,12 +67,51 @@ pub(super) fn statement(record: &SpanRecord) -> Option<Statement> {
     }
 }
 
+fn classify_by_names(record: &SpanRecord) -> Option<Statement> {
+    let operation = record.string_attribute(&["db.operation.name", "db.operation"]);
+    if let Some(statement) = operation.and_then(classify_operation) {
+        return Some(statement);
+    }
+
+    let by_summary = record.string_attribute(&["db.query.summary"]).and_then(classify_summary);
+    let statement = by_summary.or_else(|| classify_operation(&record.name))?;
+    // A library may name all its spans `query`. That does not make an unknown operation a read.
+    if operation.is_some() && statement == Statement::Read { None } else { Some(statement) }
+}
+
 /// Classifies a name such as `INSERT orders`, `BATCH INSERT`, Redis's `MULTI RPUSH` or Cosmos DB's `bulk_create_item`.
 fn classify_operation(name: &str) -> Option<Statement> {
     let name = name.to_lowercase();
-    let batched = ["batch ", "multi ", "pipeline ", "bulk_"].iter().find_map(|prefix| name.strip_prefix(prefix));
-    let operation = batched.unwrap_or(&name);
+    let prefixes = ["batch ", "multi ", "pipeline ", "bulk_"];
+    let Some(batch) = prefixes.iter().find_map(|prefix| name.strip_prefix(prefix)) else {
+        return classify_single(&name);
+    };
 
+    // A batch may list several commands, as in `PIPELINE GET RPUSH`. An unknown one may write.
+    let only_reads = batch.split(' ').all(|command| classify_single(command) == Some(Statement::Read));
+    if only_reads { Some(Statement::Read) } else { most_harmful_write(batch.split(' ')) }
+}
+
+/// A summary lists every operation with its tables, as in `SELECT carts INSERT orders`.
+fn classify_summary(summary: &str) -> Option<Statement> {
+    let first = classify_operation(summary);
+    let starts_with_write = matches!(first, Some(Statement::Write(_)));
+    if starts_with_write || most_harmful_write(summary.split(' ')).is_none() {
+        return first;
+    }
+    // The later word may be a table's name, such as `call`. It can raise a doubt, but must not prove a duplicate.
+    Some(Statement::Write(WriteKind::Overwrite))
+}
+
+fn most_harmful_write<'a>(commands: impl Iterator<Item = &'a str>) -> Option<Statement> {
+    let kinds = commands.filter_map(|command| match classify_single(command)? {
+        Statement::Write(kind) => Some(kind),
+        Statement::Read | Statement::Transaction(_) => None,
+    });
+    kinds.max().map(Statement::Write)
+}
+
+fn classify_single(operation: &str) -> Option<Statement> {
     match operation.split(' ').next()?.split_once('_') {
         Some(("create", "item")) => Some(Statement::Write(WriteKind::Insert)),
         Some(
@@ -99,7 +135,10 @@ pub(super) fn was_refused(record: &SpanRecord) -> bool {
         return is_refusal;
     }
     match outcome {
-        CallOutcome::UnexplainedError => words::list_contains_any(REFUSAL_WORDS, &words::split(&message)),
+        CallOutcome::UnexplainedError => {
+            let spaced = format!(" {} ", words::split(&message).join(" "));
+            REFUSAL_PHRASES.split(',').any(|phrase| spaced.contains(&format!(" {phrase} ")))
+        }
         _ => !outcome.is_ambiguous(),
     }
 }

@@ -161,6 +161,11 @@ impl Request {
         }
     }
 
+    /// A hash of the host and the route. `None` unless this is an HTTP request.
+    pub(super) fn destination(&self) -> Option<Fingerprint> {
+        (self.protocol == Protocol::Http).then(|| Fingerprint::of((self.host, self.route)))
+    }
+
     /// Whether it is a read with a method such as `GET`. A `POST /search` is only guessed to be a read.
     pub(super) fn has_read_only_method(&self) -> bool {
         let method = self.target.split(' ').next().unwrap_or_default();

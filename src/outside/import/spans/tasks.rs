@@ -138,6 +138,7 @@ impl TaskBuilder<'_> {
         let mut task = Task {
             file_index: span.file_index,
             trace_or_session_id: (!trace.is_empty()).then(|| trace.clone()),
+            destination: request.destination(),
             // The call that is most harmful to repeat decides: `Read < Idempotent < MayWrite < Create`.
             access: nodes.iter().map(|node| node.access).max()?,
             lookups: self.reads.lookups(&nodes, agent_report, &self.annotations),

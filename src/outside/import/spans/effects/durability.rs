@@ -57,6 +57,16 @@ impl Durability {
             Some(TransactionBoundary::Begin | TransactionBoundary::Savepoint(_) | TransactionBoundary::RollbackTo(_))
         );
 
+        // One server can have several addresses, and one transaction can cover several of its databases. So a `COMMIT`
+        // that seems to be elsewhere may have been this write's, and a later rollback then proves nothing.
+        let after_rollback_at = |index: usize| {
+            let may_be_committed = after[..index].iter().any(|other| {
+                matches!(other.boundary, TransactionBoundary::Commit | TransactionBoundary::UnconfirmedCommit)
+                    && other.database.system == database.system
+            });
+            if may_be_committed { Self::Unknown } else { Self::RolledBack }
+        };
+
         for (index, timed) in after.iter().enumerate() {
             if index == FOLLOWING_MAX {
                 return Self::Unknown;
@@ -71,13 +81,13 @@ impl Durability {
                 TransactionBoundary::Begin | TransactionBoundary::Commit => return Self::Committed,
                 // A later `ROLLBACK` cannot undo a commit that was applied.
                 TransactionBoundary::UnconfirmedCommit => return Self::Unknown,
-                TransactionBoundary::Rollback => return Self::RolledBack,
+                TransactionBoundary::Rollback => return after_rollback_at(index),
                 TransactionBoundary::RollbackTo(name) => {
                     let was_saved_after_write = after[..index].iter().any(|other| {
                         other.boundary == TransactionBoundary::Savepoint(name) && other.database.matches(database)
                     });
                     if !was_saved_after_write {
-                        return Self::RolledBack;
+                        return after_rollback_at(index);
                     }
                 }
                 TransactionBoundary::Savepoint(_) => {}
