@@ -7,7 +7,7 @@ use crate::model::contract::Keys;
 use crate::model::fault::{CallFault, RequestDelivery};
 use crate::model::kind::words;
 use crate::model::spec::{HasSpec as _, PinOptions, RunSpec};
-use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, Verify};
+use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, Survival, Verify};
 use crate::recipe::fix::SendOnceReason;
 use crate::search::assumption::{PERSON_MUST_WAIT_SENTENCE, if_clause_suffix};
 use crate::search::coverage::{self, StatedFault};
@@ -70,6 +70,9 @@ impl SpecAdvice {
     /// The clauses of "Safe, if …".
     pub(super) fn conditions(&self) -> Vec<String> {
         let mut conditions = self.assumptions().conditions();
+        if self.record_overrides_lost_key() {
+            conditions.insert(0, "the saved record survives a crash".to_owned());
+        }
         if self.record_overrides_failed() {
             let honest = "your client reports \"unknown\" instead of \"failed\" whenever a request may have charged";
             conditions.insert(0, self.spec().settings().task.effect().substitute_words(honest));
@@ -88,6 +91,23 @@ impl SpecAdvice {
                 || reactions.contains(&Reaction::Fail)
                 || (own.verify != Verify::None && own.on_unverified == Reaction::Fail)
         })
+    }
+
+    /// Whether the user says that a crash loses their key, although the simulated record of a pinned key survives.
+    pub(super) fn record_overrides_lost_key(&self) -> bool {
+        let run = self.spec();
+        run.agent_ids().filter(|agent| run.key_source_of(*agent).pin_options().is_some()).any(|agent| {
+            let (_, own, _) = run.settings().agent_settings(agent.index());
+            own.crash.as_ref().is_some_and(|crash| crash.key == Survival::Lost)
+        })
+    }
+
+    /// The line that names the simulated key, service and circumstances.
+    pub fn setup_line(&self) -> String {
+        let contract = &self.spec().settings().contract;
+        let is_guess = contract.stores_keys() && self.origin().is_retention_guessed(contract);
+        let caveat = if is_guess { " The key retention is a guess." } else { "" };
+        format!("Setup: {}.{caveat}", self.spec().describe_setup())
     }
 
     fn lines_if_unsafe_or_unknown(&self) -> Vec<String> {

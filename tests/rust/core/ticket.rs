@@ -153,7 +153,7 @@ fn a_pinned_client_that_reports_failed_is_safe_only_if_it_stops_doing_so() {
     let report = report("stripe-v1", "client-key=pinned attempts=3-then-fail");
 
     assert!(report.starts_with("Safe, if all of these hold:\n  Your client reports \"unknown\" instead"), "{report}");
-    assert!(report.contains("Change the client as step 1 says"), "{report}");
+    assert!(report.contains("Change the client as the first step says"), "{report}");
     assert!(report.contains("\n1. Report \"failed\" only if"), "{report}");
 }
 
@@ -238,4 +238,34 @@ fn a_pass_of_explore_says_if_it_assumes_that_keys_never_expire() {
         assert_eq!(text.contains("if keys never expire."), is_assumed, "{text}");
         assert!(json.contains(&format!("\"assumesKeysNeverExpire\": {is_assumed}")), "{json}");
     }
+}
+
+#[test]
+fn a_pinned_key_without_saved_state_is_safe_only_if_its_record_survives() {
+    for (restarts, loses_state) in [("state-lost", true), ("state-saved", false)] {
+        let report = report("keyed", &format!("client-key=pinned attempts=3-then-escalate restarts={restarts}"));
+
+        assert_eq!(report.contains("saved record survives a crash"), loses_state, "{report}");
+        assert_eq!(report.contains("Keep the record in a database."), loses_state, "{report}");
+        assert_eq!(report.contains("Safe as you described it"), !loses_state, "{report}");
+    }
+}
+
+#[test]
+fn the_setup_says_if_its_retention_is_a_guess() {
+    for (contract, answers, is_guess) in
+        [("keyed", "retention=not-sure", true), ("paypal", "", true), ("stripe-v1", "", false)]
+    {
+        let report = report(contract, answers);
+
+        let setup = report.lines().find(|line| line.starts_with("Setup: ")).unwrap();
+        assert_eq!(setup.contains("is a guess"), is_guess, "{setup}");
+    }
+}
+
+#[test]
+fn the_harm_names_an_sdk_that_drops_the_key() {
+    let report = report("stripe-v1", "client-key=pinned timeout=sdk-retries-without-key");
+
+    assert!(report.contains("\nYour SDK retries without the key. If a response is lost"), "{report}");
 }

@@ -73,6 +73,20 @@ fn one_key_previews_the_fix_from_any_page_of_the_advice() {
 }
 
 #[test]
+fn a_preview_that_shows_a_duplicate_says_that_the_fix_does_not_cover_it() {
+    let mut app = opened();
+    press(&mut app, "1 y ← =");
+    app.finish_tasks();
+
+    press(&mut app, "=");
+
+    for size in SIZES {
+        let shown = flat(&mut app, size);
+        assert!(shown.contains("a risk remains") && shown.contains("The fix does not cover this case: "), "{shown}");
+    }
+}
+
+#[test]
 fn going_back_from_the_preview_restores_the_advice_and_the_answers() {
     // The second service takes no keys.
     for (answers, back) in [("y = ← ←", "Esc"), ("1 y ←", "←")] {

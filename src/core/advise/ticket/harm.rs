@@ -18,6 +18,9 @@ pub(super) fn verdict(advice: &SpecAdvice) -> TicketVerdict {
     failed.retain(|failed| failed.assumption.kind != AssumptionKind::RequestsAccepted);
 
     let mut harms = Vec::from_iter(flaw_of_key(advice).map(str::to_owned));
+    if !failed.is_empty() && sdk_drops_key(advice.spec()) {
+        harms.push("Your SDK retries without the key.".to_owned());
+    }
     harms.extend(describe_failures(advice.spec(), &failed));
     harms.extend(why_it_never_completes(&advice.searched_spec(), advice.current_policy_results()));
     if harms.is_empty() {
@@ -65,6 +68,12 @@ pub(super) fn flaw_of_key(advice: &SpecAdvice) -> Option<&'static str> {
         KeySource::Hashed | KeySource::HashedWithId => Some("Your client computes its key from the model's arguments."),
         KeySource::PerIntent | KeySource::Pinned(_) => None,
     }
+}
+
+fn sdk_drops_key(run: &RunSpec) -> bool {
+    let settings = run.settings();
+    let uses_key = settings.contract.stores_keys() && *run.key_source() != KeySource::None;
+    uses_key && settings.strategy.transport.as_ref().is_some_and(|sdk| !sdk.repeats_key)
 }
 
 /// One sentence for each harm. If the first is a retry that charges again, the other repeats share a sentence.

@@ -38,11 +38,12 @@ impl<'a> AdvisedClient<'a> {
 
     pub(super) fn heading(&self) -> String {
         if self.must_only_change_report() {
-            let number = if self.guess_step().is_some() { 2 } else { 1 };
-            return format!("Change the client as step {number} says, and confirm the other steps in your code");
+            // In Markdown, the steps have checkboxes instead of numbers.
+            let position = if self.guess_step().is_some() { "second" } else { "first" };
+            return format!("Change the client as the {position} step says, and confirm the others in your code");
         }
 
-        let heading = if self.advice.results().is_safe() {
+        let heading = if self.advice.results().is_safe() && !self.advice.record_overrides_lost_key() {
             "Safe as you described it. Confirm these in your code"
         } else if self.changes.iter().all(|change| matches!(change, ClientChange::LetPersonWait(_))) {
             "Confirm these in your code"
@@ -66,6 +67,9 @@ impl<'a> AdvisedClient<'a> {
         } else {
             steps.extend(sending);
             steps.push(self.report_step());
+        }
+        if self.advice.record_overrides_lost_key() {
+            steps.push("Keep the record in a database. If a crash loses it, the restart charges again.".to_owned());
         }
         steps.push(self.sdk_step());
         steps.extend(self.stale_lookup_step());

@@ -76,7 +76,7 @@ fn add_verdict(report: &mut Outline, advice: &SpecAdvice, ticket: &Ticket) {
             report.add_lines([ticket.title(), harms.join(" ")]);
         }
     }
-    report.add_line(format!("Setup: {}.", advice.spec().describe_setup()));
+    report.add_line(advice.setup_line());
 
     if let Some(failure) = advice.simulate_example_failure() {
         excerpt::add_brief_example(report, &failure);
@@ -116,7 +116,7 @@ pub fn markdown(advice: &SpecAdvice, file: &str) -> String {
     build_string(|out| {
         writeln!(out, "# Retries of {}: {}\n", tool_and_contract(advice), verdict_in_title(advice))?;
         write_ticket(out, &advice.ticket())?;
-        writeln!(out, "Setup: {}.\n\nBounds: {}.", advice.spec().describe_setup(), advice.describe_bounds())?;
+        writeln!(out, "{}\n\nBounds: {}.", advice.setup_line(), advice.describe_bounds())?;
 
         if let Some(snippet) = advice.changes().as_ref().and_then(fix::snippet) {
             writeln!(out, "\nIn the scenario file, the client's changes are:\n\n```text\n{snippet}\n```")?;

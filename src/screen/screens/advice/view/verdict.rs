@@ -109,7 +109,9 @@ fn reasons(state: &AdviceState, ticket: &Ticket, area: Rect) -> Vec<TicketLine> 
         if area.width < SIZE_WITH_HARM.width || area.height < SIZE_WITH_HARM.height {
             lines.clear();
         }
-        lines.push(TicketLine::Text(format!("Example: {}.", failure.describe())));
+        // In a preview, the duplicate in the picture could otherwise be mistaken for the one that was just fixed.
+        let lead = if state.answers_include_fix() { "The fix does not cover this case" } else { "Example" };
+        lines.push(TicketLine::Text(format!("{lead}: {}.", failure.describe())));
     }
     lines
 }
