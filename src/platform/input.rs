@@ -63,14 +63,18 @@ pub fn queries() -> &'static str {
 }
 
 /// Blocks and passes each event to `deliver` until it returns false or reading fails.
-pub fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Result<()> {
+///
+/// Each event comes with the time at which it was read. Events that were read together have the same time.
+pub fn read_events(mut deliver: impl FnMut(InputEvent, Instant) -> bool) -> io::Result<()> {
     #[cfg(unix)]
     if !uses_crossterm() {
         return crate::unix::input::read_events(deliver);
     }
     loop {
-        for event in paste::next_events(next_event)? {
-            if !deliver(event) {
+        let events = paste::next_events(next_event)?;
+        let read_at = Instant::now();
+        for event in events {
+            if !deliver(event, read_at) {
                 return Ok(());
             }
         }

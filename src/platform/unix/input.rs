@@ -2,7 +2,7 @@
 
 use std::io;
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{Errno, ioctl_fionread};
@@ -16,7 +16,7 @@ use crate::input::InputEvent;
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Blocks and passes each event to `deliver` until it returns false or reading fails.
-pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Result<()> {
+pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent, Instant) -> bool) -> io::Result<()> {
     // Versions of xterm before 354 do not report their name, so recognise xterm by its environment.
     let is_xterm = std::env::var_os("XTERM_VERSION").is_some();
     let mut decoder = Decoder::default();
@@ -28,13 +28,14 @@ pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Re
             ReadOutcome::TimedOut => &mut decoder.time_out().into_iter(),
             ReadOutcome::Interrupted => continue,
         };
+        let read_at = Instant::now();
         for event in events {
             // With this event, the terminal answers our query whether it can draw text in double size. xterm says that
             // it can, but may draw garbage, so its answer is ignored.
             if is_xterm && event == InputEvent::DoubleSizeLines {
                 continue;
             }
-            if !deliver(event) {
+            if !deliver(event, read_at) {
                 return Ok(());
             }
         }

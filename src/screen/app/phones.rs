@@ -35,7 +35,7 @@ impl App {
     fn may_phones_show_page(&self) -> bool {
         // A page may withhold its question until its run has ended. In a replay, the audience has already seen the
         // question.
-        let is_question_unseen = self.places.is_page_on_first_play() && self.is_page_text_withheld();
+        let is_question_unseen = self.places.is_page_on_first_play() && self.page_status().is_text_withheld;
         if !self.is_on_lesson_page() || is_question_unseen {
             return false;
         }

@@ -10,8 +10,8 @@ use retryscope_core::trace::Trace;
 
 use super::playhead::Playhead;
 use crate::keys::Action;
-use crate::lesson::actions::SummaryCursor;
 use crate::lesson::state::LessonState;
+use crate::lesson::status::SummaryCursor;
 use crate::runs::grid::{Cell, Grid};
 use crate::runs::message_faults::WhatIf as MessageFaults;
 use crate::screens::reply::ScreenReply;

@@ -21,7 +21,18 @@ pub(crate) fn latin_equivalent(typed: char) -> char {
 
     let mut pairs = OTHER_LAYOUTS.iter().flat_map(|layout| layout.chars().zip(LATIN.chars()));
     let Some((_, latin)) = pairs.find(|(other, _)| *other == lowercase) else { return typed };
-    if typed.is_uppercase() { latin.to_ascii_uppercase() } else { latin }
+    if typed.is_uppercase() { with_shift(latin) } else { latin }
+}
+
+/// What Shift makes of a key in [`LATIN`], as far as the key table binds the result.
+const fn with_shift(latin: char) -> char {
+    match latin {
+        ',' => '<',
+        '.' => '>',
+        '[' => '{',
+        ']' => '}',
+        _ => latin.to_ascii_uppercase(),
+    }
 }
 
 /// The digit on the AZERTY key that types this character without Shift, in France and Belgium.
@@ -56,6 +67,7 @@ mod tests {
         assert_eq!(read("йцу ЙЦУ"), "qwe QWE");
         assert_eq!(read("φ Φ ς"), "f F w");
         assert_eq!(read("іїІ"), "s]S");
+        assert_eq!(read("БЮХЪЇ"), "<>{}}");
         // ASCII and unmapped characters are unchanged.
         assert_eq!(read("aZ;,.1ß日"), "aZ;,.1ß日");
     }

@@ -101,11 +101,11 @@ fn terminate(sender: &Sender<InboxMessage>, signal: i32) -> ! {
 fn forward_input(sender: &Sender<InboxMessage>) {
     // Keys are timed here, because a slow frame would make a held key look like separate presses.
     let mut last_key: Option<(KeyEvent, Instant)> = None;
-    let result = read_events(|event| {
+    let result = read_events(|event, read_at| {
         let message = match event {
             InputEvent::Key(key) => {
-                let repeated_after = match last_key.replace((key, Instant::now())) {
-                    Some((previous, pressed_at)) if previous == key => Some(pressed_at.elapsed()),
+                let repeated_after = match last_key.replace((key, read_at)) {
+                    Some((previous, pressed_at)) if previous == key => Some(read_at - pressed_at),
                     _ => None,
                 };
                 InboxMessage::Key { key, repeated_after }

@@ -34,10 +34,18 @@ static ABORT_FRAME: AtomicBool = AtomicBool::new(false);
 /// Bytes per write. Smaller than the terminal's buffer, which leaves room for the restore sequence.
 const CHUNK_BYTES: usize = 1_024;
 
+// On the alternate screen, xterm's mode 1007 turns one notch of the mouse wheel into several arrow keys, which would
+// turn several pages.
+const SAVE_WHEEL_MODE: &str = "\x1b[?1007s";
+const DISABLE_WHEEL_ARROWS: &str = "\x1b[?1007l";
+/// A terminal that cannot restore a saved mode is left with the usual setting, which is on.
+const RESTORE_WHEEL_MODE: &str = "\x1b[?1007h\x1b[?1007r";
+
 /// Enables raw mode, the alternate screen and bracketed paste, and hides the cursor.
 pub(super) fn activate() -> io::Result<()> {
     let mut active = ACTIVE.lock();
-    if *active {
+    let was_active = *active;
+    if was_active {
         // crossterm skips entering raw mode if it believes that the mode is still on, so leave the mode first.
         system::leave_raw_mode()?;
     }
@@ -49,6 +57,10 @@ pub(super) fn activate() -> io::Result<()> {
 
     let mut bytes = Vec::new();
     queue!(bytes, EnterAlternateScreen, EnableBracketedPaste, Hide)?;
+    if !was_active {
+        queue!(bytes, Print(SAVE_WHEEL_MODE))?;
+    }
+    queue!(bytes, Print(DISABLE_WHEEL_ARROWS))?;
     write_all(&bytes)
 }
 
@@ -99,6 +111,7 @@ pub(crate) fn restore() {
         EndSynchronizedUpdate,
         SetAttribute(Attribute::Reset),
         Print(reset_size_sequence),
+        Print(RESTORE_WHEEL_MODE),
         DisableBracketedPaste,
         LeaveAlternateScreen,
         Show

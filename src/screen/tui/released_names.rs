@@ -131,16 +131,6 @@ impl Poll {
 }
 
 impl Player {
-    /// The wall time until the next step is due. `None` while paused.
-    pub fn wait(&self) -> Option<Duration> {
-        self.time_to_next_step()
-    }
-
-    /// Adds elapsed wall time and returns the number of steps that are due.
-    pub fn pass(&mut self, elapsed: Duration) -> u32 {
-        self.take_due_steps(elapsed)
-    }
-
     /// The time at which the current animation stops.
     pub fn until(&self) -> Option<Time> {
         self.animation_end()

@@ -218,7 +218,7 @@ fn check_question_is_kept(start: Start, strokes: &[(String, Timing)]) {
             let turns_page = !was_in_list
                 && (PAGE_KEYS.contains(&name.as_str())
                     || ARROWS.contains(&name.as_str())
-                    || (is_quiz && ["]", "["].contains(&name.as_str())));
+                    || (is_quiz && ["}", "{"].contains(&name.as_str())));
             let flow = host.press(name, pause);
 
             let app = &host.app;
@@ -340,11 +340,11 @@ fn leaving_an_edited_run_or_an_answered_quiz_takes_a_second_press() {
 #[test]
 fn a_forward_key_stops_at_a_question_however_it_is_pressed() {
     let timings = KEY_REPEATS_MS.map(Timing::Held).into_iter().chain([Timing::Burst(6)]);
-    for (timing, name) in timings.flat_map(|timing| ["→", "PgDn", "Enter", "space", "]"].map(|name| (timing, name))) {
+    for (timing, name) in timings.flat_map(|timing| ["→", "PgDn", "Enter", "space", "}"].map(|name| (timing, name))) {
         let mut quiz = Start::Quiz(0, 0).open();
         quiz.stroke(name, timing);
         assert!(quiz.shows("Question 2/6"), "{name} {timing:?}");
-        if name == "]" {
+        if name == "}" {
             continue;
         }
 
@@ -373,15 +373,15 @@ fn a_clickers_start_button_neither_closes_a_vote_nor_leaves_a_quiz() {
 #[test]
 fn a_confirmation_names_its_key_and_needs_a_pause() {
     let mut host = Start::Talk(0).open();
-    host.stroke("Esc", Timing::Burst(3));
-    assert!(host.is_on_question() && host.shows("That may show the answer. Press Esc again to go on."));
-    host.tap("Esc");
+    host.stroke("s", Timing::Burst(3));
+    assert!(host.is_on_question() && host.shows("That may show the answer. Press s again to go on."));
+    host.tap("s");
     assert_eq!(host.page(), None);
 }
 
 #[test]
 fn a_held_key_confirms_nothing_and_the_prompt_says_why_once() {
-    for name in ["q", "Esc", "Home"] {
+    for name in ["q", "End", "Home"] {
         let mut host = Start::Talk(0).open();
         for (index, pause) in Timing::Held(KEY_REPEATS_MS[0]).pauses().into_iter().enumerate() {
             assert_eq!(host.press(name, pause), ControlFlow::Continue);
@@ -397,7 +397,7 @@ fn a_held_key_confirms_nothing_and_the_prompt_says_why_once() {
 fn the_results_of_a_quiz_ask_before_they_reopen_the_vote_or_show_an_answer() {
     let mut host = Start::Quiz(0, 5).open();
     host.tap("→");
-    for name in ["w", "s", "e", "[", "←"] {
+    for name in ["w", "s", "e", "{", "←"] {
         host.tap(name);
         assert!(host.is_asking() && host.shows("The room got"), "{name}");
     }
@@ -409,7 +409,7 @@ fn the_results_of_a_quiz_ask_before_they_reopen_the_vote_or_show_an_answer() {
 fn the_chapter_keys_move_between_the_answers_of_a_quiz() {
     let mut host = Start::Quiz(3, 5).open();
     host.tap("→ →");
-    for (keys, title) in [("]", "Answer 2/6"), ("] ] ] ]", "Answer 6/6"), ("[", "Answer 5/6")] {
+    for (keys, title) in [("}", "Answer 2/6"), ("} } } }", "Answer 6/6"), ("{", "Answer 5/6")] {
         host.tap(keys);
         assert!(host.shows(title), "{keys}");
     }
@@ -417,7 +417,7 @@ fn the_chapter_keys_move_between_the_answers_of_a_quiz() {
 
 #[test]
 fn someone_who_reads_alone_goes_anywhere_at_one_key() {
-    for name in ["Esc", "s", "e", "o", "j", "y", "End", "Home", "]", "["] {
+    for name in ["s", "e", "o", "j", "y", "End", "Home", "}", "{"] {
         let mut host = Host::alone();
         host.turn_to_question();
         let question = host.page();

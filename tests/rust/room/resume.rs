@@ -69,6 +69,10 @@ impl Host {
     }
 
     fn press(&mut self, keys: &str) {
+        // A new question refuses the forward keys.
+        if keys == FORWARD && self.session.screen().contains("─ Question ") {
+            thread::sleep(Duration::from_millis(700));
+        }
         self.session.send(keys.as_bytes());
     }
 

@@ -1,4 +1,6 @@
-//! The rules of a paused page hold after any sequence of keys and waits: on every page, in a quiz and in a room.
+//! The rules of a page's keys hold after any sequence of keys and waits: on every page, in a quiz and in a room.
+
+mod labels;
 
 use std::cell::{OnceCell, RefCell};
 use std::ops::Range;
@@ -22,12 +24,12 @@ use crate::tui::lesson::{each_page, lesson};
 use crate::tui::paint::{built_in_lesson, key, screen};
 
 const TIME_KEYS: [&str; 6] = ["→", "←", "]", "[", ">", "<"];
-const OTHER_KEYS: [&str; 10] = ["space", "space", "r", "r", "PgDn", "PgUp", "↓", "F5", "C", "Del"];
-/// The times between two presses: a held key, a burst, either side of a rest, and time for a run to play.
-const WAITS_MS: [u64; 7] = [30, 200, 699, 700, 1_000, 2_500, 20_000];
+const OTHER_KEYS: [&str; 12] = ["}", "{", "space", "space", "r", "r", "PgDn", "PgUp", "↓", "F5", "C", "Del"];
+/// The times between two presses: none, a held key, a burst, either side of a rest, and time for a run to play.
+const WAITS_MS: [u64; 8] = [0, 30, 200, 699, 700, 1_000, 2_500, 20_000];
 const REST_MS: u64 = 700;
 /// The keys that open another screen or a popup, or that jump.
-const VISITS: [&str; 14] = ["x", "w", "s", "d", "m", "?", ".", "o", "f", "2", "Esc", "A 2", "End", "Home"];
+const VISITS: [&str; 15] = ["c", "x", "w", "s", "d", "m", "?", ".", "o", "f", "2", "Esc", "A 2", "End", "Home"];
 
 /// What the room's server has been told to show on phones.
 #[derive(Clone, Debug, Default)]
@@ -106,6 +108,7 @@ struct Speaker {
     phone: PhoneView,
     random: TestRng,
     last_key: String,
+    since_last_key: Duration,
     /// The start, and every wait and key since, so that a failure can be repeated.
     history: Vec<String>,
 }
@@ -124,6 +127,7 @@ impl Speaker {
             phone: PhoneView::default(),
             random: TestRng::from_seed(RngAlgorithm::ChaCha, &(seed as u64).to_le_bytes().repeat(4)),
             last_key: String::new(),
+            since_last_key: Duration::ZERO,
             history: vec![format!("{start:?}, in a room: {is_in_room}")],
         };
         enable_animation(&mut speaker.app);
@@ -143,15 +147,26 @@ impl Speaker {
         speaker
     }
 
+    fn wait(&mut self, ms: u64) {
+        self.app.advance(Duration::from_millis(ms));
+        self.since_last_key += Duration::from_millis(ms);
+        self.shown.take();
+        self.history.push(format!("@{ms}"));
+    }
+
+    fn wait_for_random_time(&mut self) {
+        let ms = self.pick(&WAITS_MS);
+        self.wait(ms);
+    }
+
     /// Waits before each of these keys.
     fn press_after(&mut self, wait_ms: u64, names: &str) {
-        let wait = Duration::from_millis(wait_ms);
         for name in names.split_whitespace() {
-            self.app.advance(wait);
-            timed_key(&mut self.app, key(name), (self.last_key == name).then_some(wait));
-            self.shown.take();
+            self.wait(wait_ms);
+            let gap = std::mem::take(&mut self.since_last_key);
+            timed_key(&mut self.app, key(name), (self.last_key == name).then_some(gap));
             name.clone_into(&mut self.last_key);
-            self.history.push(format!("@{wait_ms} {name}"));
+            self.history.push(name.to_owned());
         }
     }
 
@@ -165,7 +180,7 @@ impl Speaker {
             let wait = self.pick(&WAITS_MS);
             let name = self.pick(keys);
             self.press_after(wait, name);
-            if name == "]" && self.screen().contains("Questions from the audience") {
+            if name == "}" && self.screen().contains("Questions from the audience") {
                 self.press_after(0, "Esc");
             }
         }
@@ -200,6 +215,11 @@ impl Speaker {
         self.screen().lines().last().unwrap().contains(words)
     }
 
+    /// Whether the key bar says that this key's steps have reached their end.
+    fn says_limit(&self, name: &str) -> bool {
+        self.key_bar_says(if matches!(name, "→" | "]" | ">") { " end" } else { "the start of the run" })
+    }
+
     fn report(&self) -> String {
         format!("{}\n{}", self.history.join(" "), self.screen())
     }
@@ -212,47 +232,62 @@ fn speakers(starts: impl Iterator<Item = Start>, rounds: usize, step: usize) -> 
 }
 
 #[test]
-fn on_a_paused_page_each_time_key_moves_the_clock_or_says_why_not() {
-    let mut page_turns = 0;
+fn a_step_stays_on_its_page_and_pauses_it_or_says_why_not() {
     for mut speaker in speakers(Start::all(), 2, 23) {
-        let mut has_arrow_met_end = false;
-        for _ in 0..24 {
-            if !speaker.says_paused() {
-                let pause = speaker.pick(&["<", ">", "r space", "PgDn ]", "x Esc"]);
-                speaker.press_after(REST_MS, pause);
-                speaker.wander_anywhere();
-                // An unbound key, so that the next arrow is a first one.
-                speaker.press_after(0, "Del");
-                has_arrow_met_end = false;
-                if speaker.page().is_none() {
-                    break;
-                }
-                continue;
-            }
-            let page = speaker.page();
+        for _ in 0..12 {
+            let Some(page) = speaker.page() else { break };
+            let name = speaker.pick(&["<", ">", "[", "]"]);
+            speaker.wait_for_random_time();
             let clock = speaker.clock();
-            let is_last_page = speaker.app.lesson_state().is_at_end();
-            // Forward keys are likelier, so that many sequences reach the end.
-            let name = speaker.pick(&[&TIME_KEYS[..], &["→", "→", "→", "]", "]"]].concat());
-            let wait = speaker.pick(&WAITS_MS);
 
-            speaker.press_after(wait, name);
+            speaker.press_after(0, name);
 
-            if name == "→" && has_arrow_met_end && wait >= REST_MS {
-                assert_eq!(speaker.page() == page, is_last_page, "{}", speaker.report());
-                page_turns += 1;
-                has_arrow_met_end = false;
-                continue;
-            }
-            let has_moved = speaker.clock() != clock;
-            let reason = if matches!(name, "→" | "]" | ">") { " end" } else { "the start of the run" };
-            assert_eq!(speaker.page(), page, "{}", speaker.report());
-            assert!(has_moved || speaker.key_bar_says(reason), "{}", speaker.report());
-            assert_ne!(speaker.says_paused(), speaker.key_bar_says("The runs have ended"), "{}", speaker.report());
-            has_arrow_met_end = name == "→" && !has_moved;
+            let has_stepped = speaker.clock() != clock && speaker.says_paused();
+            assert_eq!(speaker.page(), Some(page), "{}", speaker.report());
+            assert!(
+                has_stepped || speaker.says_limit(name) || speaker.key_bar_says("no clock"),
+                "{}",
+                speaker.report()
+            );
+            speaker.wander_anywhere();
         }
     }
-    assert!(page_turns > 0);
+}
+
+#[test]
+fn a_held_key_never_turns_a_page_forward() {
+    for mut speaker in speakers(Start::all(), 1, 7) {
+        let name = speaker.pick(&["→", "PgDn", "↓", "space", "}"]);
+        speaker.wander_anywhere();
+        speaker.press_after(REST_MS, name);
+        if name == "}" && speaker.screen().contains("Questions from the audience") {
+            continue;
+        }
+        let page = speaker.page();
+
+        for _ in 0..200 {
+            speaker.press_after(100, name);
+        }
+
+        assert_eq!(speaker.page(), page, "{}", speaker.report());
+    }
+}
+
+#[test]
+fn a_new_question_of_a_room_refuses_every_forward_key_for_a_moment() {
+    let first_question = Start::all().find(|start| start.is_question()).unwrap();
+    for name in ["→", "Enter", "space"] {
+        let mut speaker = Speaker::new(first_question, true, 0);
+        let question = speaker.page();
+        speaker.press_after(REST_MS, "PgDn");
+
+        speaker.press_after(REST_MS - 1, name);
+        assert_eq!(speaker.page(), question, "{}", speaker.report());
+        assert!(speaker.key_bar_says("too soon"), "{}", speaker.report());
+
+        speaker.press_after(1, "PgDn");
+        assert_ne!(speaker.page(), question, "{}", speaker.report());
+    }
 }
 
 #[test]
@@ -266,6 +301,11 @@ fn esc_restores_the_page_the_clock_and_the_pause_after_a_visit() {
             let clock = speaker.clock();
             let was_moving = speaker.app.is_animating();
             let before = speaker.screen().to_owned();
+            // The opening page comes back finished from a run.
+            if was_moving && speaker.app.lesson_state().is_title_page() {
+                speaker.press_after(0, "space");
+                continue;
+            }
             // A key that closes a quiz or a prepared answer is no visit.
             let leaves_answer =
                 speaker.app.lesson_state().is_advanced() && matches!(visit, "s" | "A 2" | "End" | "Home");
@@ -311,12 +351,13 @@ fn no_step_shows_an_answer_on_the_projector_or_on_a_phone() {
         assert_eq!(question.unwrap().kind, PageKind::Question, "{}", speaker.report());
 
         for _ in 0..30 {
-            let steps: &[&str] =
-                if speaker.says_paused() { &["→", "→", "]", "]", "]", ">", "←", "["] } else { &["<", ">"] };
+            let steps: &[&str] = if speaker.says_paused() {
+                &["→", "→", "]", "]", "]", ">", "←", "["]
+            } else {
+                &["<", ">", "[", "]"]
+            };
             let name = speaker.pick(steps);
-            // After a rest, this would be the page turn.
-            let is_second_arrow = name == "→" && speaker.last_key == name && speaker.app.told.is_some();
-            let wait = if is_second_arrow { REST_MS - 1 } else { speaker.pick(&WAITS_MS) };
+            let wait = speaker.pick(&WAITS_MS);
 
             speaker.press_after(wait, name);
 
@@ -333,21 +374,25 @@ fn no_step_shows_an_answer_on_the_projector_or_on_a_phone() {
 }
 
 #[test]
-fn one_key_of_a_clicker_reaches_the_summary_from_any_paused_page() {
-    let summary = PAGES.iter().position(LessonState::is_at_end).unwrap();
+fn one_forward_key_reaches_the_last_page_of_the_lesson_or_the_quiz() {
     for name in ["→", "PgDn"] {
-        for mut speaker in speakers((0..summary).map(Start::Page), 1, 15) {
-            speaker.wander(5, &["<", ">", "r", "r space"]);
-            speaker.press_after(REST_MS, "<");
-            assert!(speaker.says_paused() || speaker.key_bar_says("no clock"), "{}", speaker.report());
+        for mut speaker in speakers(Start::all(), 1, 23) {
+            speaker.wander(5, &["<", ">", "[", "]", "r", "space"]);
+            let start = speaker.page();
+            let is_paused_question = speaker.says_paused() && start.is_some_and(|page| page.kind == PageKind::Question);
 
             let has_arrived = (0..1_000).any(|_| {
-                let wait = speaker.pick(&WAITS_MS).max(REST_MS);
+                let wait = speaker.pick(&WAITS_MS).max(REST_MS + 1);
                 speaker.press_after(wait, name);
-                speaker.page() == Some(PAGES[summary].page())
+                speaker.app.told.as_ref().is_some_and(|message| format!("{message:?}").contains("last page"))
+                    || (speaker.app.screen == Screen::Summary && speaker.app.lesson_state().is_at_end())
             });
 
-            assert!(has_arrived, "{}", speaker.report());
+            if name == "→" && is_paused_question {
+                assert_eq!(speaker.page(), start, "{}", speaker.report());
+            } else {
+                assert!(has_arrived && speaker.app.lesson_state().is_at_end(), "{}", speaker.report());
+            }
         }
     }
 }

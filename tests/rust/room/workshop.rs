@@ -82,6 +82,7 @@ impl Workshop {
             while self.phone.vote(round, (right + usize::from(!is_right)) % 4) == 429 {
                 thread::sleep(Duration::from_millis(100));
             }
+            self.app.advance(Duration::from_secs(1));
             self.press(KeyCode::PageDown);
         }
     }

@@ -34,6 +34,8 @@ fn unmarked_text_cannot_quit_a_talk() {
         // An arrow key ends the paste.
         session.send(RIGHT);
         session.wait_for_change(&before);
+        // A quicker arrow would count as held.
+        std::thread::sleep(std::time::Duration::from_millis(200));
     }
     session.send(b"q");
     wait_for("the question", || session.screen().contains("Press q again"));

@@ -394,6 +394,8 @@ impl Session {
         self.assert_restored();
         let times = self.count(LEAVES_ALTERNATE_SCREEN);
         assert_eq!(times, restores, "times restored");
+        assert!(self.count(b"\x1b[?1007l") >= restores, "the wheel sends no arrows");
+        assert_eq!(self.count(b"\x1b[?1007r"), restores, "times that the wheel's mode is restored");
     }
 
     pub(crate) fn assert_restored(&self) {

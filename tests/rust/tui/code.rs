@@ -10,7 +10,7 @@ use retryscope::tui::code::Change;
 use retryscope::tui::theme::Appearance;
 
 use crate::support::generators::any_spec;
-use crate::tui::lesson::page_where;
+use crate::tui::lesson::{EXPLORE, page_named};
 use crate::tui::paint::{SIZE, find, open, open_spec, opened, paint, press, row, screen, selected_run, text, words};
 use crate::tui::sample::times_or;
 
@@ -67,8 +67,8 @@ fn switching_strategy_shows_no_line_of_the_previous_one() {
 
 #[test]
 fn leaving_the_page_of_the_pinned_key_shows_its_name_and_its_lines() {
-    let mut app = page_where(|lesson| &*lesson.beat().title == "Pin the key");
-    let taught = page_where(|lesson| &*lesson.beat().title == "Pin the key in code").code().expect("code").lines;
+    let mut app = page_named("Pin the key");
+    let taught = page_named("Pin the key in code").code().expect("code").lines;
     press(&mut app, "Esc");
     assert_eq!(selected_run(&app), "pinned key × none");
     let own = app.code().expect("code").lines;
@@ -84,8 +84,8 @@ fn leaving_the_page_of_the_pinned_key_shows_its_name_and_its_lines() {
 #[test]
 fn leaving_a_page_of_the_hashed_key_never_shows_it_as_pinned() {
     for title in ["A hashed key", "A reworded retry"] {
-        let mut app = page_where(|lesson| &*lesson.beat().title == title);
-        press(&mut app, "Esc C");
+        let mut app = page_named(title);
+        press(&mut app, &format!("{EXPLORE} C"));
         let shown = text(&paint(&app, (120, 40)));
         assert!(selected_run(&app) == "hashed key × lost-ack" && shown.contains("key = hash(args)"), "{shown}");
         assert!(!shown.contains("pin("), "{shown}");

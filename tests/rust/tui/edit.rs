@@ -324,7 +324,7 @@ fn reloading_a_run_over_the_event_limit_is_reported() {
 fn the_editor_shows_the_future_after_a_question() {
     let mut app = first_question();
     assert!(!app.shows_future());
-    press(&mut app, "Esc");
+    press(&mut app, crate::tui::lesson::EXPLORE);
     assert!(!app.shows_future());
     press(&mut app, "i");
     assert!(app.shows_future());

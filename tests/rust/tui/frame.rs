@@ -6,7 +6,7 @@ use retryscope::model::Scenario;
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::theme::Appearance;
 
-use crate::tui::lesson::{each_page, lesson, page_where};
+use crate::tui::lesson::{each_page, lesson, page_named};
 use crate::tui::paint::{SIZE, find, open, opened, paint, press, sampled};
 use crate::tui::stage::Stage;
 
@@ -35,7 +35,7 @@ fn the_frame_at_80x24_has_the_planned_rows() {
         (stage.top, stage.bottom, find(&stage.screen, "Reported:").y)
     };
     assert_eq!(rows(&opened()), (6, 20, 21));
-    assert_eq!(rows(&page_where(|lesson| &*lesson.beat().title == "Naive retry")), (6, 21, 22));
+    assert_eq!(rows(&page_named("Naive retry")), (6, 21, 22));
 }
 
 #[test]
@@ -64,9 +64,7 @@ fn every_page_of_the_talk_with_one_run_has_the_same_frame() {
 #[test]
 fn a_larger_terminal_never_has_fewer_rows_for_the_stage_and_its_status() {
     let pages = ["Naive retry", "Idempotency keys"].into_iter();
-    for app in
-        pages.map(|title| page_where(|lesson| &*lesson.beat().title == title)).chain(std::iter::once_with(opened))
-    {
+    for app in pages.map(page_named).chain(std::iter::once_with(opened)) {
         let rows = |size: (u16, u16)| {
             let buffer = paint(&app, size);
             let stage = Stage::on(&buffer);

@@ -34,11 +34,11 @@ fn playing_page() -> App {
 }
 
 #[test]
-fn a_page_offers_to_step_whenever_its_clock_stands_still() {
+fn a_page_offers_to_step_in_every_phase() {
     let mut app = playing_page();
-    assert!(!bar(&app).contains("step"), "{}", bar(&app));
+    assert!(bar(&app).contains("<> tick"), "{}", bar(&app));
     for (state, keys, hint) in
-        [("paused", "space", "←→ tick"), ("stopped", "PgDn", "<> step"), ("finished", "PgDn PgDn", "<> step")]
+        [("paused", ">", "←→ tick"), ("stopped", "PgDn PgDn", "<> tick"), ("finished", "PgDn PgDn", "<[ step back")]
     {
         press(&mut app, keys);
         assert!(bar(&app).contains(&format!(" {hint}  ")), "{state}: {}", bar(&app));
@@ -72,7 +72,7 @@ fn a_listing_has_a_blank_row_below_it_and_no_key_that_a_run_lacks() {
     let mut app = playing_page();
     press(&mut app, "PgDn PgDn PgDn");
     forward(&mut app);
-    assert_eq!(bar(&app), " → next  ← back  x what if  m menu  ? help");
+    assert_eq!(bar(&app), " → next  ← page  x what if  m menu  ? help");
     for rows in 21..=40 {
         assert_eq!(row(&paint(&app, (80, rows)), rows - 2), "", "{rows}");
     }

@@ -1,6 +1,6 @@
 //! The lesson in the TUI: questions, scoring and presenting.
 //!
-//! Tests find a page by its kind, its run or its staging, so that pages can be added and reworded.
+//! Tests find a page by its name, its kind, its run or its staging, so that pages can be added and reworded.
 
 mod adapted_pictures;
 mod banners;
@@ -39,6 +39,9 @@ use crate::tui::paint::{
     SIZE, built_in_lesson, drawn, find, paint, press, press_in_vain, press_unchecked, row, screen, text, words,
 };
 
+/// Opens the page's run from the menu, which also works at a question.
+pub(crate) const EXPLORE: &str = "m ↓ Enter";
+
 pub(crate) fn lesson() -> App {
     start(built_in_lesson())
 }
@@ -73,10 +76,11 @@ pub(crate) fn play_out(app: &mut App) {
 fn next_page(app: &mut App) -> bool {
     let before = app.lesson_state().page();
     if app.lesson_state().is_at_end() {
-        press_unchecked(app, "]");
+        press_unchecked(app, "}");
         // The list of the advanced chapters is open, and the same key starts on all of them in order.
         if app.key_context() == KeyContext::Anywhere {
-            press_unchecked(app, "]");
+            press_unchecked(app, "}");
+            play_out(app);
         }
     } else {
         forward(app);
@@ -106,6 +110,12 @@ pub(crate) fn page_where(is_wanted: impl Fn(&LessonState) -> bool) -> App {
     let mut app = lesson();
     turn_until(&mut app, is_wanted);
     app
+}
+
+/// The first page of the built-in lesson with this name in its title bar, finished.
+#[track_caller]
+pub(crate) fn page_named(name: &str) -> App {
+    page_where(|lesson| &*lesson.beat().title == name)
 }
 
 pub(crate) fn is_question(lesson: &LessonState) -> bool {
@@ -193,8 +203,8 @@ fn an_unavailable_key_explains_itself_and_is_not_in_the_footer() {
     }
     turn_until(&mut app, LessonState::is_at_end);
     assert!(!screen(&app).contains("→ next"), "{}", screen(&app));
-    press(&mut app, "] End Enter");
-    press_in_vain(&mut app, "]");
+    press(&mut app, "A End Enter");
+    press_in_vain(&mut app, "}");
     assert!(screen(&app).contains("This is the last chapter."), "{}", screen(&app));
 }
 
@@ -264,7 +274,7 @@ fn there_is_no_score_unless_most_questions_were_answered() {
 #[test]
 fn jumping_over_a_chapter_skips_its_question() {
     let mut app = first_question();
-    press(&mut app, "]");
+    press(&mut app, "}");
     let score = app.lesson_state().score();
     assert_eq!((score.answered, score.skipped), (0, 1));
 }
@@ -351,7 +361,7 @@ fn the_last_page_shows_the_score_the_recipe_and_the_way_to_the_questions() {
     let score = format!("You got {all} of {all} right.");
     for size in [(60, 18), SIZE, (200, 60)] {
         let shown = text(&paint(&app, size));
-        for part in ["] questions", "Pin the key. ", &score] {
+        for part in ["A questions", "Pin the key. ", &score] {
             assert!(shown.contains(part), "{part}\n{shown}");
         }
     }
@@ -404,10 +414,10 @@ fn a_locked_lesson_ignores_all_but_the_presentation_keys() {
     forward(&mut app);
     assert_eq!((page(&app), app.lesson_state().score().answered), (before + 1, 1));
     let chapter = app.lesson_state().beat().chapter;
-    press(&mut app, "]");
+    press(&mut app, "}");
     press_in_vain(&mut app, "4 f");
     assert_eq!(app.lesson().expect("the lesson").beat().chapter, chapter + 1);
-    press(&mut app, &"[ ".repeat(chapter + 1));
+    press(&mut app, &"{ ".repeat(chapter + 1));
     assert_eq!(page(&app), 1);
     assert!(!screen(&app).contains("Esc"), "the title page offers no disabled key: {}", screen(&app));
     press(&mut app, "Ctrl-L Esc");

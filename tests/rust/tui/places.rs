@@ -254,7 +254,7 @@ fn a_jump_out_of_a_prepared_answer_does_not_lose_the_talk() {
 
 #[test]
 fn no_screen_about_the_run_answers_an_open_question() {
-    for way in ["m", "Esc"] {
+    for way in ["m", crate::tui::lesson::EXPLORE] {
         let mut app = crate::tui::lesson::first_question();
         press(&mut app, way);
         press_in_vain(&mut app, "w x c");

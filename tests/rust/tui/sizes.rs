@@ -17,7 +17,7 @@ const SCREENS: [&str; 46] = [
     "s g",
     "l n",
     "l g n",
-    "l ] ] 2 → n",
+    "l } } → 2 → n",
     "l End n",
     "Home",
     "?",

@@ -98,13 +98,13 @@ fn back_goes_through_the_same_screens() {
 }
 
 #[test]
-fn another_run_starts_at_zero_and_plays_only_if_the_last_one_did() {
+fn another_run_keeps_a_paused_moment_and_plays_only_if_the_last_one_did() {
     for key in ["1", "Tab", "f", "F2", "↓", "↑"] {
-        for (before, plays) in [("] ]", false), ("End", false), ("] space", true)] {
+        for (before, ms, plays) in [("→ →", 2_000, false), ("End", 0, false), ("] space", 0, true)] {
             let mut app = opened();
             press(&mut app, &format!("{before} {key}"));
             assert_ne!(app.grid().chosen, opened().grid().chosen, "{key}");
-            assert_eq!((app.at().as_ms(), app.player.playing), (0, plays), "{before} {key}");
+            assert_eq!((app.at().as_ms(), app.player.playing), (ms, plays), "{before} {key}");
         }
     }
 }

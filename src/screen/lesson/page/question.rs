@@ -305,7 +305,7 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
 
     // A single user answers.
     if poll.is_closed {
-        return "Already revealed. Press Home twice to start over.".to_owned();
+        return String::new();
     }
 
     match (poll.picked, lesson.is_quiz_hiding_answers()) {

@@ -82,6 +82,7 @@ impl LessonState {
             return None;
         }
         self.page_index = checkpoint.page;
+        self.seen_pages = (0..checkpoint.page.min(self.main_page_count())).collect();
         self.has_reached_ending = checkpoint.has_reached_ending;
         self.locked = checkpoint.is_locked;
         self.saved_results.clone_from(&checkpoint.saved);

@@ -42,6 +42,7 @@ impl LessonState {
 
     pub(super) fn start_quiz_review(&mut self) {
         self.pages = self.quiz_pages(PageKind::Answer);
+        self.seen_pages.clear();
         // Move the results from the end to the front.
         self.pages.rotate_right(1);
         // A workshop ends on the results again, because they compare its two quizzes.

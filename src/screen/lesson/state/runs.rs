@@ -128,6 +128,18 @@ impl LessonState {
         lesson::stop_of(self.staging()).map(|stop| &stop.headline)
     }
 
+    /// The sentence that a paused page keeps. An answer's page opens with its question.
+    pub(crate) fn opening_sentence(&self) -> Option<&Text> {
+        self.setup_sentence().or_else(|| self.beat().question.as_ref().map(|question| &question.ask))
+    }
+
+    /// The stop's sentence, if a page that is paused at this time shows it. A step shows all events of an instant, and
+    /// so has passed a stop that lies between them.
+    pub(crate) fn stop_sentence_at(&self, at: Time) -> Option<&Text> {
+        let stop = self.speaker_stop(&[])?;
+        if stop.at == at && stop.event_limit.is_none() { self.stop_sentence() } else { None }
+    }
+
     pub(crate) fn has_planned_stop(&self) -> bool {
         self.stop_sentence().is_some()
     }

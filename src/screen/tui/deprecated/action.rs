@@ -200,6 +200,10 @@ impl App {
         };
         let flow = self.apply_action(internal);
 
+        // Callers expect a chapter to open finished.
+        if matches!(action, Action::Chapter(_)) && self.is_page_unfinished() && !self.has_popup() {
+            self.finish_playback();
+        }
         // Callers expect `WhatIf` to show the faults of one message. The screen opens on its list of questions, so go
         // on to the next tab.
         if action == Action::WhatIf && !self.has_popup() && self.screen == Screen::WhatIf {

@@ -85,8 +85,12 @@ fn the_key_bar_says_whether_the_left_arrow_selects_or_leaves() {
             let is_last_page = is_on_last_page(&app);
             press_unchecked(&mut app, "←");
             let has_stayed = app.screen == Screen::Summary;
-            assert_eq!(bar.contains("←↑↓→ select"), has_stayed, "{opening} {keys}\n{before}");
-            assert!(has_stayed || !is_last_page || bar.contains(" back"), "{opening} {keys}\n{before}");
+            assert_eq!(
+                bar.split("  ").any(|hint| hint.contains('←') && hint.ends_with(" select")),
+                has_stayed,
+                "{opening} {keys}\n{before}"
+            );
+            assert!(has_stayed || !is_last_page || bar.contains("← page"), "{opening} {keys}\n{before}");
         }
     }
 }
@@ -125,9 +129,9 @@ fn every_question_from_the_audience_is_listed_and_leads_back_with_one_key() {
     for (index, question) in questions.iter().enumerate() {
         let own_key = own_keys.next().unwrap_or(' ');
         let label = format!("{own_key}  ");
-        let keys = if index < 9 { format!("] {own_key}") } else { format!("] {}Enter", "↓ ".repeat(index)) };
+        let keys = if index < 9 { format!("A {own_key}") } else { format!("A {}Enter", "↓ ".repeat(index)) };
         let mut app = last_page();
-        press(&mut app, "]");
+        press(&mut app, "A");
         assert!(screen(&app).starts_with("─ Q&A ─"), "{}", screen(&app));
         assert!(screen(&app).contains(&*question.title), "the whole list fits 80x24\n{}", screen(&app));
         // A smaller window scrolls to the selected question.
@@ -160,6 +164,6 @@ fn the_arrows_wrap_around_the_list_of_questions() {
         press(&mut app, keys);
         app.lesson_state().beat().title.clone()
     };
-    assert_eq!(title_after("] ↑ Enter"), title_after("] End Enter"));
-    assert_eq!(title_after("] End ↓ Enter"), title_after("] 1"));
+    assert_eq!(title_after("A ↑ Enter"), title_after("A End Enter"));
+    assert_eq!(title_after("A End ↓ Enter"), title_after("A 1"));
 }

@@ -6,17 +6,15 @@ use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::theme::Appearance;
 use serde_json::json;
 
-use super::{first_question, forward, lesson, page, page_where, present, right, start, turn_until};
+use super::{
+    first_question, forward, is_question, lesson, page, page_named, page_where, present, right, start, turn_until,
+};
 use crate::tui::paint::{SIZE, opened, paint, press, press_in_vain, press_unchecked, sampled, screen, text};
 
 #[test]
 fn turning_back_retraces_every_page() {
-    // Only the hint and the footer change once a question has been revealed.
-    let differs = |line: &&str| ["→ next", "← back", "This is the"].iter().any(|part| line.contains(part));
-    let picture = |app: &App| {
-        let shown = screen(app).replace(" Already revealed. Press Home twice to start over.", "");
-        shown.lines().filter(|line| !differs(line)).collect::<Vec<_>>().join("\n")
-    };
+    // Only the key bar changes once a question has been revealed.
+    let picture = |app: &App| screen(app).lines().take(23).collect::<Vec<_>>().join("\n");
     let mut app = lesson();
     let mut pictures = vec![picture(&app)];
     while !app.lesson_state().is_at_end() {
@@ -26,8 +24,6 @@ fn turning_back_retraces_every_page() {
     let last = pictures.len() - 1;
     press_in_vain(&mut app, "PgDn");
     assert!(screen(&app).contains("This is the last page."), "{}", screen(&app));
-    // The first press returns to the stop that the summary has just passed.
-    press(&mut app, "PgUp");
     for before in pictures[..last].iter().rev() {
         press(&mut app, "PgUp");
         assert_eq!(&picture(&app), before);
@@ -65,7 +61,7 @@ fn screens_opened_over_a_page_return_to_it() {
 
 #[test]
 fn leaving_explores_the_same_run_and_f5_resumes_the_page() {
-    let mut app = first_question();
+    let mut app = page_named("Naive retry");
     let page_before = page(&app);
     let at = app.at();
     let before = screen(&app);
@@ -84,7 +80,9 @@ fn a_clicker_alone_gives_the_whole_lesson() {
     let mut app = lesson();
     while !app.lesson_state().is_at_end() {
         let before = page(&app);
-        for strayed in ["Esc", "Esc . . Esc Esc"] {
+        // A question refuses Esc.
+        let strays: &[&str] = if is_question(app.lesson_state()) { &[] } else { &["Esc", "Esc . . Esc Esc"] };
+        for strayed in strays {
             press_unchecked(&mut app, strayed);
             assert_ne!(app.key_context(), KeyContext::Lesson, "page {before}, {strayed:?}");
             press_unchecked(&mut app, "PgDn");
@@ -100,29 +98,14 @@ fn a_clicker_alone_gives_the_whole_lesson() {
 }
 
 #[test]
-fn brackets_move_by_chapter() {
+fn braces_move_by_chapter() {
     let mut app = lesson();
-    press(&mut app, "]");
+    press(&mut app, "}");
     assert_eq!(app.lesson_state().beat().chapter, 1);
-    press(&mut app, "] ]");
+    press(&mut app, "} }");
     assert_eq!(app.lesson_state().beat().chapter, 3);
-    press(&mut app, "[");
+    press(&mut app, "{");
     assert_eq!(app.lesson_state().beat().chapter, 2);
-}
-
-#[test]
-fn skimming_takes_one_press_for_each_page() {
-    for key in ["→", "PgDn", "Enter"] {
-        let mut app = lesson();
-        let (_, pages) = app.lesson_state().progress();
-        let mut animations = 0;
-        for expected in 2..=pages {
-            animations += usize::from(app.is_animating());
-            press_unchecked(&mut app, key);
-            assert_eq!(page(&app), expected, "{key}");
-        }
-        assert!(animations > pages / 2, "{animations}");
-    }
 }
 
 #[test]
@@ -132,7 +115,10 @@ fn home_and_end_reach_the_first_page_and_the_summary_from_any_page() {
         for from in sampled(1..=pages, 4) {
             let mut app = lesson();
             // The page is still animating.
-            press_unchecked(&mut app, &format!("{} {key}", "→ ".repeat(from - 1)));
+            while page(&app) < from {
+                press_unchecked(&mut app, "→");
+            }
+            press_unchecked(&mut app, key);
             assert_eq!((page(&app), app.wake()), (expected, None), "{key} on page {from}");
             assert_eq!(app.screen == Screen::Summary, key == "End");
         }
@@ -162,7 +148,7 @@ fn paging_stops_on_the_summary_which_links_to_the_advanced_chapters() {
     for state in [LessonState::built_in(), LessonState::built_in_short(), unstaged] {
         let mut app = start(state);
         let (_, pages) = app.lesson_state().progress();
-        press_unchecked(&mut app, &"→ ".repeat(pages + 3));
+        press_unchecked(&mut app, &"→ ".repeat(4 * pages));
         assert_eq!((app.screen, page(&app)), (Screen::Summary, pages));
         let link = app.lesson_state().links()[0];
         press(&mut app, &format!("{} Enter", link.key));

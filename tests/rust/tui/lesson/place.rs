@@ -27,7 +27,7 @@ fn assert_shows_the_16_runs(app: &App) {
     let shown = screen(app);
     assert_eq!(app.screen, Screen::Summary, "{shown}");
     assert_eq!((&app.grid().strategies[..], &app.grid().faults[..]), (&Strategy::presets()[..], &Fault::presets()[..]));
-    assert!(shown.contains("7 end in a duplicate") && shown.contains("] questions"), "{shown}");
+    assert!(shown.contains("7 end in a duplicate") && shown.contains("A questions"), "{shown}");
 }
 
 #[test]
@@ -51,7 +51,7 @@ fn the_summary_has_the_talks_runs_and_questions_however_it_is_reached() {
         }
         press(&mut app, keys);
         assert_shows_the_16_runs(&app);
-        press(&mut app, "]");
+        press(&mut app, "A");
         assert!(screen(&app).contains("What is the ID in a chat?"), "{keys}\n{}", screen(&app));
     }
 }
@@ -72,7 +72,9 @@ fn a_prepared_question_in_the_middle_of_the_talk_keeps_the_place() {
     for back in ["→", "←", "s", "Esc", "x Esc Esc"] {
         let mut app = mid_talk();
         let page = screen(&app);
-        press(&mut app, &format!("s ] 2 {back}"));
+        press(&mut app, "s A 2");
+        super::play_out(&mut app);
+        press(&mut app, back);
         assert_shows_the_16_runs(&app);
         press(&mut app, "Esc");
         assert_eq!(screen(&app), page, "{back}");
@@ -91,7 +93,7 @@ fn q_asks_first_after_the_first_page() {
             assert_eq!(press_unchecked(app, "q"), ControlFlow::Quit(0), "page {page}");
         });
     }
-    for keys in ["s", "End", "End ]", "End Enter", "End x"] {
+    for keys in ["s", "End", "End A", "End Enter", "End x"] {
         let mut app = lesson();
         press(&mut app, keys);
         assert_eq!(press_unchecked(&mut app, "q"), ControlFlow::Continue, "{keys}");

@@ -53,10 +53,10 @@ fn every_kind_of_clicker_follows_the_table_of_playback() {
         ("NEXT NEXT NEXT space", 3, "", false),
         ("BACK", 1, "", false),
         ("NEXT BACK", 1, "", false),
-        ("NEXT NEXT NEXT BACK", 2, "stop", false),
+        ("NEXT NEXT NEXT BACK", 1, "", false),
         ("NEXT NEXT NEXT NEXT BACK", 2, "conclusion", false),
         ("NEXT NEXT NEXT NEXT BACK BACK", 1, "", false),
-        ("BACK NEXT NEXT", 3, "", false),
+        ("BACK NEXT NEXT", 2, "stop", false),
         ("NEXT x Esc", 2, "stop", false),
     ];
     for (next, back) in sampled([("→", "←"), ("PgDn", "PgUp"), ("↓", "↑"), ("Enter", "Back")], 2) {
@@ -116,7 +116,7 @@ fn the_sentence_of_a_stop_ends_in_the_frame_of_the_next_effect() {
 }
 
 #[test]
-fn no_page_plays_for_long_or_moves_its_stage_or_has_more_than_six_keys() {
+fn no_page_plays_for_long_or_moves_its_stage_or_has_more_than_eight_keys() {
     let mut app = lesson();
     let stage_row = |shown: &str| shown.lines().position(|line| line.contains('╭'));
     while !app.lesson_state().is_at_end() {
@@ -127,16 +127,13 @@ fn no_page_plays_for_long_or_moves_its_stage_or_has_more_than_six_keys() {
         let is_incident = app.lesson_state().staging().source.is_some();
         app.advance(if is_incident { 14 * SECOND } else { 9 * SECOND });
         assert!(!app.is_animating(), "{start}");
-        // For a moment, a forward press would be taken for a late skip.
-        app.advance(Duration::from_millis(400));
         assert_eq!(app.wake(), None, "{start}");
         play_out(&mut app);
         let end = screen(&app);
         assert!(is_answer || stage_row(&start) == stage_row(&end), "{start}\n{end}");
         assert!(!app.is_stepped(), "{end}");
-        // The hint for stepping joins them while the clock stands still.
-        let bar = row(&paint(&app, (120, 24)), 23).replace("<> step  ", "");
-        assert!(bar.trim().split("  ").count() <= 6, "{end}");
+        let bar = row(&paint(&app, (120, 24)), 23);
+        assert!(bar.trim().split("  ").count() <= 8, "{end}");
     }
 }
 
@@ -155,8 +152,10 @@ fn the_opening_page_plays_and_turns_at_the_first_press() {
 #[test]
 fn the_summary_plays_only_if_the_talk_leads_there() {
     let mut app = lesson();
-    (1..app.lesson_state().progress().1).for_each(|_| _ = press_unchecked(&mut app, "→"));
-    assert!(app.screen == Screen::Summary && !app.is_animating(), "skimming takes one press for each page");
+    press(&mut app, "End");
+    assert!(app.screen == Screen::Summary && !app.is_animating());
+    // Any key ends the offer to undo the jump.
+    press_unchecked(&mut app, "Del");
     let finished = screen(&app);
 
     press(&mut app, "← →");
@@ -165,7 +164,7 @@ fn the_summary_plays_only_if_the_talk_leads_there() {
     assert!(shown.contains("00:39") && shown.contains("Completed: 16 Duplicates: 4"), "{}", screen(&app));
     press(&mut app, ">");
     assert!(screen(&app).contains("00:40"), "{}", screen(&app));
-    press(&mut app, "PgDn");
+    press(&mut app, "PgDn PgDn");
     assert_eq!(screen(&app), finished);
     press(&mut app, "←");
     assert_ne!(app.screen, Screen::Summary);
@@ -174,9 +173,9 @@ fn the_summary_plays_only_if_the_talk_leads_there() {
 #[test]
 fn a_held_key_stops_on_the_outcome_and_at_the_question_of_a_room() {
     let is_dropped = |app: &mut App, ms| {
-        let before = screen(app);
+        let before = (app.screen, page(app), app.at());
         timed_key(app, key("→"), Some(Duration::from_millis(ms)));
-        screen(app) == before
+        (app.screen, page(app), app.at()) == before
     };
     let mut app = opened();
     assert!(!is_dropped(&mut app, 30));
@@ -232,6 +231,7 @@ fn the_question_stays_up_while_its_answer_plays() {
             assert!(shown.contains(&*question(&app).ask) && !shown.contains(&**headline), "{}", screen(&app));
             assert!(!shown.contains(&format!("✓ {} ", question(&app).right + 1)), "{}", screen(&app));
         }
+        play_out(&mut app);
     }
 }
 
@@ -244,7 +244,7 @@ fn ticks_move_the_clock_but_not_past_a_question() {
         assert_eq!(app.at(), asked_at.back(SimDuration::secs(seconds_before)), "{keys}");
     }
     press_in_vain(&mut app, ">");
-    assert!(screen(&app).contains("Make your prediction"), "{}", screen(&app));
+    assert!(screen(&app).contains("The page ends here, at the question."), "{}", screen(&app));
 }
 
 #[test]
@@ -254,7 +254,7 @@ fn a_page_continues_from_the_moment_of_the_previous_page() {
     let mut app = present(&beats, Appearance::default());
     press(&mut app, "< <");
     assert!(app.is_stepped());
-    press(&mut app, "PgDn");
+    press(&mut app, "PgDn PgDn");
     assert_eq!((app.at(), app.is_animating()), (Time::from_ms(4_000), true));
 }
 

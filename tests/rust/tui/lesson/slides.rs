@@ -7,7 +7,7 @@ use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::recipe;
 use serde_json::{Value, json};
 
-use super::{each_page, forward, page, page_where, present};
+use super::{each_page, forward, page, page_named, present};
 use crate::tui::paint::{SIZE, paint, press, press_unchecked, sampled, screen, selected_run, text, words};
 use crate::tui::sizes::APPEARANCES;
 
@@ -99,7 +99,7 @@ fn the_last_summary_leads_to_the_recipe_and_a_closing_page_promotes_nothing() {
 
 #[test]
 fn each_step_of_the_recipe_has_its_number_on_a_line_of_the_code() {
-    let mut app = page_where(|lesson| &*lesson.beat().title == "The recipe");
+    let mut app = page_named("The recipe");
     press(&mut app, "C");
     let lines = ["def once(", "op = pin(", "response = send(op.key, op.args)", "return op.outcome or ask_person(op)"];
     for size in [(60, 18), SIZE, (120, 40), (200, 55)] {

@@ -5,16 +5,16 @@ use std::time::Duration;
 use ratatui::layout::Size;
 use retryscope::model::{TICK, Time};
 use retryscope::tui::Program;
-use retryscope::tui::app::App;
+use retryscope::tui::app::{App, Screen};
 use retryscope::tui::runtime::Runtime;
 use retryscope::tui::theme::Appearance;
 use retryscope_screen::internal::{app_of, timed_key};
 use serde_json::json;
 
 use super::playback::{playing_page, state};
-use super::{each_page, first_question, is_question, lesson, page, play_out, present, start};
+use super::{each_page, first_question, is_question, lesson, page, page_named, play_out, present, start};
 use crate::tui::paint::{
-    SIZE, find, key, open_at, paint, press, press_in_vain, press_unchecked, screen, secs, text, words,
+    SIZE, find, key, open_at, paint, press, press_in_vain, press_unchecked, row, screen, secs, text, words,
 };
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -25,10 +25,10 @@ fn key_bar(app: &App) -> String {
     screen(app).lines().last().expect("a row").to_owned()
 }
 
-/// Repeats a key just too quickly for it to count as released, until it stops moving the clock.
+/// Repeats a key as slowly as a held key may.
 fn hold(app: &mut App, name: &str) {
     for _ in 0..STEPS_MAX {
-        timed_key(app, key(name), Some(Duration::from_millis(699)));
+        timed_key(app, key(name), Some(Duration::from_millis(100)));
     }
 }
 
@@ -55,7 +55,7 @@ fn the_arrows_step_one_tick_after_each_key_that_pauses() {
         app.advance(2 * SECOND);
         press(&mut app, pause);
         let paused_at = app.at();
-        assert!(key_bar(&app).starts_with(" ←→ tick  [] event  space play  PgDn skip"), "{}", key_bar(&app));
+        assert!(key_bar(&app).starts_with(" ←→ tick  [] event  space play  1-4 strategy"), "{}", key_bar(&app));
 
         press(&mut app, "→");
         assert_eq!(app.at(), paused_at + TICK, "{pause}");
@@ -80,21 +80,21 @@ fn the_arrows_step_after_a_click_on_the_axis() {
 }
 
 #[test]
-fn the_other_forward_keys_jump_to_the_stop() {
+fn the_other_forward_keys_play_on() {
     for pause in ["space", ">"] {
         for forward in ["PgDn", "↓", "Enter"] {
             let mut app = playing_page();
 
             press(&mut app, &format!("{pause} {forward}"));
 
-            assert_eq!(state(&app), (2, "stop".to_owned(), false), "{pause} {forward}");
+            assert_eq!(state(&app), (2, "setup".to_owned(), true), "{pause} {forward}");
         }
     }
 }
 
 #[test]
-fn the_page_keys_turn_a_finished_page_that_was_stepped_back() {
-    for (name, expected_page) in [("PgDn", 3), ("PgUp", 1)] {
+fn a_finished_page_that_was_stepped_back_plays_on_or_turns_back() {
+    for (name, expected_page) in [("PgDn", 2), ("PgUp", 1)] {
         let mut app = playing_page();
 
         press(&mut app, &format!("→ → → < {name}"));
@@ -110,22 +110,137 @@ fn a_held_arrow_passes_the_stop_and_ends_at_the_end_until_it_is_released() {
 
     hold(&mut app, "→");
     assert_eq!(state(&app), (2, "conclusion".to_owned(), false));
+    assert!(key_bar(&app).contains("Release the key"), "{}", key_bar(&app));
 
-    timed_key(&mut app, key("→"), Some(Duration::from_millis(700)));
+    timed_key(&mut app, key("→"), Some(Duration::from_millis(101)));
     assert_eq!(page(&app), 3);
 }
 
 #[test]
-fn the_first_arrow_at_the_end_only_says_so_however_late_it_comes() {
+fn the_arrow_turns_a_page_that_is_paused_at_its_end() {
     let mut app = playing_page();
-    press(&mut app, "space");
-    hold(&mut app, "]");
-
-    press_in_vain(&mut app, "→");
-    assert_eq!(key_bar(&app).trim(), "The run has ended. Space goes on.");
+    press(&mut app, "→ → → < >");
+    assert!(key_bar(&app).starts_with(" → next  ← tick"), "{}", key_bar(&app));
 
     press(&mut app, "→");
+
     assert_eq!(page(&app), 3);
+}
+
+#[test]
+fn keys_that_are_read_together_are_separate_presses_unless_the_key_was_held() {
+    for (first_gap_ms, expected_page) in [(500, 3), (30, 2)] {
+        let mut app = playing_page();
+
+        for gap_ms in [first_gap_ms, 0, 0, 0] {
+            timed_key(&mut app, key("→"), Some(Duration::from_millis(gap_ms)));
+        }
+
+        assert_eq!(page(&app), expected_page, "{first_gap_ms}");
+    }
+}
+
+#[test]
+fn the_bar_of_a_finished_page_drops_the_strategies_and_then_what_if() {
+    let mut app = playing_page();
+    play_out(&mut app);
+
+    for (columns, middle) in [(80, "x what if  1-4 strategy  "), (79, "x what if  "), (60, "")] {
+        let expected = format!(" → next  ← page  <[ step back  r replay  {middle}m menu  ? help");
+        assert_eq!(row(&paint(&app, (columns, 24)), 23), expected);
+    }
+}
+
+#[test]
+fn a_moment_is_kept_across_strategies_faults_and_the_comparison() {
+    for to_timeout in ["→", "→ [ ]", "→ Esc"] {
+        for switches in ["1 2 3 4", "f", "c", "2 c", "F f"] {
+            let mut app = playing_page();
+            press(&mut app, to_timeout);
+
+            press_unchecked(&mut app, switches);
+
+            assert!(app.lesson().is_none(), "{to_timeout} {switches}");
+            assert_eq!((secs(&app), app.player.playing), (30, false), "{to_timeout} {switches}");
+        }
+    }
+}
+
+#[test]
+fn the_bar_says_where_the_arrow_leads_from_a_run_that_ends_before_the_kept_moment() {
+    for (switches, hint, is_page) in [("F", " → lesson  ", true), ("1 F", " → summary  ", false)] {
+        let mut app = playing_page();
+        press(&mut app, &format!("→ {switches}"));
+        assert!(key_bar(&app).starts_with(hint), "{}", key_bar(&app));
+
+        press(&mut app, "→");
+
+        assert_eq!(app.lesson().is_some(), is_page);
+    }
+}
+
+#[test]
+fn the_opening_page_comes_back_finished_from_a_run() {
+    for visit in ["2", "f", "c", "Esc"] {
+        let mut app = lesson();
+        let finished = screen(&app);
+
+        press(&mut app, &format!("r {visit} Esc"));
+
+        assert_eq!(screen(&app), finished, "{visit}");
+    }
+}
+
+#[test]
+fn a_jump_plays_a_chapter_until_it_has_been_seen() {
+    for jump in ["}", "m → ↓ Enter"] {
+        let mut app = lesson();
+
+        press(&mut app, jump);
+        assert!(app.is_animating(), "{jump}");
+
+        play_out(&mut app);
+        press(&mut app, &format!("Home {jump}"));
+        assert!(!app.is_animating(), "{jump}");
+    }
+}
+
+#[test]
+fn the_notes_of_a_paused_page_quote_only_what_is_on_screen() {
+    each_page(lesson(), |tour| {
+        let mut app = start(tour.lesson_state().clone());
+        press_unchecked(&mut app, "<");
+        let shown = words(&text(&paint(&app, (200, 55))));
+        if shown.contains("paused") && app.screen == Screen::Run {
+            for sentence in app.presenter_notes().say {
+                assert!(shown.contains(&sentence.replace('`', "")), "{sentence}\n{}", screen(&app));
+            }
+        }
+    });
+}
+
+#[test]
+fn a_digit_on_the_paused_summary_says_why_it_does_nothing() {
+    let mut app = lesson();
+    press(&mut app, "End [");
+
+    press_in_vain(&mut app, "2");
+
+    assert!(key_bar(&app).contains("only at the end"), "{}", key_bar(&app));
+}
+
+#[test]
+fn the_main_keys_of_a_page_fit_on_the_first_page_of_the_smallest_help() {
+    for open in [lesson, first_question, playing_page, || page_named("Summary")] {
+        for keys in ["", "r", "<", "< >"] {
+            let mut app = open();
+
+            press_unchecked(&mut app, &format!("{keys} ?"));
+
+            let help = text(&paint(&app, (60, 18)));
+            assert!(help.contains("q quit"), "{keys}\n{help}");
+        }
+    }
 }
 
 #[test]
@@ -167,15 +282,12 @@ fn playback_does_not_wait_at_a_stop_that_a_step_has_reached() {
 }
 
 #[test]
-fn a_forward_press_just_after_the_stop_does_nothing_more() {
+fn a_forward_press_just_after_the_stop_plays_on() {
     let mut app = playing_page();
     while app.is_animating() {
         app.advance(SECOND / 10);
     }
 
-    press_in_vain(&mut app, "→");
-
-    app.advance(Duration::from_millis(400));
     press(&mut app, "→");
     assert!(app.is_animating());
 }
@@ -212,16 +324,16 @@ fn the_arrows_do_not_step_under_the_lock() {
     for keys in ["space Ctrl-L", "Ctrl-L >"] {
         let mut app = playing_page();
         press(&mut app, keys);
-        assert!(key_bar(&app).contains("<> step"), "{keys}: {}", key_bar(&app));
+        assert!(key_bar(&app).contains("<> tick"), "{keys}: {}", key_bar(&app));
 
         press(&mut app, "→");
 
-        assert_eq!(secs(&app), 30, "{keys}");
+        assert!(app.is_animating(), "{keys}");
     }
 }
 
 #[test]
-fn the_paused_opening_page_steps_and_skips_like_any_other() {
+fn the_paused_opening_page_steps_and_plays_on_like_any_other() {
     let mut app = lesson();
     let finished = screen(&app);
 
@@ -229,6 +341,7 @@ fn the_paused_opening_page_steps_and_skips_like_any_other() {
     assert_eq!(secs(&app), 1);
 
     press(&mut app, "PgDn");
+    play_out(&mut app);
     assert_eq!(screen(&app), finished);
 }
 
@@ -237,11 +350,11 @@ fn the_help_of_a_paused_page_lists_the_keys_as_they_work_there() {
     let mut app = playing_page();
 
     press(&mut app, "space ?");
-    assert!(screen(&app).contains("→ step the clock forward"), "{}", screen(&app));
+    assert!(screen(&app).contains("→ one tick forward"), "{}", screen(&app));
 
     press(&mut app, "→");
     let more_keys = text(&paint(&app, (120, 40)));
-    assert!(more_keys.contains("Enter same as PgDn"), "{more_keys}");
+    assert!(more_keys.contains("Enter play on"), "{more_keys}");
     assert!(!more_keys.contains("same as →"), "{more_keys}");
 }
 
@@ -281,7 +394,7 @@ fn a_clicker_can_leave_every_paused_page() {
             let lesson = app.lesson_state();
             let paused_page = lesson.page();
             let is_at_edge = if matches!(name, "→" | "PgDn") { lesson.is_at_end() } else { lesson.is_title_page() };
-            if is_at_edge {
+            if is_at_edge || (name == "→" && is_question(lesson)) {
                 return;
             }
 
@@ -304,11 +417,10 @@ fn a_summary_that_was_stepped_to_its_end_selects_with_the_arrows() {
 
     hold(&mut app, "→");
     assert_eq!(app.grid().choice, cursor);
-    assert!(key_bar(&app).contains("The runs have ended."), "{}", key_bar(&app));
-    assert!(!screen(&app).contains("paused"), "{}", screen(&app));
 
     press(&mut app, "↓");
     assert_eq!(app.grid().choice.fault, cursor.fault + 1);
+    assert!(!screen(&app).contains("paused"), "{}", screen(&app));
 }
 
 #[test]

@@ -11,7 +11,7 @@ use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::lesson::fold_statement;
 use serde_json::json;
 
-use super::{each_page, first_question, forward, is_question, lesson, page_where, present, start};
+use super::{each_page, first_question, forward, is_question, lesson, page_named, page_where, present, start};
 use crate::tui::paint::{SIZE, built_in_lesson, open, paint, press, press_unchecked, row, sampled, screen, text};
 use crate::tui::stage::Stage;
 
@@ -280,7 +280,7 @@ fn both_lengths_have_an_api_without_keys_and_end_with_the_recipe_and_the_summary
 
 #[test]
 fn the_key_is_saved_on_one_page_and_resent_on_the_next_in_large_type() {
-    let mut app = page_where(|lesson| &*lesson.beat().title == "Pin the key");
+    let mut app = page_named("Pin the key");
     let resent = ["March invoice", "March invoice", "Bill for March", "March invoice"];
     for (wordings, is_fixed) in [(&["March invoice"; 2][..], false), (&resent[..], true)] {
         for size in [SIZE, (120, 40)] {
@@ -312,7 +312,7 @@ fn the_short_lesson_has_20_pages_and_shows_the_pinned_key_under_a_late_request()
 
 #[test]
 fn the_study_has_two_bars_to_scale_above_its_source() {
-    let app = page_where(|lesson| &*lesson.beat().title == "How often does this happen?");
+    let app = page_named("How often does this happen?");
     for size in SIZES {
         let shown = text(&paint(&app, size));
         let rows: Vec<&str> = shown.lines().collect();

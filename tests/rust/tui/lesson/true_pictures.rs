@@ -1,20 +1,16 @@
 //! A page's picture agrees with its words, in the built-in lesson and in a speaker's own.
 
 use retryscope::lesson::full_text;
-use retryscope::tui::app::{App, Medium};
+use retryscope::tui::app::Medium;
 use retryscope::tui::theme::Appearance;
 use retryscope_screen::internal::{page_schedule, show_position};
 use serde_json::{Value, json};
 
-use super::{each_page, forward, lesson, page_where, present};
+use super::{each_page, forward, lesson, page_named, present};
 use crate::tui::paint::{SIZE, press, screen};
 use crate::tui::stage::Stage;
 
 const SIZES: [(u16, u16); 5] = [(60, 18), SIZE, (100, 30), (120, 40), (200, 55)];
-
-fn chapter(title: &str) -> App {
-    page_where(|lesson| &*lesson.beat().title == title)
-}
 
 fn own_page(run: &Value) -> Value {
     json!({ "run": run, "at": { "event": "reported" }, "compare": "keys", "headline": "Look." })
@@ -42,7 +38,7 @@ fn a_page_that_ends_at_the_report_leaves_out_a_response_that_nobody_will_read() 
 
 #[test]
 fn no_arrow_carries_an_operation_id() {
-    let app = chapter("A retry or a new operation?");
+    let app = page_named("A retry or a new operation?");
 
     for size in SIZES {
         let stage = Stage::of(&app, size);
@@ -52,7 +48,7 @@ fn no_arrow_carries_an_operation_id() {
 
 #[test]
 fn a_second_operation_is_compared_at_the_time_of_its_start() {
-    let app = chapter("A retry or a new operation?");
+    let app = page_named("A retry or a new operation?");
 
     for size in SIZES {
         let stage = Stage::of(&app, size);
@@ -64,8 +60,8 @@ fn a_second_operation_is_compared_at_the_time_of_its_start() {
 
 #[test]
 fn what_if_asks_about_the_retry_that_a_page_prepares_for() {
-    let mut introduction = chapter("Pin the key");
-    let mut retry = chapter("Pin the key");
+    let mut introduction = page_named("Pin the key");
+    let mut retry = page_named("Pin the key");
     forward(&mut retry);
 
     press(&mut introduction, "x 5");
@@ -131,7 +127,7 @@ fn long_wordings_beside_a_record_take_the_spare_rows() {
 
 #[test]
 fn no_frame_of_redelivery_speaks_of_one_charge_above_two() {
-    let mut app = chapter("Redelivery");
+    let mut app = page_named("Redelivery");
     app.medium = Medium::Page;
     let schedule = page_schedule(app.lesson_state(), &[app.trace()]);
 
