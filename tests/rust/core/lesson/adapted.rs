@@ -1,6 +1,6 @@
 //! The built-in lesson about other tasks: it keeps only the pages and the sentences that are true of them.
 
-use retryscope::lesson::{Talk, full_text, warnings};
+use retryscope::lesson::{Talk, full_text, starter, warnings};
 use retryscope::model::Task;
 use retryscope_core::internal::lesson::reworded_name_and_value;
 use serde_json::{Value, json};
@@ -128,4 +128,34 @@ fn two_long_operation_ids_still_differ_when_shortened() {
 
     assert!(text.contains("names this operation: warehouse-rotte…ent-4812."));
     assert!(text.contains("Here comes another operation: warehouse-rotte…ent-4813."));
+}
+
+/// The chapters that `lesson new` writes: the starter, the talk, and a talk that lacks every optional page.
+fn written_chapters() -> Vec<Value> {
+    let shortest_talk = full_text(&sms(&json!({ "text": "See you at visit-311 tomorrow" })));
+    let files = [starter(), &full_text(&Task::default()), &shortest_talk].map(serde_json::from_str::<Value>);
+    files.into_iter().flat_map(|file| file.unwrap()["chapters"].as_array().unwrap().clone()).collect()
+}
+
+fn draws_run(beat: &Value) -> bool {
+    !matches!(beat["screen"].as_str(), Some("text" | "code" | "diagram"))
+}
+
+#[test]
+fn no_written_chapter_draws_the_run_of_another() {
+    for chapter in written_chapters() {
+        let beats = chapter["beats"].as_array().unwrap();
+        let mut before_first_run = beats.iter().take_while(|beat| beat.get("run").is_none());
+
+        assert!(!before_first_run.any(draws_run), "{}", chapter["title"]);
+    }
+}
+
+#[test]
+fn every_written_page_that_draws_a_run_states_its_end() {
+    for chapter in written_chapters() {
+        for beat in chapter["beats"].as_array().unwrap().iter().filter(|beat| draws_run(beat)) {
+            assert!(beat.get("at").is_some(), "{beat}");
+        }
+    }
 }
