@@ -1,6 +1,7 @@
 //! The top-level parser and the program's entry point.
 
 use std::process::ExitCode;
+use std::{panic, thread};
 
 use clap::{FromArgMatches as _, Parser};
 
@@ -8,6 +9,9 @@ use super::output::Failure;
 use super::screen::{self, WalkthroughArgs};
 use super::subcommand::Command;
 use super::{help, parse};
+
+/// What Linux and macOS give a main thread. Windows gives it only 1 MiB, and an unoptimised parser takes most of that.
+const STACK_BYTES: usize = 8 << 20;
 
 #[derive(Debug, Parser)]
 struct Arguments {
@@ -25,7 +29,14 @@ pub(super) fn command() -> clap::Command {
 /// Runs the program with the arguments of this process.
 pub fn main() -> ExitCode {
     retryscope_platform::signals::init();
-    ExitCode::from(run().unwrap_or_else(Failure::print_and_return_status))
+    let run_and_report = || ExitCode::from(run().unwrap_or_else(Failure::print_and_return_status));
+
+    // The system fixes the size of the main thread's stack, so the program runs on a thread of its own.
+    match thread::Builder::new().name("program".to_owned()).stack_size(STACK_BYTES).spawn(run_and_report) {
+        Ok(program) => program.join().unwrap_or_else(|payload| panic::resume_unwind(payload)),
+        // The system allows no more threads, but most commands need none.
+        Err(_) => run_and_report(),
+    }
 }
 
 fn run() -> Result<u8, Failure> {

@@ -138,7 +138,7 @@ fn context(problem: &'static str) -> impl Fn(io::Error) -> Error {
 
 /// Runs `program` until it quits or a signal ends it, restores the terminal and returns the exit status.
 ///
-/// Call this once, from the main thread, shortly before the process exits: the signal handlers stay installed. A closed
+/// Call this once, shortly before the process exits: the signal handlers stay installed. A closed
 /// terminal counts as `SIGHUP`. On a panic, the terminal is restored before the message is printed.
 pub fn run(program: &mut impl Program) -> Result<u8, Error> {
     run_with(program, ThemeChoice::Fixed, &ProgramExtensions::none())

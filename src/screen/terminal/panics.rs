@@ -22,14 +22,14 @@ thread_local! {
 /// that thread forever.
 pub(crate) fn restore_on_panic() {
     let default_hook = panic::take_hook();
-    let main_thread = thread::current().id();
+    let calling_thread = thread::current().id();
     panic::set_hook(Box::new(move |info| {
         if IS_CATCHING_PANICS.get() {
             return;
         }
         output::restore();
         default_hook(info);
-        if thread::current().id() != main_thread {
+        if thread::current().id() != calling_thread {
             process::exit(EXIT_PANIC);
         }
     }));

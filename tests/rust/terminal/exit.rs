@@ -117,3 +117,18 @@ fn it_exits_when_orphaned_in_the_background() {
         thread::sleep(Duration::from_millis(2));
     }
 }
+
+#[test]
+fn the_program_needs_little_of_the_main_threads_stack() {
+    const SMALL_STACK: &str = "ulimit -s 256;";
+    for arguments in ["--version", "lab --help"] {
+        let script = format!("{SMALL_STACK} exec \"$0\" {arguments}");
+        let output = std::process::Command::new("sh").args(["-c", &script, crate::support::PROGRAM]).output().unwrap();
+        assert!(output.status.success(), "{arguments}: {output:?}");
+    }
+
+    let mut session = Session::new().prelude(SMALL_STACK).start();
+    assert!(session.title_bar().contains("1/27"), "{}", session.screen());
+    session.send(b"q");
+    session.assert_exit(0);
+}

@@ -335,9 +335,11 @@ impl Session {
         super::process::cpu_ticks(self.program)
     }
 
-    /// How often the main thread has blocked.
+    /// How often the event loop's thread has blocked.
     pub(crate) fn context_switches(&self) -> String {
-        let status = fs::read_to_string(format!("/proc/{}/status", self.program)).expect("a running program");
+        let threads = fs::read_dir(format!("/proc/{}/task", self.program)).expect("a running program");
+        let mut statuses = threads.flatten().filter_map(|thread| fs::read_to_string(thread.path().join("status")).ok());
+        let status = statuses.find(|status| status.starts_with("Name:\tprogram\n")).expect("the program's thread");
         status.lines().find(|line| line.starts_with("voluntary_ctxt_switches")).expect("a counter").to_owned()
     }
 
