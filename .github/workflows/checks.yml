@@ -20,7 +20,7 @@ jobs:
           persist-credentials: false
       # A newer Clippy has new lints, so the version is pinned.
       - run: echo "RUSTUP_TOOLCHAIN=$(cat .ci/rust-version)" >>"$GITHUB_ENV"
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: |
             ~/.cargo/registry
