@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 use regex_lite::Regex;
 
 use crate::support;
+use crate::support::folders;
 
 /// The modules below one parent, from the bottom up.
 struct Layers {
@@ -162,7 +163,10 @@ fn rust_files(module: &Path) -> Vec<PathBuf> {
     let mut files = Vec::from_iter(Some(module.with_extension("rs")).filter(|file| file.is_file()));
     let mut directories = vec![module.to_owned()];
     while let Some(directory) = directories.pop() {
-        for path in fs::read_dir(directory).into_iter().flatten().map(|entry| entry.unwrap().path()) {
+        if !directory.is_dir() {
+            continue;
+        }
+        for path in folders::entries(directory) {
             if path.extension().is_some_and(|extension| extension == "rs") {
                 files.push(path);
             } else {

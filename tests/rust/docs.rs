@@ -15,6 +15,7 @@ use retryscope::model::{Contract, Fault, gallery};
 use retryscope_core::internal::spec::RunSpec;
 
 use crate::support;
+use crate::support::folders;
 
 /// Tests run concurrently, and some rewrite pages.
 static WRITING: Mutex<()> = Mutex::new(());
@@ -137,7 +138,7 @@ fn all_pages() -> Vec<(PathBuf, String)> {
     let mut paths = vec![page("docs"), page("README.md")];
     while let Some(path) = paths.pop() {
         if path.is_dir() {
-            paths.extend(fs::read_dir(&path).expect("a folder").map(|entry| entry.expect("a page").path()));
+            paths.extend(folders::entries(&path));
         } else {
             pages.push((path.canonicalize().expect("a page"), fs::read_to_string(&path).expect("a page")));
         }

@@ -8,6 +8,7 @@ use regex_lite::Regex;
 use retryscope_core::internal::recipe;
 
 use crate::support;
+use crate::support::folders;
 
 fn repository(path: &str) -> PathBuf {
     support::repository(path)
@@ -31,12 +32,12 @@ fn starter(language: &str, directory: &Path) -> Output {
 /// The relative path and text of each file below a directory, sorted.
 fn contents(directory: &Path) -> Vec<(PathBuf, String)> {
     let mut files = Vec::new();
-    for entry in fs::read_dir(directory).unwrap().map(Result::unwrap) {
-        let name = PathBuf::from(entry.file_name());
-        if entry.path().is_dir() {
-            files.extend(contents(&entry.path()).into_iter().map(|(path, text)| (name.join(path), text)));
+    for entry in folders::entries(directory) {
+        let name = PathBuf::from(entry.file_name().unwrap());
+        if entry.is_dir() {
+            files.extend(contents(&entry).into_iter().map(|(path, text)| (name.join(path), text)));
         } else {
-            files.push((name, read(&entry.path())));
+            files.push((name, read(&entry)));
         }
     }
     files.sort();

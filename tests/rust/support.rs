@@ -1,6 +1,7 @@
 //! Shared by all areas: starting the program, finding files, generating cases, and checking text.
 
 pub(crate) mod effort;
+pub(crate) mod folders;
 pub(crate) mod generators;
 pub(crate) mod releases;
 pub(crate) mod text;

@@ -13,12 +13,12 @@ use serde_json::{Value, json};
 
 use crate::compat::{self, FIRST_WITH_RULES, fixtures};
 use crate::core::challenges::{Mark, assert_grade, best_solutions, read};
+use crate::support::folders;
 use crate::support::text::{assert_contains, assert_ends_with, assert_lacks};
 
 /// The challenges that a release had built in, in their order.
 fn challenges_of(release: &str) -> Vec<ChallengeSpec> {
-    let folder = fs::read_dir(fixtures(release).join("files/challenges")).unwrap();
-    let paths: BTreeSet<_> = folder.map(|entry| entry.unwrap().path()).collect();
+    let paths = folders::entries(fixtures(release).join("files/challenges"));
     paths.iter().map(|path| ChallengeSpec::from_json(&fs::read_to_string(path).unwrap()).unwrap()).collect()
 }
 

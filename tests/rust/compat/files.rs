@@ -8,6 +8,7 @@ use retryscope_core::internal::challenge::ChallengeSpec;
 use serde_json::Value;
 
 use crate::compat::{FIRST_WITH_LAB, FIRST_WITH_RULES, fixtures, program, read, stdout_of};
+use crate::support::folders;
 use crate::support::releases;
 
 #[test]
@@ -43,7 +44,7 @@ fn saved_progress_marks_the_same_challenge_as_done() {
 #[test]
 fn challenges_keep_their_names() {
     for release in releases::since(FIRST_WITH_LAB) {
-        let files: Vec<_> = fs::read_dir(fixtures(release).join("files/challenges")).unwrap().collect();
+        let files = folders::entries(fixtures(release).join("files/challenges"));
         let expected = match release {
             "62daf67d" | "53cc1689" => 13,
             "fcd44bd1" => 17,
@@ -51,7 +52,7 @@ fn challenges_keep_their_names() {
         };
         assert_eq!(files.len(), expected);
         for file in files {
-            let text = fs::read_to_string(file.unwrap().path()).unwrap();
+            let text = fs::read_to_string(file).unwrap();
             let stored: Value = serde_json::from_str(&text).unwrap();
             assert_eq!(ChallengeSpec::from_json(&text).unwrap().challenge().name.as_str(), stored["name"]);
             // The public type has no field for the rules, and never read the files that have them.

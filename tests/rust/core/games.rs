@@ -12,6 +12,7 @@ use retryscope_core::internal::challenge::{
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
+use crate::support::folders;
 use crate::support::{self, effort::sampled};
 
 fn levels() -> impl Iterator<Item = ChallengeSpec> {
@@ -160,8 +161,7 @@ fn no_move_changes_the_past_under_any_strategy_or_contract() {
 fn every_earlier_file_can_be_played_to_its_best_mark() {
     let mut paths = BTreeSet::new();
     for release in support::releases::since("fc4156b8") {
-        let folder = std::fs::read_dir(support::data("releases").join(release).join("files/challenges")).unwrap();
-        paths.extend(folder.map(|entry| entry.unwrap().path()));
+        paths.extend(folders::entries(support::data("releases").join(release).join("files/challenges")));
     }
 
     for path in sampled(paths, 9) {

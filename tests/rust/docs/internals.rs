@@ -8,6 +8,7 @@ use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 
 use super::{all_pages, read};
 use crate::support;
+use crate::support::folders;
 
 struct SourceFile {
     path: String,
@@ -19,7 +20,7 @@ fn source_files() -> Vec<SourceFile> {
     let mut paths = ["src", "tests", "benches", "examples"].map(support::repository).to_vec();
     while let Some(path) = paths.pop() {
         if path.is_dir() && !path.ends_with("target") {
-            paths.extend(fs::read_dir(&path).expect("a folder").map(|entry| entry.expect("a file").path()));
+            paths.extend(folders::entries(&path));
         } else if path.extension().is_some_and(|extension| extension == "rs") {
             let text = fs::read_to_string(&path).expect("source code");
             files.push(SourceFile { path: path.to_string_lossy().replace('\\', "/"), text });

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use regex_lite::Regex;
 
 use crate::support;
+use crate::support::folders;
 
 /// Patterns that some shell reads differently, each with the remedy. Text in double quotes is removed first.
 const UNPORTABLE: &[(&str, &str)] = &[
@@ -56,7 +57,7 @@ fn pages() -> Vec<PathBuf> {
     let mut pages = Vec::new();
     while let Some(path) = paths.pop() {
         if path.is_dir() && !path.ends_with("internals") && !path.ends_with("node_modules") {
-            paths.extend(fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
+            paths.extend(folders::entries(&path));
         } else if path.extension().is_some_and(|extension| extension == "md") {
             pages.push(path);
         }

@@ -1,7 +1,5 @@
 //! An option that selects nothing is an error or a warning, in every format.
 
-use std::fs;
-
 use serde_json::json;
 
 use crate::import::harness::{Scratch, assert_contains, assert_refused, call, fixture, retryscope, stdout};
@@ -11,8 +9,8 @@ use crate::support;
 fn logs(scratch: &Scratch) -> Vec<String> {
     let record = scratch.path("record.jsonl");
     stdout(&["import", "-", "--out", &record], fixture("lines.jsonl"));
-    let samples = fs::read_dir(support::data("logs")).unwrap();
-    samples.map(|entry| entry.unwrap().path().to_str().unwrap().to_owned()).chain([record]).collect()
+    let samples = support::folders::entries(support::data("logs"));
+    samples.iter().map(|path| path.to_str().unwrap().to_owned()).chain([record]).collect()
 }
 
 #[test]

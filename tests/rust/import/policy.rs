@@ -142,8 +142,8 @@ fn save_and_check(scratch: &Scratch, log: &str) -> (String, String) {
 #[test]
 fn the_scenario_of_every_sample_reproduces_its_duplicate() {
     let scratch = Scratch::new("reproduce");
-    let files = std::fs::read_dir(crate::support::data("logs")).unwrap();
-    let files = files.map(|entry| std::fs::read_to_string(entry.unwrap().path()).unwrap());
+    let files = crate::support::folders::entries(crate::support::data("logs"));
+    let files = files.iter().map(|path| std::fs::read_to_string(path).unwrap());
     let transcripts = crate::import::transcript_formats::samples().into_iter().map(|sample| sample.log);
     let retry = "6000 sent, 6050 answered 200";
     let firsts = ["0 sent, 20 answered 500", "0 sent, 20 answered 504", "0 sent, 20 broke", "0 sent"];

@@ -21,11 +21,10 @@ pub(crate) fn since(release: &str) -> Vec<&'static str> {
 
 #[test]
 fn the_list_names_exactly_the_recorded_releases() {
-    let folders = std::fs::read_dir(super::data("releases")).unwrap().map(Result::unwrap);
-    let mut recorded: Vec<_> = folders.filter(|entry| entry.path().is_dir()).map(|entry| entry.file_name()).collect();
+    let folders = super::folders::entries(super::data("releases"));
+    let recorded: Vec<_> = folders.iter().filter(|path| path.is_dir()).filter_map(|path| path.file_name()).collect();
     let mut listed = all();
 
-    recorded.sort();
     listed.sort_unstable();
 
     assert_eq!(recorded, listed);

@@ -6,6 +6,7 @@ use retryscope::tui::app::{App, Screen};
 use retryscope::tui::lesson::{LessonState, PageKind};
 
 use super::{each_page, is_question, lesson, start, without_page_number};
+use crate::support::folders;
 use crate::tui::paint::{SIZE, built_in_lesson, paint, press, press_unchecked, sampled, screen, text, words};
 use crate::tui::sizes::APPEARANCES;
 use crate::tui::stage::Stage;
@@ -21,9 +22,8 @@ fn every_page_matches_its_snapshot() {
         let shown = if app.lesson_state().is_advanced() { screen(app) } else { without_page_number(&screen(app)) };
         insta::assert_snapshot!(format!("{chapter}-{place}"), shown);
     });
-    let files =
-        std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/rust/tui/lesson/snapshots")).expect("a folder");
-    let names = files.map(|file| file.expect("a file").file_name().to_string_lossy().into_owned());
+    let files = folders::entries(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/rust/tui/lesson/snapshots"));
+    let names = files.iter().map(|file| file.file_name().expect("a name").to_string_lossy());
     let snapshots = names.filter(|name| name.contains("__pages__") && !name.contains(".snap.")).count();
     assert_eq!(snapshots, chapters.len(), "delete the snapshots of removed pages");
 }
