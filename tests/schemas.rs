@@ -5,11 +5,16 @@
 
 use retryscope::model::Scenario;
 use retryscope_core::internal::challenge::ChallengeSpec;
+use retryscope_core::internal::lesson;
 use retryscope_core::internal::spec::schema_of_file;
 
 #[test]
 fn the_shipped_schemas_are_current() {
-    for (name, schema) in [("scenario", schema_of_file::<Scenario>()), ("challenge", ChallengeSpec::schema())] {
+    for (name, schema) in [
+        ("scenario", schema_of_file::<Scenario>()),
+        ("challenge", ChallengeSpec::schema()),
+        ("lesson", lesson::derive_schema()),
+    ] {
         let now = serde_json::to_string_pretty(&schema).unwrap() + "\n";
         for folder in ["assets", "src/core/assets"] {
             let path = format!("{}/{folder}/{name}.schema.json", env!("CARGO_MANIFEST_DIR"));

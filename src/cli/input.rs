@@ -163,10 +163,27 @@ pub fn lesson_state(file: Option<&Path>, short: bool) -> Result<LessonState, Fai
         return Ok(if short { LessonState::built_in_short() } else { LessonState::built_in() });
     };
     let talk = Talk::from_json(&text(file)?).map_err(|errors| describe_errors(Kind::Lesson, file, errors))?;
+    Ok(state_of_talk(talk, short)?)
+}
+
+/// Reads a lesson that its author has just saved. The screen has room for one error, which may be cut, so the position
+/// comes first.
+pub(super) fn reread_lesson(file: &Path, short: bool) -> Result<LessonState, String> {
+    let talk = Talk::from_json(&text(file)?).map_err(|errors| {
+        let mut first = errors.into_iter().next().expect("a refused file has an error");
+        match first.at.take() {
+            Some((line, column)) => format!("line {line}, column {column}: {first}"),
+            None => first.to_string(),
+        }
+    })?;
+    state_of_talk(talk, short)
+}
+
+fn state_of_talk(talk: Talk, short: bool) -> Result<LessonState, String> {
     let talk = if short { talk.short() } else { talk };
     if talk.lesson.beats.is_empty() {
         let problem = "--short leaves nothing to show, because every chapter is marked extra";
-        return Err(problem.to_owned().into());
+        return Err(problem.to_owned());
     }
     Ok(LessonState::of_talk(talk))
 }

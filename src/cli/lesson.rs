@@ -5,7 +5,7 @@ mod rewording;
 use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
-use retryscope_core::internal::lesson::{AdaptedLesson, full_text_with_rewording, ineffective_marks};
+use retryscope_core::internal::lesson::{AdaptedLesson, SCHEMA, full_text_with_rewording, ineffective_marks};
 use retryscope_core::lesson;
 use retryscope_core::model::by_name::present;
 use retryscope_core::model::{Task, Text, json};
@@ -34,11 +34,14 @@ pub(super) enum LessonSubcommand {
         #[arg(long, value_name = "FILE", requires = "full")]
         scenario: Option<PathBuf>,
     },
+    /// Print the JSON Schema for lesson files
+    Schema,
 }
 
 pub(super) fn run(command: &LessonSubcommand) -> Result<u8, Failure> {
     match command {
         LessonSubcommand::Check { file } => check(file),
+        LessonSubcommand::Schema => print(&with_lf_line_endings(SCHEMA)).map(|()| EXIT_OK),
         LessonSubcommand::New { full: false, .. } => {
             print_json_file(&with_lf_line_endings(lesson::starter())).map(|()| EXIT_OK)
         }

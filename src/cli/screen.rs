@@ -16,7 +16,7 @@ use clap::Args;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
-use retryscope_screen::internal::{app_of, with_watched_spec};
+use retryscope_screen::internal::{app_of, with_watched_lesson, with_watched_spec};
 
 use super::challenge::{self, ChallengeArgs};
 #[expect(deprecated, reason = "keeps the released paths")]
@@ -175,7 +175,7 @@ fn first_screen(args: &WalkthroughArgs, lesson: LessonState, selected_run: Optio
 }
 
 /// Runs the app until the user quits. The runtime around the app saves its exports, shares the speaker's notes, and
-/// watches the scenario file.
+/// watches the files of the scenario and the lesson.
 fn run_app(app: App, args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Result<u8, Failure> {
     let mut runtime = runtime_with_saving(app);
     // The runtime now owns the app, so borrow it back. Without `--room`, no workshop opens and nothing is autosaved.
@@ -193,6 +193,12 @@ fn run_app(app: App, args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Res
         // The user has just saved this file, so errors need not name it.
         let read = |file: &Path| RunSpec::from_json(&input::text(file)?).map_err(|errors| errors.to_string());
         runtime = with_watched_spec(runtime, file, read);
+    }
+    // A pipe cannot be read again either.
+    if let Some(file) = args.lesson_file().filter(|file| file.is_file()) {
+        let read: fn(&Path) -> _ =
+            if args.short { |file| input::reread_lesson(file, true) } else { |file| input::reread_lesson(file, false) };
+        runtime = with_watched_lesson(runtime, file, read);
     }
 
     let status = run_walkthrough(&mut runtime, &args.display);

@@ -125,12 +125,13 @@ impl Challenge {
     /// Parses and validates a challenge file. This type cannot hold `rules`, `whatIf`, or a pinned or hashed
     /// idempotency key, so it refuses them.
     pub fn from_json(text: &str) -> Result<Self, Errors> {
-        json::checked(text, |challenge: &Self| {
+        json::Document::parse_authored(text)?.convert(|challenge: Self| {
             challenge.check_texts()?;
             // `ChallengeSpec` shares the next check, and can have circumstances. This type cannot.
             let circumstance_count = 0;
             challenge.check_solution_if_kind_is_read(circumstance_count)?;
-            challenge.scenario.check().map_err(|errors| errors.under("scenario"))
+            challenge.scenario.check().map_err(|errors| errors.under("scenario"))?;
+            Ok(challenge)
         })
     }
 

@@ -72,8 +72,11 @@ pub mod judgement {
 pub mod lesson {
     pub use crate::lesson::check::ineffective_marks;
     pub use crate::lesson::folding::{SNIPPET_LINES_MAX, fold_statement};
+    pub use crate::lesson::form::SCHEMA;
     pub use crate::lesson::presentation::*;
     pub use crate::lesson::retelling::quiz_about;
+    #[cfg(feature = "schema")]
+    pub use crate::lesson::schema::derive_schema;
     pub use crate::lesson::staging::{Bar, Comparison, NextStep, PageStop, RecipeDecision, Step, StopPoint};
     pub use crate::lesson::template::{AdaptedLesson, full_text_with_rewording};
 }

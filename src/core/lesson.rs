@@ -17,12 +17,14 @@
 pub(crate) mod check;
 mod earlier;
 pub(crate) mod folding;
-mod form;
+pub(crate) mod form;
 pub mod limits;
 mod moment;
 pub(crate) mod outline;
 pub(crate) mod presentation;
 pub(crate) mod retelling;
+#[cfg(feature = "schema")]
+pub(crate) mod schema;
 pub(crate) mod staging;
 mod talk;
 pub(crate) mod template;
@@ -70,6 +72,7 @@ fn count_beats<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::E
 
 /// A run of the summary, by the names of its strategy and its fault.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct MarkedRun {
     pub strategy: Text,
@@ -92,6 +95,7 @@ pub enum View {
 
 /// One option of a multiple-choice question.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Choice {
     pub text: Text,
@@ -106,6 +110,7 @@ pub struct Choice {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Pane {
     Agent,

@@ -66,6 +66,11 @@ pub fn with_watched_spec(runtime: Runtime, file: &Path, read: fn(&Path) -> Resul
     runtime.with_file_reader(file, FileReader::Spec(read))
 }
 
+/// Reloads the lesson whenever its file is saved.
+pub fn with_watched_lesson(runtime: Runtime, file: &Path, read: fn(&Path) -> Result<LessonState, String>) -> Runtime {
+    runtime.with_lesson_reader(file, read)
+}
+
 /// Turns on animation, so that the first page and the moves of a game play by themselves.
 pub fn enable_animation(app: &mut App) {
     app.enable_animation();
@@ -77,6 +82,11 @@ pub fn timed_key(app: &mut App, key: KeyEvent, repeated_after: Option<Duration>)
 }
 
 // Rooms and workshops
+
+/// The words of each question and of its options, which identify a saved workshop.
+pub fn question_wordings(lesson: &LessonState) -> Vec<(&str, Vec<&str>)> {
+    lesson.question_wordings()
+}
 
 /// Makes the list of challenges show how to join a room, and count its seats.
 pub fn start_hosting(app: &mut App, audience: Audience) {

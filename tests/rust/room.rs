@@ -1,6 +1,6 @@
 //! Phone voting: the server's responses, its limits, and the speaker's screen.
 
-mod gate;
+pub(crate) mod gate;
 mod handout;
 #[cfg(target_os = "linux")]
 mod resume;

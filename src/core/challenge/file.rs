@@ -50,7 +50,7 @@ struct ChallengeFile {
 impl ChallengeSpec {
     /// Parses and validates a challenge file.
     pub fn from_json(text: &str) -> Result<Self, Errors> {
-        json::parse_and_convert(text, ChallengeFile::resolve)
+        json::Document::parse_authored(text)?.convert(ChallengeFile::resolve)
     }
 
     /// The JSON Schema of a challenge file. A test writes it to `assets`.

@@ -46,7 +46,7 @@ pub fn from_str(text: &str) -> Result<Lesson, json::Errors> {
 /// A [`Talk`] is a [`Lesson`] with the staging of each beat. `Lesson` is released, so it cannot gain that field.
 pub(super) fn parse_talk(text: &str) -> Result<Talk, json::Errors> {
     let text = template::fill_if_template(text)?;
-    let document = json::Document::parse(&text)?;
+    let document = json::Document::parse_authored(&text)?;
     // The outline is the lesson without the content of its beats. `resolve` reads the beats one by one, so that a bad
     // beat does not hide the others.
     let outline: Outline = document.read()?;
@@ -86,7 +86,7 @@ pub fn ineffective_marks(text: &str) -> Vec<Finding> {
 /// Resolves a lesson file, and gives the selected findings their lines and columns.
 fn findings(text: &str, select: impl FnOnce(Resolver) -> Vec<Finding>) -> Vec<Finding> {
     let Ok(text) = template::fill_if_template(text) else { return Vec::new() };
-    let Ok(document) = json::Document::parse(&text) else { return Vec::new() };
+    let Ok(document) = json::Document::parse_authored(&text) else { return Vec::new() };
     let Ok(outline) = document.read() else { return Vec::new() };
     let selected = select(resolve(&outline, &document));
     let findings_with_line_numbers = document.placed(selected.into());
@@ -117,6 +117,7 @@ fn resolve(lesson: &Outline, document: &json::Document<'_>) -> Resolver {
     for (index, chapter) in lesson.chapters.iter().enumerate() {
         resolver.add_chapter(index, chapter, document);
     }
+    resolver.warn_of_runs_that_never_play();
     resolver
 }
 
@@ -127,6 +128,10 @@ struct Resolver {
     /// Each distinct run so far, so that none is simulated twice.
     runs: Vec<SimulatedRun>,
     inherited_run: InheritedRun,
+    /// Whether the current chapter has stated a run, or has had its warning for not doing so.
+    has_chapter_settled_run: bool,
+    /// The path of each beat that omits `at`, and its index in `beats`.
+    beats_without_at: Vec<(String, usize)>,
     beats: Vec<ResolvedBeat>,
     /// How each of `beats` is presented: its headline, code, hidden columns and the like.
     stagings: Vec<BeatStaging>,
@@ -143,6 +148,7 @@ impl Resolver {
             self.error(format!("chapters[{index}].beats"), "found no beats, allowed: at least one");
         }
 
+        self.has_chapter_settled_run = false;
         for n in 0..chapter.beat_count {
             let path = format!("chapters[{index}].beats[{n}]");
             match document.read_at(&path) {
@@ -177,10 +183,11 @@ impl Resolver {
         self.check_note_and_question(path, &beat);
 
         let Some(run) = self.stated_or_inherited_run(path, &beat) else { return };
+        self.warn_if_run_is_borrowed(path, &beat);
         staging.run = Some(self.runs[run].spec.clone());
         self.check_marks(path, &beat.mark, beat.screen, run);
         self.check_versus_run(path, beat.versus.as_ref(), run);
-        let time_if_valid = self.resolve_time(format!("{path}.at"), beat.at, run);
+        let time_if_valid = self.resolve_time(format!("{path}.at"), beat.at.unwrap_or_default(), run);
 
         // Resolving a question also writes the run and the `stop` of its answer page into `staging`.
         let question_result = match beat.question {
@@ -198,6 +205,9 @@ impl Resolver {
 
         // All errors have been reported by now.
         let (Some(at), Ok(question)) = (time_if_valid, question_result) else { return };
+        if beat.at.is_none() {
+            self.beats_without_at.push((path.to_owned(), self.beats.len()));
+        }
         self.stagings.push(staging);
         self.beats.push(ResolvedBeat {
             chapter: chapter_index,

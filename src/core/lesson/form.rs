@@ -1,8 +1,13 @@
 //! The file format of a [lesson](super), before validation. `docs/reference/lessons.md` has examples.
 //!
-//! A field that is read with `present` may be omitted, but must not be `null`.
+//! A field that is read with `present` may be omitted, but must not be `null`. The doc comments are published in the
+//! JSON Schema, so they address the author of a lesson.
 
-use serde::Deserialize;
+use std::fmt;
+
+use serde::de::value::SeqAccessDeserializer;
+use serde::de::{IntoDeserializer as _, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer};
 use strum::Display;
 
 use super::moment::{Moment, NthEvent};
@@ -12,11 +17,18 @@ use crate::model::by_name::present;
 use crate::model::spec::file::SpecFile;
 use crate::model::{SimDuration, Task, Text};
 
-/// A lesson without its beats, which are read one by one so that all errors are reported at once.
+/// The JSON Schema of a lesson file. A test generates it from these types.
+pub const SCHEMA: &str = include_str!("../assets/lesson.schema.json");
+
+/// A talk, as chapters of beats.
+// The beats are only counted here. They are read one by one, so that all errors are reported at once.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "schema", schemars(rename = "Lesson"))]
 pub(super) struct Outline {
     pub(super) title: Text,
+    /// A summary of the lesson, for the preview of a shared link.
     pub(super) about: Text,
     pub(super) chapters: Vec<ChapterOutline>,
     /// The task of every run that names none.
@@ -25,7 +37,9 @@ pub(super) struct Outline {
 }
 
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[cfg_attr(feature = "schema", schemars(rename = "Chapter"))]
 pub(super) struct ChapterOutline {
     pub(super) title: Text,
     /// Whether `--short` skips this chapter.
@@ -41,28 +55,33 @@ pub(super) struct ChapterOutline {
     #[serde(default, deserialize_with = "present")]
     pub(super) short_duration: Option<SimDuration>,
     #[serde(rename = "beats", deserialize_with = "count_beats")]
+    #[cfg_attr(feature = "schema", schemars(with = "Vec<Beat>"))]
     pub(super) beat_count: usize,
 }
 
 /// One step of a lesson: a view of a run and its narration.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub(super) struct Beat {
-    /// `None` inherits the run of the previous beat.
+    /// A scenario. By default, the beat has the previous beat's run.
     #[serde(default, deserialize_with = "present")]
+    #[cfg_attr(feature = "schema", schemars(with = "crate::model::Scenario"))]
     pub(super) run: Option<SpecFile>,
     #[serde(default)]
     pub(super) screen: ScreenName,
-    /// The clock position up to which the page plays.
-    #[serde(default)]
-    pub(super) at: Moment,
+    /// The clock position up to which the page plays. The default is `start`.
+    #[serde(default, deserialize_with = "present")]
+    pub(super) at: Option<Moment>,
     /// Whether the events after `at` are hidden, or drawn dimmed.
     #[serde(default)]
     pub(super) future: Future,
+    /// The point of the page.
     #[serde(default, deserialize_with = "present")]
     pub(super) headline: Option<Text>,
     /// The narration. It is optional if the beat is a slide, or has a headline or a question.
-    #[serde(default, deserialize_with = "present")]
+    #[serde(default, deserialize_with = "sentences")]
+    #[cfg_attr(feature = "schema", schemars(schema_with = "super::schema::sentences"))]
     pub(super) say: Option<Vec<Text>>,
     /// The presenter note.
     #[serde(default, deserialize_with = "present")]
@@ -119,6 +138,7 @@ pub(super) struct Beat {
 
 /// The point at which a playing page waits for the speaker. It has either `at` or `before`.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub(super) struct StopForm {
     /// Stops after everything that happens at this moment.
@@ -131,6 +151,7 @@ pub(super) struct StopForm {
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize, Display)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub(super) enum ScreenName {
@@ -161,6 +182,7 @@ impl ScreenName {
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Future {
     /// The rest of the run is drawn, dimmed.
@@ -171,6 +193,7 @@ pub(super) enum Future {
 
 /// A prediction that the audience makes before the run continues.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub(super) struct Question {
     pub(super) ask: Text,
@@ -180,18 +203,22 @@ pub(super) struct Question {
 
 /// The page that shows the answer to a question.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub(super) struct Reveal {
-    /// `None` continues the beat's run.
+    /// A scenario. By default, the answer continues the question's run.
     #[serde(default, deserialize_with = "present")]
+    #[cfg_attr(feature = "schema", schemars(with = "crate::model::Scenario"))]
     pub(super) run: Option<SpecFile>,
     /// The clock position of the answer. In the beat's own run it must not precede the question.
     #[serde(default = "at_the_end")]
     pub(super) at: Moment,
+    /// The point of the page.
     #[serde(default, deserialize_with = "present")]
     pub(super) headline: Option<Text>,
     /// The narration of the answer page. It may be omitted below a headline.
-    #[serde(default, deserialize_with = "present")]
+    #[serde(default, deserialize_with = "sentences")]
+    #[cfg_attr(feature = "schema", schemars(schema_with = "super::schema::sentences"))]
     pub(super) say: Option<Vec<Text>>,
     /// The presenter note. The default is the note of the question.
     #[serde(default, deserialize_with = "present")]
@@ -210,4 +237,27 @@ pub(super) struct Reveal {
 
 const fn at_the_end() -> Moment {
     Moment::End
+}
+
+/// Reads a page's `say`, which is one string or a list of them.
+fn sentences<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Vec<Text>>, D::Error> {
+    deserializer.deserialize_any(SentencesVisitor).map(Some)
+}
+
+struct SentencesVisitor;
+
+impl<'de> Visitor<'de> for SentencesVisitor {
+    type Value = Vec<Text>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a string, or an array of strings")
+    }
+
+    fn visit_str<E: serde::de::Error>(self, sentence: &str) -> Result<Self::Value, E> {
+        Text::deserialize(sentence.into_deserializer()).map(|sentence| vec![sentence])
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, sentences: A) -> Result<Self::Value, A::Error> {
+        Vec::deserialize(SeqAccessDeserializer::new(sentences))
+    }
 }

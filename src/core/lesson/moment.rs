@@ -4,6 +4,7 @@
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
 
+use crate::model::by_name::schema;
 use crate::model::number::WholeNumber;
 use crate::model::{Time, json};
 use crate::sim::EVENTS_MAX;
@@ -53,10 +54,18 @@ impl<'de> Deserialize<'de> for Moment {
     }
 }
 
+schema!(Moment, |generator| {
+    let offset = generator.subschema_for::<crate::model::SimDuration>();
+    let clock = json!({ "type": "string", "pattern": r"^[0-9]+(:[0-9]+){1,2}(\.[0-9]{3})?$" });
+    let event = generator.subschema_for::<NthEvent>();
+    schemars::json_schema!({ "anyOf": [{ "enum": ["start", "end"] }, offset, clock, event] })
+});
+
 /// Which occurrence of an event, counted from 1.
 type Nth = WholeNumber<1, EVENTS_MAX>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub(super) struct NthEvent {
     event: LessonEvent,
@@ -83,6 +92,7 @@ impl From<NthEvent> for Moment {
 
 /// An event as lesson files name it, such as `attempt-started`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum LessonEvent {
     AttemptStarted,

@@ -29,6 +29,14 @@ pub fn hides_picture(page: &Staging) -> bool {
     [Pane::Agent, Pane::Wire, Pane::Ledger].iter().all(|pane| page.hide.contains(pane))
 }
 
+/// The start of a paragraph that is an item of a list.
+pub const LIST_MARKER: &str = "- ";
+
+/// The words after [`LIST_MARKER`], if the paragraph starts with it.
+pub fn list_item(paragraph: &Text) -> Option<&str> {
+    paragraph.strip_prefix(LIST_MARKER)
+}
+
 /// The bar chart of a text slide. Empty if it has none.
 pub fn bars(page: &Staging) -> &[Bar] {
     &page.bars

@@ -6,7 +6,7 @@
 use serde::{Deserialize, Deserializer};
 
 use super::Pane;
-use crate::model::by_name::present;
+use crate::model::by_name::{present, schema};
 use crate::model::spec::RunSpec;
 use crate::model::{Fault, Scenario, SimDuration, Text, Time, json};
 
@@ -90,6 +90,7 @@ pub enum StopPoint {
 
 /// What a page shows for each call of its run, so that the audience can compare the calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Comparison {
     /// The idempotency key of each request.
@@ -100,12 +101,14 @@ pub enum Comparison {
 
 /// One bar of a chart.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Bar {
     /// What it measures.
     pub label: Text,
     /// Its value, in thousandths of a percent.
     #[serde(rename = "percent", deserialize_with = "thousandths")]
+    #[cfg_attr(feature = "schema", schemars(with = "f64", range(min = 0, max = 100), description = "Its value."))]
     pub thousandths: u32,
 }
 
@@ -128,10 +131,12 @@ fn thousandths<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Err
 
 /// The page's run again, under another fault.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Versus {
     /// The fault of the second run.
+    #[cfg_attr(feature = "schema", schemars(with = "crate::model::by_name::Named<Fault>"))]
     pub(crate) fault: Fault,
     /// The titles of the page's own run and of the second one.
     pub titles: [Text; 2],
@@ -175,6 +180,7 @@ pub enum Code {
 
 /// A speaker's own code, in any language.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Listing {
@@ -201,6 +207,7 @@ pub struct Listing {
 
 /// What a harness does after one kind of response.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct RecipeDecision {
     /// The kind of response, such as "A success".
@@ -214,6 +221,7 @@ pub struct RecipeDecision {
 
 /// What follows an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the names say it")]
 pub enum NextStep {
@@ -237,6 +245,7 @@ impl NextStep {
 
 /// A numbered explanation of one line of a listing.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Step {
     /// The line's number, from 1.
@@ -260,6 +269,7 @@ impl Step {
 
 /// A run as its user experienced it.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Chat {
@@ -273,6 +283,7 @@ pub struct Chat {
 
 /// The job of each party. For example, the model "proposes the call".
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Roles {
     model: Text,
@@ -313,6 +324,11 @@ impl<'de> Deserialize<'de> for Code {
         json::preset_or::<D, Self, Listing>(deserializer, &["harness", "service"], OTHER_FORMS, parse_word)
     }
 }
+
+schema!(Code, |generator| {
+    let listing = generator.subschema_for::<Listing>();
+    schemars::json_schema!({ "anyOf": [{ "enum": ["harness", "service"] }, listing] })
+});
 
 /// Reads code as people paste it: with tabs, and with several lines in one string.
 fn code_lines<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Text>, D::Error> {

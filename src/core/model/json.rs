@@ -51,6 +51,7 @@ pub use super::deprecated::plain;
 pub use de::described;
 #[allow(deprecated, reason = "kept at its released path")]
 pub use deprecated::{Kind, Member, Node, Number, parse};
+pub(crate) use document::SCHEMA_FIELD;
 pub use document::{BYTES_MAX, DEPTH_MAX, Document, WHOLE_MAX};
 pub use error::{Error, Errors, one_of, quote};
 pub use syntax::utf8;
@@ -62,20 +63,7 @@ pub fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, Errors> {
 
 /// Like [`from_str`], then validates with `check` and adds positions to its errors.
 pub fn checked<T: DeserializeOwned>(text: &str, check: impl Fn(&T) -> Result<(), Errors>) -> Result<T, Errors> {
-    parse_and_convert(text, |value: T| check(&value).map(|()| value))
-}
-
-/// Like [`checked`], for a check that also converts the value.
-pub(crate) fn parse_and_convert<Parsed: DeserializeOwned, T>(
-    text: &str,
-    convert: impl FnOnce(Parsed) -> Result<T, Errors>,
-) -> Result<T, Errors> {
-    let document = Document::parse(text)?;
-    convert(document.read()?).map_err(|errors| {
-        // Limit the number of errors first, because finding each position reads the whole text.
-        let first_errors: Vec<Error> = errors.into_iter().take(document::ERRORS_MAX).collect();
-        document.placed(first_errors.into())
-    })
+    Document::parse(text)?.convert(|value: T| check(&value).map(|()| value))
 }
 
 /// Formats a value as JSON, but a string without its quotes.

@@ -202,7 +202,7 @@ impl Scenario {
     /// Refuses a file that lists circumstances (`whatIf`), or whose key is `pinned` or `hashed`, because this type
     /// cannot hold them. Use `RunSpec::from_json` for such a file.
     pub fn from_json(text: &str) -> Result<Self, json::Errors> {
-        json::checked(text, Self::check)
+        json::Document::parse_authored(text)?.convert(|scenario: Self| scenario.check().map(|()| scenario))
     }
 
     /// The scenario as JSON with presets expanded, so that their fields can be edited.

@@ -6,9 +6,12 @@ use serde_json::Value;
 
 use super::Scenario;
 
-/// The parsed [`Scenario::SCHEMA`].
-pub static SCHEMA: LazyLock<Value> =
-    LazyLock::new(|| serde_json::from_str(Scenario::SCHEMA).expect("a schema is JSON"));
+/// The parsed [`Scenario::SCHEMA`], without the property `$schema`, which is no setting of a run.
+pub static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
+    let mut schema: Value = serde_json::from_str(Scenario::SCHEMA).expect("a schema is JSON");
+    schema["properties"].as_object_mut().expect("a scenario has fields").remove(super::json::SCHEMA_FIELD);
+    schema
+});
 
 /// A field's description, falling back to that of its type.
 pub fn meaning(schema: &'static Value) -> String {

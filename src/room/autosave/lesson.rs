@@ -1,7 +1,7 @@
 //! Identifies the lesson of a saved workshop. At the next start, that tells whether the workshop has the same
 //! questions as the open lesson, and whether their pages have moved.
 
-use retryscope_screen::internal::QuestionBeats;
+use retryscope_screen::internal::{QuestionBeats, question_wordings};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
@@ -32,13 +32,7 @@ pub(super) struct LessonOutline {
 
 impl LessonOutline {
     pub(super) fn of(lesson: &LessonState, is_short: bool) -> Self {
-        let mut questions = Vec::new();
-        for (_beat, question, _poll) in lesson.items() {
-            let options: Vec<&str> = question.options.iter().map(|option| option.text.as_str()).collect();
-            questions.push((question.ask.as_str(), options));
-        }
-
-        let digest = Sha256::digest(json!([is_short, questions]).to_string());
+        let digest = Sha256::digest(json!([is_short, question_wordings(lesson)]).to_string());
         let hash = u64::from_be_bytes(digest[..8].try_into().expect("the slice has 8 bytes"));
 
         Self {

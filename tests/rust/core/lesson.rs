@@ -1,6 +1,7 @@
 //! The built-in lesson: its statements are true of the runs that it shows.
 
 mod adapted;
+mod authoring;
 
 use std::collections::BTreeSet;
 

@@ -157,7 +157,11 @@ fn parse_errors_are_reported_with_their_path() {
             Value::Null,
             "chapters[0].beats[0].say: missing field; a page needs a headline or a sentence",
         ),
-        ("/chapters/0/beats/0/say", json!("One."), "chapters[0].beats[0].say: found \"One.\", allowed: an array"),
+        (
+            "/chapters/0/beats/0/say",
+            json!(1),
+            "chapters[0].beats[0].say: found 1, allowed: a string, or an array of strings",
+        ),
         (
             "/chapters/0/beats/0/at",
             json!("soon"),
@@ -306,7 +310,7 @@ fn panes_have_their_names_on_screen_and_their_older_names() {
 fn all_errors_are_reported_in_file_order() {
     let lesson = with(&[
         ("/title", json!("")),
-        ("/chapters/0/beats/0/say", json!("not an array")),
+        ("/chapters/0/beats/0/say", json!(true)),
         ("/chapters/0/beats/1/say", json!([])),
         ("/chapters/0/beats/1/question/options/1/right", json!(false)),
     ]);

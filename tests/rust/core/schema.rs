@@ -28,7 +28,7 @@ const CROSS_FIELD_RULES: [&str; 12] = [
 ];
 
 /// A validator for the JSON Schema keywords that we use. It panics on any other keyword.
-fn validates(root: &Value, schema: &Value, value: &Value) -> bool {
+pub(super) fn validates(root: &Value, schema: &Value, value: &Value) -> bool {
     let Value::Object(rules) = schema else { return schema.as_bool().expect("a schema") };
     let number = |rule: &Value| rule.as_f64().expect("a number");
     let length = |rule: &Value| usize::try_from(rule.as_u64().expect("a length")).unwrap();
@@ -265,6 +265,7 @@ fn the_schema_lists_defaults_and_forbids_unknown_fields() {
         "/$defs/Strategy/material",
         "/$defs/Strategy/transport",
         "/$defs/Task/effect",
+        "/$schema",
         "/about",
         "/expect",
     ];

@@ -30,7 +30,7 @@ const KEY_REPEATS_MS: [(u64, u64); 3] = [(500, 83), (500, 30), (660, 40)];
 
 /// A room without a server, in which nobody has a phone. The host adds hands instead.
 #[derive(Debug)]
-struct NoServer;
+pub(crate) struct NoServer;
 
 impl Ballot for NoServer {
     fn ask(&mut self, _: Option<Question>) {}

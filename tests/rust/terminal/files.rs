@@ -48,3 +48,23 @@ fn an_html_export_never_overwrites_a_file() {
     assert!(exported.starts_with("<!doctype html>") && exported.trim_end().ends_with("</html>"));
     fs::remove_dir_all(&folder).expect("to remove the temporary file");
 }
+
+#[test]
+fn a_short_talk_follows_its_file_through_a_mistake_and_a_rename() {
+    let file = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("watched-talk.json");
+    let talk = |word: &str| {
+        let chapter = |say: &str, extra: bool| serde_json::json!({ "title": "Part", "extra": extra, "beats": [{ "screen": "text", "say": say }] });
+        let chapters = [chapter("Apple", false), chapter("Skipped", true), chapter(word, false)];
+        serde_json::json!({ "title": "Mine", "about": "A talk.", "chapters": chapters }).to_string()
+    };
+    fs::write(&file, talk("Berry")).unwrap();
+    let session = Session::new().arg(file.to_str().unwrap()).arg("--short").start();
+
+    fs::write(&file, "{\n\"title\": \"Talk\",\n}").unwrap();
+    wait_for("the error", || session.screen().contains("Not shown: line 3"));
+
+    fs::write(file.with_extension("new"), talk("Melon")).unwrap();
+    fs::rename(file.with_extension("new"), &file).unwrap();
+    wait_for("the edit", || session.screen().contains("Melon"));
+    assert!(session.title_bar().starts_with("─ 2/2"), "{}", session.screen());
+}

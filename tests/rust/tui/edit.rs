@@ -240,7 +240,7 @@ fn every_schema_field_has_a_row() {
         open = next;
     }
     let labels: BTreeSet<String> = had.into_iter().map(|(label, _)| label).collect();
-    let about: BTreeSet<String> = ["about", "expect", "source"].map(str::to_owned).into();
+    let about: BTreeSet<String> = ["$schema", "about", "expect", "source"].map(str::to_owned).into();
     let missing: Vec<_> = names.difference(&labels).filter(|name| !about.contains(*name)).collect();
     assert!(missing.is_empty(), "{missing:?}");
     assert!(names.len() > 60, "{}", names.len());

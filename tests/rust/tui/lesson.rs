@@ -15,6 +15,7 @@ mod person;
 mod place;
 mod playback;
 mod released;
+mod reload;
 mod schedule;
 mod slides;
 mod stepping;

@@ -7,10 +7,10 @@
 //! the first.
 
 use super::Resolver;
-use crate::lesson::Versus;
 use crate::lesson::form::Beat;
 use crate::lesson::moment::Moment;
-use crate::lesson::presentation::versus_run;
+use crate::lesson::presentation::{hides_picture, versus_run};
+use crate::lesson::{BeatStaging, Finding, ResolvedBeat, Versus, View};
 use crate::model::spec::RunSpec;
 use crate::model::spec::file::SpecFile;
 use crate::model::{Fault, Scenario, Strategy, Time, json};
@@ -117,4 +117,48 @@ impl Resolver {
         let trace = self.runs[run].trace.as_ref()?;
         moment.time_in(trace).map_err(|message| self.error(path, message)).ok()
     }
+}
+
+// Warnings about runs that the author probably did not mean.
+impl Resolver {
+    /// A page that is inserted into the earlier chapter would silently change this page's picture. Stating the run
+    /// here also settles the chapter's later pages, so they get no warning.
+    pub(super) fn warn_if_run_is_borrowed(&mut self, path: &str, beat: &Beat) {
+        self.has_chapter_settled_run |= beat.run.is_some();
+        if self.has_chapter_settled_run || beat.screen.is_slide() {
+            return;
+        }
+        self.has_chapter_settled_run = true;
+        let message = "this page draws the run of an earlier chapter, so an edit there changes it; give it its own run";
+        self.warnings.push(Finding::at_path(path, message));
+    }
+
+    /// A page without `at` stays at 00:00. That is fine if its answer or a later page plays the same run.
+    pub(super) fn warn_of_runs_that_never_play(&mut self) {
+        for (path, index) in &self.beats_without_at {
+            let staging = &self.stagings[*index];
+            if !draws_run_up_to_at(&self.beats[*index], staging) {
+                continue;
+            }
+
+            let later_beats = self.beats.iter().zip(&self.stagings).skip(*index);
+            let mut beats_of_run = later_beats.take_while(|(_, later)| later.run == staging.run);
+            if !beats_of_run.any(|(beat, later)| plays_run(beat, later)) {
+                let message = "this page has no at, so its run never plays; add \"at\": \"end\", \
+                               or \"at\": \"start\" to stay at 00:00";
+                self.warnings.push(Finding::at_path(path, message));
+            }
+        }
+    }
+}
+
+/// A summary always plays to its end.
+fn draws_run_up_to_at(beat: &ResolvedBeat, staging: &BeatStaging) -> bool {
+    beat.screen != View::Summary && staging.page.slide.is_none() && !hides_picture(&staging.page)
+}
+
+fn plays_run(beat: &ResolvedBeat, staging: &BeatStaging) -> bool {
+    let answer_continues =
+        beat.question.is_some() && (staging.answer_run.is_none() || staging.answer_run == staging.run);
+    answer_continues || (draws_run_up_to_at(beat, staging) && beat.at > Time::ZERO)
 }

@@ -5,7 +5,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::de::StrictDeserializer;
-use super::error::{Error, Errors};
+use super::error::{Error, Errors, field_segment};
 use super::order::FieldOrder;
 use super::path;
 use super::source::{FieldPart, SourceText};
@@ -18,7 +18,9 @@ pub const BYTES_MAX: usize = 1 << 20;
 /// The largest safe integer in double precision: 2^53 - 1 (RFC 7493, section 2.2).
 pub const WHOLE_MAX: u64 = (1 << 53) - 1;
 /// The maximum number of errors reported per document.
-pub(super) const ERRORS_MAX: usize = 20;
+const ERRORS_MAX: usize = 20;
+/// The top-level field that tells an editor where the file's JSON Schema is.
+pub(crate) const SCHEMA_FIELD: &str = "$schema";
 
 /// A parsed JSON value together with its source text.
 #[derive(Clone, Debug)]
@@ -48,6 +50,29 @@ impl<'a> Document<'a> {
         let raw: &RawValue = serde_json::from_str(text).map_err(|error| syntax::explain(text, &error))?;
         let (value, order) = SourceText { text }.parse_root(raw)?;
         Ok(Self { text, value, order })
+    }
+
+    /// Parses a scenario, a lesson or a challenge. Its `$schema` is only for the author's editor, so it is left out.
+    pub(crate) fn parse_authored(text: &'a str) -> Result<Self, Errors> {
+        let mut document = Self::parse(text)?;
+        if document.value.get(SCHEMA_FIELD).is_some() {
+            let path = field_segment(SCHEMA_FIELD);
+            document.read_at::<String>(&path)?;
+            path::remove_field(&mut document.value, &path);
+        }
+        Ok(document)
+    }
+
+    /// Deserializes the whole document, converts it, and adds positions to the errors of the conversion.
+    pub(crate) fn convert<Parsed: DeserializeOwned, T>(
+        &self,
+        convert: impl FnOnce(Parsed) -> Result<T, Errors>,
+    ) -> Result<T, Errors> {
+        convert(self.read()?).map_err(|errors| {
+            // Limit the number of errors first, because finding each position reads the whole text.
+            let first_errors: Vec<Error> = errors.into_iter().take(ERRORS_MAX).collect();
+            self.placed(first_errors.into())
+        })
     }
 
     /// Deserializes the whole document.

@@ -39,7 +39,7 @@ const WHAT_IF_ENTRIES_MAX: usize = CircumstanceKind::VARIANTS.len() + 1;
 impl RunSpec {
     /// Parses a scenario file and [validates](RunSpec::check) it.
     pub fn from_json(text: &str) -> Result<Self, Errors> {
-        json::parse_and_convert(text, |file: SpecFile| {
+        json::Document::parse_authored(text)?.convert(|file: SpecFile| {
             let (spec, checked) = file.resolve(&Task::default());
             checked.map(|()| spec)
         })

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::{PinOptions, Policy};
 use crate::model::by_name::Preset as _;
 use crate::model::circumstance::WhatIfEntry;
+use crate::model::json::SCHEMA_FIELD;
 use crate::model::{Scenario, SimDuration};
 
 /// The schema of a public type, in which each scenario also accepts the additional fields and values of a file.
@@ -61,6 +62,7 @@ pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Sche
         "description": "Circumstances that hold for the whole run, in any order. Each is a word, or an object that \
             also gives its times.",
     });
+    root["properties"][SCHEMA_FIELD] = json!({ "type": "string", "description": "The location of this schema, for your editor. retryscope ignores it." });
     Schema::try_from(root).expect("an object")
 }
 

@@ -11,7 +11,9 @@
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::Modifier;
-use ratatui::text::Line;
+use ratatui::text::{Line, Span};
+use retryscope_core::internal::lesson::{LIST_MARKER, list_item};
+use retryscope_core::model::Text;
 use retryscope_core::model::text::{fit, width};
 
 use crate::lesson::input::PageInput;
@@ -117,17 +119,40 @@ fn text_block(input: &PageInput<'_>, title: Option<&str>, link: Option<&str>, co
         SectionPriority::Required,
         title.map(|title| headline::lines(appearance, title, columns)).unwrap_or_default(),
     );
-    for (index, paragraph) in input.lesson.narration().iter().enumerate() {
+    for (index, paragraph) in paragraph_lines(appearance, input.lesson.narration(), columns).into_iter().enumerate() {
         if index > 0 || title.is_some() {
             text.add_optional_space();
         }
-        text.add(SectionPriority::Required, wrap_prose(appearance, StyleRole::Title, paragraph, columns));
+        text.add(SectionPriority::Required, paragraph);
     }
     if let Some(link) = link {
         text.add_optional_space();
         text.add(SectionPriority::Required, link_lines(appearance, link, columns));
     }
     text
+}
+
+/// The lines of each paragraph. Those of list items all have one width, so that centring gives them one left edge.
+fn paragraph_lines(appearance: Appearance, paragraphs: &[Text], columns: usize) -> Vec<Vec<Line<'static>>> {
+    let wrap_item = |item| wrap_prose(appearance, StyleRole::Title, item, columns.saturating_sub(LIST_MARKER.len()));
+    let item_lines = paragraphs.iter().filter_map(list_item).flat_map(wrap_item);
+    let item_columns = item_lines.map(|line| line.width()).max().unwrap_or(0);
+
+    let mut all = Vec::new();
+    for paragraph in paragraphs {
+        let Some(item) = list_item(paragraph) else {
+            all.push(wrap_prose(appearance, StyleRole::Title, paragraph, columns));
+            continue;
+        };
+        let mut lines = wrap_item(item);
+        for (index, line) in lines.iter_mut().enumerate() {
+            line.push_span(" ".repeat(item_columns - line.width()));
+            let margin = if index == 0 { LIST_MARKER } else { "  " };
+            line.spans.insert(0, Span::styled(margin, appearance.style(StyleRole::Title)));
+        }
+        all.push(lines);
+    }
+    all
 }
 
 /// The lines of the largest QR code that leaves space for the text. `None` if the link is not a web address, or

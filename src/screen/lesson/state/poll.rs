@@ -103,6 +103,11 @@ impl LessonState {
         self.polls.iter().any(|poll| !poll.is_unanswered())
     }
 
+    /// The counts stay if the speaker stops counting.
+    pub(crate) fn has_counted_hands(&self) -> bool {
+        self.polls.iter().flat_map(|poll| poll.hands.iter().flatten()).any(|hands| *hands > 0)
+    }
+
     /// The answers to each question that a quiz counts. In a room, those are the votes of the first round. Unlike
     /// [`Self::score`], this includes questions whose answer is still hidden.
     pub(crate) fn answer_counts(&self) -> Vec<QuestionScore> {

@@ -67,12 +67,16 @@ impl LessonState {
 
     /// The presenter note of the current page. An answer page without a note uses its question's note.
     pub(crate) fn presenter_note(&self) -> Option<&Text> {
-        if self.page().kind == PageKind::Answer
-            && let Some(note) = self.beat_stagings.get(self.page().beat).and_then(answer_note)
+        self.presenter_note_of(self.page())
+    }
+
+    pub(super) fn presenter_note_of(&self, page: Page) -> Option<&Text> {
+        if page.kind == PageKind::Answer
+            && let Some(note) = self.beat_stagings.get(page.beat).and_then(answer_note)
         {
             return Some(note);
         }
-        self.beat().note.as_ref()
+        self.lesson.beats[page.beat].note.as_ref()
     }
 
     /// The text of the current page, without its question.

@@ -192,3 +192,14 @@ fn a_web_address_gets_a_whole_qr_code_and_a_command_does_not() {
         assert!(modules(&paint(&linking_to(link), (120, 40))).is_empty(), "{link}");
     }
 }
+
+#[test]
+fn the_items_of_a_list_and_their_later_lines_share_a_left_edge() {
+    let long = format!("- Send it {}", "again ".repeat(14));
+    let app = present(&json!([{ "screen": "text", "say": ["- Save `it`", long] }]), Appearance::default());
+
+    let shown = screen(&app);
+
+    let edges: Vec<_> = shown.lines().filter_map(|line| line.find('S').or_else(|| line.find("again"))).collect();
+    assert_eq!(edges, [edges[0]; 3], "{shown}");
+}
