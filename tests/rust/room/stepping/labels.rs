@@ -48,7 +48,7 @@ fn has_done(speaker: &Speaker, before: &Before, name: &str, label: &str) -> bool
             has_stayed && speaker.says_paused() && is_right_size && (has_moved || speaker.says_limit(name))
         }
 
-        "answer" => has_stayed && lesson.poll().choice == index_of_digit,
+        "answer" | "add hand" => has_stayed && lesson.poll().choice == index_of_digit,
         "hands" => has_stayed && !lesson.phones && speaker.screen() != before.screen,
         "show votes" | "hide votes" => lesson.phones && lesson.poll().is_shown == (label == "show votes"),
         "select" => has_stayed && app.screen == Screen::Summary && app.told.is_none() && !speaker.says_paused(),

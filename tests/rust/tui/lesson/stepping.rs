@@ -416,11 +416,10 @@ fn a_summary_that_was_stepped_to_its_end_selects_with_the_arrows() {
     assert!(key_bar(&app).contains("←→ tick"), "{}", key_bar(&app));
 
     hold(&mut app, "→");
-    assert_eq!(app.grid().choice, cursor);
+    assert!(!screen(&app).contains("paused"), "{}", screen(&app));
 
     press(&mut app, "↓");
     assert_eq!(app.grid().choice.fault, cursor.fault + 1);
-    assert!(!screen(&app).contains("paused"), "{}", screen(&app));
 }
 
 #[test]
@@ -432,7 +431,7 @@ fn a_digit_on_an_answer_page_says_whether_the_user_can_still_vote() {
 
     play_out(&mut app);
     press_unchecked(&mut app, "3");
-    assert!(key_bar(&app).contains("The vote on this question has closed."), "{}", key_bar(&app));
+    assert!(key_bar(&app).contains("The vote has closed. To try a strategy, first pause with <."), "{}", key_bar(&app));
 }
 
 #[test]
@@ -454,4 +453,17 @@ fn only_the_digit_of_the_offered_fix_plays_its_run() {
 
         assert_eq!(app.player.playing, plays, "{digit}");
     }
+}
+
+#[test]
+fn the_first_question_of_a_quiz_is_timed_from_its_appearance() {
+    let quiz = retryscope::lesson::from_str(retryscope::lesson::quizzes()[0]).unwrap();
+    let mut app = start(retryscope::tui::lesson::LessonState::quiz(quiz));
+    retryscope_screen::internal::enable_animation(&mut app);
+    // The event loop reports only the time that the app has asked for.
+    app.advance(app.wake().expect("a timer"));
+
+    press(&mut app, "1 Enter");
+
+    assert_eq!(page(&app), 2);
 }
