@@ -10,12 +10,12 @@ use std::path::PathBuf;
 use clap::Args;
 use names::{answer_name, list_answer_names, question_name};
 use retryscope_core::advise::{Answer, TOO_LONG, default_scenario};
-use retryscope_core::internal::advise::{ServiceOrigin, SpecAdvice, all_questions, spec_with_answers};
+use retryscope_core::internal::advise::{GivenAnswers, SpecAdvice, all_questions, spec_with_answers};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Contract;
 use retryscope_core::search::fix::NEVER as NEVER_CANCELLED;
 use retryscope_outside::internal::{ReportLength, advice_report};
-use retryscope_screen::internal::set_service_origin;
+use retryscope_screen::internal::set_given_answers;
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::advise::{AdviseOptions, open};
@@ -95,20 +95,19 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
         Some(file) => input::read_spec(file)?.edited(|parts| parts.base_scenario.expect = None),
         None => RunSpec::from_scenario(default_scenario(options.contract.clone().unwrap_or_default())),
     };
-    let spec = apply_answers(&start, &options.answers)?;
-    let origin = ServiceOrigin {
-        contract: start.base_scenario().contract.clone(),
-        retention: names::retention_in(&options.answers),
-    };
+    let mut given = if file.is_some() { GivenAnswers::default() } else { GivenAnswers::for_built_in_client() };
+    let answered = apply_answers(&start, &options.answers, &mut given)?;
 
     let asks_for_report = options.format.is_some() || options.scenario_out.is_some() || options.details;
     if !asks_for_report && on_a_terminal() {
-        let run = spec.simulate().map_err(|error| error.to_string())?;
+        let run = answered.simulate().map_err(|error| error.to_string())?;
         let mut app = App::showing(run, LessonState::built_in(), appearance(&options.display));
         app.update(Some(Action::Advise));
-        set_service_origin(&mut app, origin);
+        set_given_answers(&mut app, &start.base_scenario().contract, given);
         return terminal::run_tui(runtime_with_saving(app), &options.display);
     }
+
+    let spec = given.run_to_judge(&answered);
     if !SpecAdvice::is_affordable(&spec) {
         return Err(input::prefix_with_file_name(file.map(PathBuf::as_path), &format!("strategy: {TOO_LONG}")).into());
     }
@@ -117,7 +116,8 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
     let out =
         options.scenario_out.as_deref().map(|file| OutputFile::create_or_replace(file, options.force)).transpose()?;
     progress::start_thread_pool(progress::ONE_THREAD_PER_CORE)?;
-    let advice = progress::with_bar("advise", |_bar| SpecAdvice::advise(&spec, &NEVER_CANCELLED)).with_origin(origin);
+    let advice =
+        progress::with_bar("advise", |_bar| SpecAdvice::advise(&spec, &NEVER_CANCELLED)).with_answers(answered, given);
 
     let is_default_client = file.is_none() && options.answers.is_empty();
     let text = render(&advice, options, is_default_client);
@@ -159,10 +159,17 @@ fn with_note_after_verdict(report: String, note: Option<&str>, separator: &str) 
     report
 }
 
-/// The scenario `start`, changed by each `--answer`, such as `retention=5m`. Fails if the answers conflict.
-fn apply_answers(start: &RunSpec, arguments: &[String]) -> Result<RunSpec, String> {
+/// The scenario `start`, changed by each `--answer`, such as `retention=5m`. Each is added to `given`.
+/// Fails if the answers conflict.
+fn apply_answers(start: &RunSpec, arguments: &[String], given: &mut GivenAnswers) -> Result<RunSpec, String> {
     let questions = all_questions();
-    let answers = arguments.iter().map(|argument| names::parse(&questions, argument)).collect::<Result<Vec<_>, _>>()?;
+    let mut answers = Vec::new();
+    for argument in arguments {
+        let (question, answer) = names::parse(&questions, argument)?;
+        given.add(question);
+        answers.push(answer);
+    }
+
     let answers: Vec<&Answer> = answers.iter().collect();
     let error = match spec_with_answers(start, &answers) {
         Ok(spec) => return Ok(spec),

@@ -8,17 +8,16 @@
 //! its result. `text`, `ticket` and `ci` then write the verdict, the steps to take and the commands for CI.
 
 mod advice;
-mod changes;
 pub mod checklist;
 pub(crate) mod ci;
 mod deprecated;
+pub(crate) mod given;
 mod limits;
 pub(crate) mod questionnaire;
 mod recipe;
 mod released;
 mod rewording;
 mod searched;
-pub(crate) mod service;
 pub(crate) mod spec;
 pub(crate) mod text;
 pub(crate) mod ticket;
@@ -30,7 +29,6 @@ use crate::model::spec::RunSpec;
 use spec::SpecAdvice;
 
 pub use advice::{Advice, Remedy};
-pub use changes::changes;
 pub use deprecated::*;
 pub use limits::{TOO_LONG, bounds, is_affordable};
 pub use questionnaire::{

@@ -9,13 +9,13 @@ pub use crate::trace::key_miss::why_not_deduplicated;
 
 pub mod advise {
     pub use crate::advise::ci::CiSearch;
+    pub use crate::advise::given::GivenAnswers;
     pub use crate::advise::questionnaire::{
-        NOT_SURE_RETENTION, RETENTION, all_questions, answer_index_in, answer_text_in, default_task, is_relevant,
-        is_same_spec, questions_on_screen, retention_answer, spec_with_answers,
+        RETENTION, all_questions, answer_index_in, answer_text_in, default_task, is_relevant, is_same_spec,
+        questions_on_screen, retention_answer, spec_with_answers,
     };
-    pub use crate::advise::service::{RetentionAnswer, ServiceOrigin};
     pub use crate::advise::spec::{SpecAdvice, without_fault_or_expectations};
-    pub use crate::advise::ticket::{Outlook, Ticket, TicketLine, TicketVerdict};
+    pub use crate::advise::ticket::{Outlook, Ticket, TicketLine, TicketVerdict, service_title};
 }
 
 pub mod assumption {
@@ -98,7 +98,9 @@ pub mod outcome {
 
 pub mod recipe {
     pub use crate::lesson::outline::code_outline;
-    pub use crate::recipe::{COMMAND, GUARD_HINT, PINNING_SUMMARY, REPORT_UNKNOWN, STARTER_HINT, STEPS, fix};
+    pub use crate::recipe::{
+        COMMAND, GUARD_HINT, PINNING_SUMMARY, REPORT_UNKNOWN, STARTER_HELP_HINT, STARTER_HINT, STEPS, fix,
+    };
 }
 
 pub mod spec {

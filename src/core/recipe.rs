@@ -1,7 +1,7 @@
 //! The one fix that retryscope recommends, "pin the key", in the words that every screen and report uses.
 //!
 //! Start reading at `fix.rs`, which finds the parts of the recipe that one run needs. `lifetime.rs` computes how long a
-//! key may be resent.
+//! key may be resent, and `vendor.rs` knows whether the retention is only a guess.
 //!
 //! # Terms
 //!
@@ -15,6 +15,7 @@
 
 pub mod fix;
 pub(crate) mod lifetime;
+pub(crate) mod vendor;
 
 /// The recipe in full. Each step starts with its verb: name, pin, resend, ask.
 pub const STEPS: [&str; 4] = [
@@ -35,6 +36,9 @@ pub const COMMAND: &str = "retryscope starter";
 
 /// The sentence that ends a piece of advice.
 pub const STARTER_HINT: &str = "`retryscope starter` writes tested code for this recipe.";
+
+/// The same for a report, whose reader may run the command as it is written.
+pub const STARTER_HELP_HINT: &str = "For tested code, see `retryscope starter --help`.";
 
 /// The alternative to [`STARTER_HINT`] for a reader who does not own the client's code.
 pub const GUARD_HINT: &str =

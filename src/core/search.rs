@@ -49,7 +49,7 @@ pub mod chances;
 mod counterexample;
 pub(crate) mod coverage;
 pub(crate) mod culprit;
-mod deprecated;
+pub(crate) mod deprecated;
 mod duplicate;
 pub mod explore;
 pub(crate) mod extra;

@@ -258,10 +258,14 @@ pub fn advice_to_save(app: &App) -> Option<retryscope_core::internal::advise::Sp
     app.advice_state()?.advice_for_real_client()
 }
 
-/// Tells the open Advice screen which preset and which retention the command line has named.
-pub fn set_service_origin(app: &mut App, origin: retryscope_core::internal::advise::ServiceOrigin) {
+/// Tells the open Advice screen which preset and which answers the command line has named.
+pub fn set_given_answers(
+    app: &mut App,
+    contract: &retryscope_core::model::Contract,
+    given: retryscope_core::internal::advise::GivenAnswers,
+) {
     if let Some(advising) = &mut app.analysis.advising {
-        advising.set_origin(origin);
+        advising.set_given_answers(contract, given);
     }
 }
 

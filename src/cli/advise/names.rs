@@ -4,15 +4,14 @@
 //! instead. For example, `above=nobody` is shown as `restarts=manual`, and both are accepted.
 
 use retryscope_core::advise::{Answer, Question};
-use retryscope_core::internal::advise::{NOT_SURE_RETENTION, RETENTION, RetentionAnswer, retention_answer};
+use retryscope_core::internal::advise::{RETENTION, retention_answer};
 use retryscope_core::model::json::quote;
 
-const RETENTION_ALIAS: &str = "retention";
 const NOT_SURE: &str = "not-sure";
 
 /// A question's ID, and its alias.
 const QUESTION_ALIASES: &[(&str, &str)] = &[
-    (RETENTION, RETENTION_ALIAS),
+    (RETENTION, "retention"),
     ("running", "concurrent"),
     ("looks", "verify"),
     ("tries", "attempts"),
@@ -23,7 +22,7 @@ const QUESTION_ALIASES: &[(&str, &str)] = &[
 /// A question's ID, an answer's ID, and that answer's alias.
 const ANSWER_ALIASES: &[(&str, &str, &str)] = &[
     // This answer reads "30 minutes, or not sure".
-    (RETENTION, NOT_SURE_RETENTION, NOT_SURE),
+    (RETENTION, "30m", NOT_SURE),
     ("repeat", "answer", "replay"),
     ("running", "waits", "wait"),
     ("running", "both", "both-run"),
@@ -61,7 +60,7 @@ pub(super) fn list_answer_names(question: &Question) -> Vec<&str> {
 }
 
 /// Reads `QUESTION=ANSWER`, each given by its ID or its alias.
-pub(super) fn parse(questions: &[Question], argument: &str) -> Result<Answer, String> {
+pub(super) fn parse<'a>(questions: &'a [Question], argument: &str) -> Result<(&'a Question, Answer), String> {
     let (name, value) = argument.split_once('=').unwrap_or((argument, ""));
     let Some(question) = questions.iter().find(|question| question.id == name || question_name(question) == name)
     else {
@@ -69,29 +68,19 @@ pub(super) fn parse(questions: &[Question], argument: &str) -> Result<Answer, St
         return Err(format!("--answer: found {}, allowed: {allowed}, as QUESTION=ANSWER", quote(name)));
     };
 
-    let listed = question.answers.iter().find(|answer| answer.id == value || answer_name(question, answer) == value);
-    if let Some(answer) = listed {
-        return Ok(answer.clone());
-    }
-    // The question of how long the service keeps keys also accepts times that are not listed, such as `7m`.
+    // Any time is a valid retention. Try that first, so that `30m` is a stated time, and not the guess with that ID.
     if question.id == RETENTION
         && let Ok(answer) = retention_answer(value)
     {
-        return Ok(answer);
+        return Ok((question, answer));
+    }
+    let listed = question.answers.iter().find(|answer| answer.id == value || answer_name(question, answer) == value);
+    if let Some(answer) = listed {
+        return Ok((question, answer.clone()));
     }
 
     let limit = if question.id == RETENTION { " (a time is at most 366d)" } else { "" };
     Err(format!("--answer {name}: found {}, allowed: {}{limit}", quote(value), list_answer_names(question).join(", ")))
-}
-
-/// How these arguments answer the question on retention. `30m` and `not-sure` set the same time, but one is a guess.
-pub(super) fn retention_in(arguments: &[String]) -> RetentionAnswer {
-    let mut answers = arguments.iter().filter_map(|argument| argument.split_once('='));
-    match answers.rfind(|(name, _)| [RETENTION, RETENTION_ALIAS].contains(name)) {
-        Some((_, NOT_SURE)) => RetentionAnswer::NotSure,
-        Some(_) => RetentionAnswer::Stated,
-        None => RetentionAnswer::Prefilled,
-    }
 }
 
 #[cfg(test)]
@@ -110,8 +99,8 @@ mod tests {
                 aliases += usize::from(answer_name(question, answer) != answer.id);
                 for name in [&question.id, question_name(question)] {
                     for value in [&answer.id, answer_name(question, answer)] {
-                        let parsed = parse(&all, &format!("{name}={value}")).unwrap();
-                        assert_eq!((&parsed.id, &parsed.say), (&answer.id, &answer.say), "{name}={value}");
+                        let (asked, parsed) = parse(&all, &format!("{name}={value}")).unwrap();
+                        assert_eq!((&asked.id, &parsed.id), (&question.id, &answer.id), "{name}={value}");
                     }
                 }
             }

@@ -14,7 +14,7 @@
 //!
 //! | Remedy | Meaning | Recommended policy | Is it called safe? |
 //! |---|---|---|---|
-//! | `Unneeded` | Nothing has to change. | The current policy | Yes |
+//! | `Unneeded` | Nothing has to change. | The current policy, with any precautions | Yes |
 //! | `Policy` | A new policy is enough. | The new policy | Yes |
 //! | `Answers` | The service has to change too. | The stopgap | No |
 //! | `None` | No remedy was found. | The stopgap | No |
@@ -37,6 +37,8 @@ pub struct Advice {
     /// unsafe.
     pub mend: Remedy,
     /// A stopgap policy that limits the harm, with its outcomes. It is offered if the remedy is `Answers` or `None`.
+    ///
+    /// A safe policy has one only if it needs precautions, such as sending once while the key retention is a guess.
     pub meanwhile: Option<Fix>,
 }
 

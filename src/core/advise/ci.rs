@@ -7,7 +7,7 @@
 use super::spec::SpecAdvice;
 use crate::model::spec::{PinOptions, RunSpec};
 use crate::recipe::fix::service::ServiceChange;
-use crate::search::extra::priority::{key_expiry_margin, runs_repeats_concurrently};
+use crate::search::extra::priority::key_expiry_margin;
 use crate::search::safety::assumed::DUPLICATE_OR_FALSE_REPORT;
 use crate::search::{Bounds, Delays, FaultKind, Forbid};
 
@@ -70,8 +70,8 @@ impl SpecAdvice {
     /// The full search, minus any long delays and copies that this service cannot handle.
     fn search_avoiding_service_weaknesses(&self, run: &RunSpec) -> CiSearch {
         let sends_once = run.key_source().pin_options().is_some_and(PinOptions::sends_once);
-        let keys_expire_too_soon =
-            self.changes().is_some_and(|changes| changes.service_changes().contains(&ServiceChange::KeepKeysForever));
+        let service_changes = self.changes().map(|changes| changes.service_changes().to_vec()).unwrap_or_default();
+        let keys_expire_too_soon = service_changes.contains(&ServiceChange::KeepKeysForever);
 
         // Leave out the delays that make a resend arrive after its key has expired. The margin in `recipe::lifetime` is
         // the longest safe delay.
@@ -82,11 +82,8 @@ impl SpecAdvice {
             _ => Delays::Critical,
         };
 
-        // Leave out copies in the two cases in which the service may charge for a copy:
-        //
-        // - The client sends once. That is recommended if the service takes no keys, or forgets them too soon.
-        // - The service runs a repeat while the original request is still running.
-        let skips_copies = sends_once || runs_repeats_concurrently(&run.settings().contract);
+        // A weakness that forbids a resend also lets a copy charge again. A guessed retention is no such weakness.
+        let skips_copies = sends_once && !service_changes.is_empty();
         CiSearch { bounds: Bounds { delays, ..self.bounds() }, skips_copies, replaces_incomplete_search: false }
     }
 }
@@ -144,7 +141,7 @@ impl CiSearch {
             left_out.push("copied requests".to_owned());
         }
         if let Delays::Listed(delays) = &self.bounds.delays {
-            left_out.extend(delays.last().map(|margin| format!("delays beyond the margin of {}", margin.human())));
+            left_out.extend(delays.last().map(|margin| format!("delays over {}", margin.in_words())));
         }
         if left_out.is_empty() {
             return None;

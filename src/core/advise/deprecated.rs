@@ -1,9 +1,11 @@
-//! Former names of public items, and a search that the program no longer uses.
+//! Former names of public items, and the searches and texts that the program no longer uses.
 
+mod changes;
 mod policy_search;
 pub mod prevent;
 mod system_change;
 
+pub use changes::changes;
 use prevent::Prevention;
 
 use super::{Advice, Question};

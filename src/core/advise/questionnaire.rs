@@ -25,6 +25,7 @@ use crate::model::number::counted;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{KeyPolicy, OnExhausted, Survival, Verify};
 use crate::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Task, Text, json};
+use crate::recipe::vendor;
 pub(super) use spec::described_scenario;
 pub use spec::{
     all_questions, answer_index_in, answer_text_in, is_same_spec, questions_on_screen, retention_answer,
@@ -38,15 +39,21 @@ pub(super) const LOOKUP: &str = "looks";
 /// The ID of "How many attempts does your client make, and what then?"
 pub(super) const ATTEMPTS: &str = "tries";
 /// The ID of "What is the timeout, and does an SDK or proxy retry on its own?"
-const TIMEOUT: &str = "waits";
+pub(super) const TIMEOUT: &str = "waits";
 /// The ID of "Can the whole task be started again?"
 pub(super) const RESTARTS: &str = "above";
 /// The ID of "How long does the service keep a key?", which also accepts any duration as its answer.
 pub const RETENTION: &str = "kept";
-/// The ID of its answer "30 minutes, or not sure".
-pub const NOT_SURE_RETENTION: &str = "30m";
+/// The ID of "Does the service accept an idempotency key?"
+pub(super) const KEY_SUPPORT: &str = "keys";
+/// The ID of "How does the service respond to a key it has seen before?"
+pub(super) const REPEAT: &str = "repeat";
+/// The ID of "What if a retry arrives while the first request is running?"
+pub(super) const CONCURRENT: &str = "running";
+/// The ID of "Can a client look up a charge?"
+pub(super) const LOOKUP_SUPPORT: &str = "lookup";
 /// The IDs of the questions on what the service does with a key.
-const KEY_HANDLING: [&str; 3] = [RETENTION, "repeat", "running"];
+const KEY_HANDLING: [&str; 3] = [RETENTION, REPEAT, CONCURRENT];
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -72,6 +79,9 @@ pub struct Answer {
     pub todo: Option<Text>,
     /// The merge patch, such as `{"contract": {"retention": "24h"}}`.
     pub(super) set: Value,
+    /// Whether the retention in the patch only stands in for "not sure".
+    #[serde(default, rename = "isGuess")]
+    pub(super) is_guess: bool,
 }
 
 /// All questions, for use with a `Scenario`.
@@ -162,7 +172,7 @@ impl Question {
         }
 
         Some(match serde_json::from_value::<SimDuration>(value.clone()) {
-            Ok(duration) => duration.human(),
+            Ok(duration) => duration.readable(),
             Err(_) => json::unquoted_text(&value),
         })
     }
@@ -204,8 +214,11 @@ pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, js
     }
 
     let answers: Vec<&Answer> = answers.iter().collect();
-    let run = spec_with_answers(&RunSpec::from_scenario(scenario.clone()), &answers)?;
-    Ok(run.to_scenario())
+    let mut changed = spec::with_settings_of(&RunSpec::from_scenario(scenario.clone()), &answers)?.to_scenario();
+    if !is_same_service(&changed.contract, &scenario.contract) {
+        changed.contract.source = None;
+    }
+    Ok(changed)
 }
 
 /// The client and service of a run, without its fault and expectations.
@@ -230,7 +243,8 @@ pub fn default_scenario(contract: Contract) -> Scenario {
 pub fn default_task(contract: &Contract) -> Task {
     let mut tasks_by_preset: BTreeMap<String, Task> =
         serde_json::from_str(include_str!("../assets/presets/tasks.json")).expect("the tasks are read in a test");
-    let is_unchanged_preset = Contract::named(&contract.name).as_ref() == Some(contract);
+    let unmarked = Contract { source: vendor::source_without_markers(contract), ..contract.clone() };
+    let is_unchanged_preset = Contract::named(&contract.name) == Some(unmarked);
     if is_unchanged_preset {
         tasks_by_preset.remove(contract.name.as_str()).unwrap_or_default()
     } else {
@@ -273,7 +287,7 @@ fn timeout_text(strategy: &Strategy) -> String {
     format!("{}, {} SDK {retries} {key}, {timeout} in all", sdk.timeout.human(), sdk.retries)
 }
 
-/// For example, `after a crash at 3 s, with only its key`.
+/// For example, `after a crash at 3 seconds, with only its key`.
 fn restart_text(scenario: &Scenario) -> String {
     let mut parts = Vec::new();
     if let Some(crash) = &scenario.strategy.crash {
@@ -283,7 +297,7 @@ fn restart_text(scenario: &Scenario) -> String {
             (Survival::Lost, Survival::Kept) => "only its progress",
             (Survival::Lost, Survival::Lost) => "no saved state",
         };
-        parts.push(format!("after a crash at {}, with {saved}", crash.at.human()));
+        parts.push(format!("after a crash at {}, with {saved}", crash.at.in_words()));
     }
     if !scenario.others.is_empty() {
         parts.push(format!("it runs beside {}", counted(scenario.others.len(), "other agent")));

@@ -17,7 +17,7 @@ use super::{Remedy, bounds, released};
 use crate::model::Text;
 use crate::model::spec::RunSpec;
 use crate::recipe::fix::{Changes, with_client_following_recipe};
-use crate::search::fix::{Fix, SweepResult};
+use crate::search::fix::Fix;
 use crate::search::safety::sweep;
 
 pub(super) struct RecipeTrial {
@@ -28,10 +28,8 @@ pub(super) struct RecipeTrial {
 }
 
 pub(super) fn try_recipe(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> RecipeTrial {
-    let client_spec = spec_with_fixed_client(spec);
-    let check = run_safety_check(&client_spec, stop, progress);
-    let client_passes = check.passes();
-    let client_only = as_fix(&client_spec, check);
+    let client_only = checked_policy(&spec_with_fixed_client(spec), stop, progress);
+    let client_passes = client_only.swept.passes();
 
     let changes = Changes::to_pass_safety_check(spec);
     let service_must_change = !changes.service_changes().is_empty();
@@ -55,13 +53,12 @@ pub(super) fn spec_with_fixed_client(spec: &RunSpec) -> RunSpec {
 /// The second check, in which both the client and the service have changed.
 fn try_with_fixed_service(spec: &RunSpec, changes: &Changes, stop: &AtomicBool, progress: &AtomicU64) -> Remedy {
     let fixed_spec = changes.spec_with_all_changes();
-    let checked_spec = prepared_for_safety_check(&fixed_spec);
-    let check = run_safety_check(&checked_spec, stop, progress);
+    let policy = checked_policy(&prepared_for_safety_check(&fixed_spec), stop, progress);
 
     // The service's changes are advised in order to stop duplicates and false reports, so `is_harmless` is enough.
     // `passes` would also reject a client that asks a person even if nothing fails.
-    if check.is_harmless() {
-        released::service_remedy(spec, &fixed_spec, changes.service_changes(), as_fix(&checked_spec, check))
+    if policy.swept.is_harmless() {
+        released::service_remedy(spec, &fixed_spec, changes.service_changes(), policy)
     } else {
         Remedy::None
     }
@@ -77,12 +74,9 @@ fn prepared_for_safety_check(spec: &RunSpec) -> RunSpec {
     try_add_rewording(&named).unwrap_or(named)
 }
 
-fn run_safety_check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> SweepResult {
-    sweep::check(spec, &bounds(spec.settings()), stop, progress)
-}
-
 /// Pairs the changed client's strategy with the results of its safety check.
-fn as_fix(spec: &RunSpec, check: SweepResult) -> Fix {
+pub(super) fn checked_policy(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fix {
+    let check = sweep::check(spec, &bounds(spec.settings()), stop, progress);
     // `Fix` is a released type that cannot hold a pinned key, so it gets the most similar plain strategy.
     Fix { strategy: released::closest_scenario(spec).strategy, swept: check }
 }

@@ -52,6 +52,7 @@ fn as_answer(change: ServiceChange, before: &RunSpec, after: &RunSpec) -> Answer
         // One sentence serves as both the answer's label (`say`) and the instruction to the user (`todo`).
         say: sentence.clone(),
         todo: Some(sentence),
+        is_guess: false,
         set: json!({ "contract": { field: value } }),
     }
 }

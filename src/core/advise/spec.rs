@@ -6,12 +6,13 @@
 //! The check works on the [searched](super::searched) copy of the user's run. The verdict comes with two runs: an
 //! example to watch, and the [recommended](super::advice) policy to save for CI.
 
+use std::collections::BTreeSet;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use super::given::GivenAnswers;
 use super::searched::searched_spec;
 pub use super::searched::without_fault_or_expectations;
-use super::service::ServiceOrigin;
 use super::{Advice, bounds, recipe, released};
 use crate::model::spec::{HasSpec, RunSpec};
 use crate::model::{Fault, Scenario, Text};
@@ -25,9 +26,10 @@ use crate::search::safety::{ExtraRuns, Failure, sweep};
 /// The verdict on a run's client and service, and how to fix them.
 #[derive(Clone, Debug)]
 pub struct SpecAdvice {
-    /// The run exactly as the user gave it.
+    /// The user's run, with its own fault.
     spec: RunSpec,
-    origin: ServiceOrigin,
+    answered: RunSpec,
+    given: GivenAnswers,
     /// The outcomes of the current policy, what has to change, and a policy to use until then. `Advice`
     /// cannot hold a pinned key or a circumstance, so `spec` is kept beside it.
     results: Advice,
@@ -64,32 +66,43 @@ impl SpecAdvice {
         Self::judge(spec, stop).with_fix(stop, &AtomicU64::default())
     }
 
-    /// If the policy was judged unsafe, works out a fix and tests it. It adds each simulated run to `progress`.
+    /// Works out the changes that the policy needs, and tests them. It adds each simulated run to `progress`.
     pub fn with_fix(mut self, stop: &AtomicBool, progress: &AtomicU64) -> Self {
-        if !self.results.is_safe() && !stop.load(Ordering::Relaxed) {
+        if stop.load(Ordering::Relaxed) {
+            return self;
+        }
+
+        if !self.results.is_safe() {
             let trial = recipe::try_recipe(&self.spec, stop, progress);
             let Advice { mend: remedy, meanwhile: stopgap, .. } = &mut self.results;
             *remedy = trial.remedy;
             // If the service has to change too, the stopgap is the best that the client can do until then.
             *stopgap = trial.stopgap;
+        } else if let Some(with_precautions) = self.spec_with_changed_client() {
+            self.results.meanwhile = Some(recipe::checked_policy(&with_precautions, stop, progress));
         }
         self
     }
 
     /// Joins a spec to the results that [`Self::judge`] or [`Self::advise`] gave for it.
     pub fn new(spec: RunSpec, results: Advice) -> Self {
-        let origin = ServiceOrigin::new(&spec.base_scenario().contract);
-        Self { spec, origin, results, extra_runs: OnceLock::new() }
+        Self { answered: spec.clone(), spec, given: GivenAnswers::default(), results, extra_runs: OnceLock::new() }
     }
 
-    /// Says where the answers about the service come from. That affects only the text of the advice.
+    /// Names the answers from which [`GivenAnswers::run_to_judge`] made the spec. That affects only the advice's text.
     #[must_use]
-    pub fn with_origin(self, origin: ServiceOrigin) -> Self {
-        Self { origin, ..self }
+    pub fn with_answers(self, answered: RunSpec, given: GivenAnswers) -> Self {
+        Self { answered, given, ..self }
     }
 
-    pub(super) const fn origin(&self) -> &ServiceOrigin {
-        &self.origin
+    /// The run from which the user's answers can be read back.
+    pub const fn answered_spec(&self) -> &RunSpec {
+        &self.answered
+    }
+
+    /// The IDs of the questions whose answer is a default that the user did not give.
+    pub(super) fn assumed_answers(&self) -> BTreeSet<String> {
+        self.given.assumed_in(&self.answered)
     }
 
     /// The results of the searches. For texts and example runs, call the methods of `SpecAdvice`, because those of
@@ -106,9 +119,22 @@ impl SpecAdvice {
         bounds(self.spec.settings())
     }
 
-    /// What has to change. `None` if the policy is safe, or if [`Self::with_fix`] has not run.
+    /// What has to change. Even a safe policy may need precautions.
+    ///
+    /// An unsafe policy has `None` until [`Self::with_fix`] has run.
     pub fn changes(&self) -> Option<Changes> {
+        if self.results.is_safe() {
+            return Changes::precautions_for_safe_client(&self.spec);
+        }
         self.results.proposes_changes().then(|| Changes::to_pass_safety_check(&self.spec))
+    }
+
+    /// The client after [`Self::changes`], as the safety check is given it.
+    fn spec_with_changed_client(&self) -> Option<RunSpec> {
+        if self.results.is_safe() {
+            return Some(searched_spec(&self.changes()?.spec_with_client_changes()));
+        }
+        self.results.proposes_changes().then(|| recipe::spec_with_fixed_client(&self.spec))
     }
 
     /// Simulates the failure that [`Self::judge`] kept as its example, either from the check or under the file's own
@@ -177,11 +203,7 @@ impl SpecAdvice {
     /// The service is saved as the safety check simulated it, which may add some processing time.
     pub fn recommended_spec(&self) -> RunSpec {
         // Start from the run that the safety check was given. It has neither the user's fault nor any expectations.
-        let faultless = if self.results.proposes_changes() {
-            recipe::spec_with_fixed_client(&self.spec)
-        } else {
-            self.searched_spec()
-        };
+        let faultless = self.spec_with_changed_client().unwrap_or_else(|| self.searched_spec());
         if self.results.is_recommendation_safe() {
             // A safe policy needs no saved fault, because CI injects the faults with `retryscope explore`.
             return faultless;
@@ -200,7 +222,7 @@ impl SpecAdvice {
         let recommended = without_fault_or_expectations(&self.recommended_spec());
         // A fixed client pins its key, which a `Scenario` cannot express. `closest_scenario` imitates pinning by giving
         // every retry the first arguments.
-        if self.results.proposes_changes() {
+        if self.spec_with_changed_client().is_some() {
             released::closest_scenario(&recommended)
         } else {
             recommended.to_scenario()

@@ -8,7 +8,8 @@ use crate::model::fault::{CallFault, RequestDelivery};
 use crate::model::kind::words;
 use crate::model::spec::{HasSpec as _, PinOptions, RunSpec};
 use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, Survival, Verify};
-use crate::recipe::fix::SendOnceReason;
+use crate::recipe::fix::{SendOnceReason, guessed_retention_warning};
+use crate::recipe::vendor;
 use crate::search::assumption::{PERSON_MUST_WAIT_SENTENCE, if_clause_suffix};
 use crate::search::coverage::{self, StatedFault};
 use crate::search::fix::SweepResult;
@@ -37,7 +38,7 @@ impl Advice {
         SpecAdvice::from(self).ticket().fix_lines(no_bullet).join(" ")
     }
 
-    /// The fix as short lines. The first one sums it up, and each step starts with `- `, as in a Markdown list.
+    /// The fix as short lines. Each step starts with `- `, as in a Markdown list.
     pub fn fix_lines(&self) -> Vec<String> {
         SpecAdvice::from(self).ticket().fix_lines("- ")
     }
@@ -62,7 +63,7 @@ impl SpecAdvice {
         let assumptions = self.assumptions();
         let if_clauses = if_clause_suffix(&self.conditions());
         let mut lines = vec![format!("Safe{if_clauses}."), self.meaning_of_safe()];
-        lines.extend(assumptions.pinned_key_recommendation());
+        lines.extend(guessed_retention_warning(self.spec()).or_else(|| assumptions.pinned_key_recommendation()));
         lines.extend([self.untested_sentence(), self.describe_bounds_briefly()]);
         lines
     }
@@ -105,7 +106,7 @@ impl SpecAdvice {
     /// The line that names the simulated key, service and circumstances.
     pub fn setup_line(&self) -> String {
         let contract = &self.spec().settings().contract;
-        let is_guess = contract.stores_keys() && self.origin().is_retention_guessed(contract);
+        let is_guess = vendor::is_retention_guessed(contract);
         let caveat = if is_guess { " The key retention is a guess." } else { "" };
         format!("Setup: {}.{caveat}", self.spec().describe_setup())
     }
@@ -172,10 +173,12 @@ impl SpecAdvice {
         coverage::describe_bounds(&self.searched_spec(), &self.bounds(), self.extra_runs())
     }
 
-    /// A warning for callers that also print the general recipe. The recipe says to resend the key, which is unsafe if
-    /// today's service ignores keys or forgets them too soon.
+    /// A warning for callers that also print the general recipe. The recipe says to resend the key, which may be
+    /// unsafe with today's service.
     pub fn send_once_warning(&self) -> Option<&'static str> {
-        Some(match self.changes()?.reason_to_send_once()? {
+        Some(match SendOnceReason::of(&self.recommended_spec())? {
+            SendOnceReason::OverlappingRequests => "Send once for now. Resend only once the service locks its keys.",
+            SendOnceReason::GuessedRetention => "Send once for now. Resend only once you know the key retention.",
             SendOnceReason::NoKeys => "Send once for now. Resend only once the service takes keys.",
             SendOnceReason::ShortRetention => "Send once for now. Resend only once the service keeps keys longer.",
         })
@@ -204,8 +207,9 @@ pub(super) fn why_it_never_completes(run: &RunSpec, check: &SweepResult) -> Opti
         OutcomeKind::HonestUnknown => "a person has to settle the outcome",
         _ => "your client reports \"failed\"",
     };
-    // Only a pinned key makes more attempts safe.
-    let more_attempts_help = run.key_source().pin_options().is_some()
+    // Only a pinned key makes more attempts safe, and only if it may be resent.
+    let more_attempts_help = run.key_source().pin_options().is_some_and(|pin| !pin.sends_once())
+        && SendOnceReason::of(run).is_none()
         && completes_with(run, |scenario| scenario.strategy.max_attempts = Attempts::new(3));
     let remedy = if more_attempts_help { " Allow 3 attempts to avoid that." } else { "" };
     Some(format!("{occasion}, {result}.{remedy}"))

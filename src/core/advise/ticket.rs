@@ -5,13 +5,17 @@
 //! Stripe (v1): retries can charge a customer twice                `harm`
 //! Your client sends a new key with each attempt. If a …
 //!
-//! Change the client (pin the key):                                `steps`
-//! 1. Before sending, save one idempotency key, …
+//! In Python or TypeScript, use the tested library …               `procedure`
+//! Change the client (pin the key):
+//! 1. Before sending, insert a record …
 //!
-//! If the outcome is unknown, a person:
-//! - Waits after the last send for as long as …
+//! If it stays "unknown", one person:
+//! 1. Puts the record on hold, …
 //!
-//! Result: with these changes, none of 659 simulated runs …        `outlook`
+//! Other changes:                                                  `other_changes`
+//! - Raise the timeout to 2 minutes, …
+//!
+//! Result: none of 659 simulated runs …                            `outlook`
 //! Remaining risk: a request that takes over 1 hour can …
 //!
 //! Based on these answers:                                         `answers`
@@ -22,30 +26,33 @@
 
 mod answers;
 mod harm;
+mod other_changes;
 mod outlook;
-mod steps;
+mod procedure;
+
+use std::collections::BTreeSet;
 
 use super::spec::SpecAdvice;
 use crate::model::spec::HasSpec as _;
 use crate::model::text::capital;
-use crate::recipe;
 use crate::recipe::fix::Changes;
+use crate::search::assumption::if_clause_suffix;
+use answers::AnswerSummary;
+pub use answers::service_title;
 pub use outlook::Outlook;
-use steps::AdvisedClient;
-
-const PERSON_HEADING: &str = "If the outcome is unknown, a person";
+use procedure::{Blanks, Procedure};
 
 #[derive(Clone, Debug)]
 pub struct Ticket {
     /// The name of the service, such as `Stripe (v1)`.
     pub service: String,
     pub verdict: TicketVerdict,
-    /// Says whether the client's steps are changes to make, or behaviour to confirm.
-    pub client_heading: String,
-    pub client_steps: Vec<String>,
-    /// How a person settles an unknown outcome.
-    pub person_steps: Vec<String>,
+    pub procedure: Procedure,
+    /// The changes that the procedure does not cover.
+    pub other_changes: Vec<String>,
     pub outlook: Outlook,
+    /// A paragraph on what the procedure's times rest on.
+    pub assumptions: String,
     /// One line about the service, and one about the client.
     pub answers: [String; 2],
 }
@@ -69,7 +76,7 @@ pub enum TicketVerdict {
 pub enum TicketLine {
     /// It introduces the lines below it, and has no final punctuation.
     Heading(String),
-    /// A step of the client, with its number.
+    /// A step with its number, by which other steps refer to it.
     Step(usize, String),
     Bullet(String),
     Text(String),
@@ -85,10 +92,11 @@ impl TicketLine {
         }
     }
 
-    /// The text with `bullet` in place of a number or a dash.
+    /// The text with `bullet` before a number, or in place of a dash.
     pub fn text_with_bullet(&self, bullet: &str) -> String {
         match self {
-            Self::Step(_, item) | Self::Bullet(item) => format!("{bullet}{item}"),
+            Self::Step(..) => format!("{bullet}{}", self.text()),
+            Self::Bullet(item) => format!("{bullet}{item}"),
             Self::Heading(_) | Self::Text(_) => self.text(),
         }
     }
@@ -97,19 +105,25 @@ impl TicketLine {
 impl SpecAdvice {
     /// Writes the ticket. That takes a few hundred simulated runs, so a screen should keep the result.
     pub fn ticket(&self) -> Ticket {
-        let changes = (!self.results().is_safe()).then(|| Changes::to_pass_safety_check(self.spec()));
-        let client = AdvisedClient::new(self, changes.as_ref());
+        let own_run = self.spec();
+        let changes =
+            if self.results().is_safe() { self.changes() } else { Some(Changes::to_pass_safety_check(own_run)) };
+        let client_changes = changes.as_ref().map(Changes::client_changes).unwrap_or_default();
+        let recommended = changes.as_ref().map_or_else(|| own_run.clone(), Changes::spec_with_client_changes);
+
+        let answers = AnswerSummary::new(self);
+        let blanks = Blanks { run: &recommended, lookup_lag: answers.lookup_lag() };
         Ticket {
-            service: self.origin().title(&self.spec().settings().contract),
+            service: service_title(&own_run.settings().contract),
             verdict: harm::verdict(self),
-            client_heading: client.heading(),
-            client_steps: client.steps(),
-            person_steps: client.person_steps(),
+            procedure: Procedure::new(self, client_changes, &blanks),
+            other_changes: other_changes::list(own_run, &recommended, changes.as_ref()),
             outlook: match &changes {
                 Some(changes) => Outlook::after_changes(self, changes),
                 None => Outlook::of_safe_client(self),
             },
-            answers: [answers::service(self), answers::client(self)],
+            assumptions: blanks.describe_assumptions(),
+            answers: [answers.service_line(), answers.client_line()],
         }
     }
 }
@@ -144,13 +158,38 @@ impl Ticket {
         self.verdict.title(&self.service)
     }
 
-    pub fn client_lines(&self) -> Vec<TicketLine> {
-        let steps = self.client_steps.iter().zip(1..).map(|(step, number)| TicketLine::Step(number, step.clone()));
-        std::iter::once(TicketLine::Heading(self.client_heading.clone())).chain(steps).collect()
+    /// The title with all of its conditions, however long that makes the line.
+    pub fn title_in_one_line(&self) -> String {
+        match &self.verdict {
+            TicketVerdict::Safe { conditions } => format!("{}: safe{}", self.service, if_clause_suffix(conditions)),
+            TicketVerdict::NotSafe { .. } => self.title(),
+        }
     }
 
+    pub fn library_line(&self) -> TicketLine {
+        TicketLine::Text(self.procedure.first_line.clone())
+    }
+
+    pub fn client_lines(&self) -> Vec<TicketLine> {
+        numbered(&self.procedure.client_heading, &self.procedure.client_steps)
+    }
+
+    /// The person's steps, and the procedure's last lines.
     pub fn person_lines(&self) -> Vec<TicketLine> {
-        bulleted(PERSON_HEADING, &self.person_steps)
+        let mut lines = numbered(&self.procedure.person_heading, &self.procedure.person_steps);
+        lines.extend(self.procedure.last_lines.iter().cloned().map(TicketLine::Text));
+        lines
+    }
+
+    pub fn other_change_lines(&self) -> Vec<TicketLine> {
+        if self.other_changes.is_empty() { Vec::new() } else { bulleted("Other changes", &self.other_changes) }
+    }
+
+    /// The result and its limits, followed by the assumptions.
+    pub fn outlook_lines(&self) -> Vec<TicketLine> {
+        let mut lines = self.outlook.lines();
+        lines.push(TicketLine::Text(self.assumptions.clone()));
+        lines
     }
 
     pub fn answer_lines(&self) -> Vec<TicketLine> {
@@ -160,36 +199,55 @@ impl Ticket {
         bulleted(heading, &self.answers)
     }
 
+    /// Everything between the verdict and the answers. A section may be empty.
+    fn fix_sections(&self) -> [Vec<TicketLine>; 5] {
+        [
+            vec![self.library_line()],
+            self.client_lines(),
+            self.person_lines(),
+            self.other_change_lines(),
+            self.outlook_lines(),
+        ]
+    }
+
     /// The steps and the outlook, with `bullet` before each step.
     pub fn fix_lines(&self, bullet: &str) -> Vec<String> {
-        let lines = [self.client_lines(), self.person_lines(), self.outlook.lines()].concat();
-        lines.iter().map(|line| line.text_with_bullet(bullet)).collect()
+        self.fix_sections().iter().flatten().map(|line| line.text_with_bullet(bullet)).collect()
     }
 
     /// Everything to do, as items that need no heading.
     pub fn checklist(&self) -> Vec<String> {
-        let mut items = self.client_steps.clone();
-        items.push(format!("{PERSON_HEADING}: {}", self.person_steps.join(" ")));
-        items.extend_from_slice(&self.outlook.service_steps);
+        let client_steps = self.client_lines().into_iter().filter(|line| matches!(line, TicketLine::Step(..)));
+        let mut items: Vec<String> = client_steps.map(|step| step.text()).collect();
+        items.push(joined(&self.person_lines(), " "));
+        items.extend_from_slice(&self.other_changes);
         items
     }
 
     /// The whole ticket as plain text.
     pub fn text(&self) -> String {
-        let sections = [
-            self.verdict.reasons(),
-            self.client_lines(),
-            self.person_lines(),
-            self.outlook.lines(),
-            self.answer_lines(),
-        ];
+        let sections = [self.verdict.reasons()].into_iter().chain(self.fix_sections()).chain([self.answer_lines()]);
 
         let mut paragraphs = vec![self.title()];
-        for section in sections.iter().filter(|section| !section.is_empty()) {
-            paragraphs.push(section.iter().map(TicketLine::text).collect::<Vec<_>>().join("\n"));
-        }
-        format!("{}\n\nFor tested code, run `{}`.\n", paragraphs.join("\n\n"), recipe::COMMAND)
+        paragraphs.extend(sections.filter(|section| !section.is_empty()).map(|section| joined(&section, "\n")));
+        paragraphs.join("\n\n") + "\n"
     }
+}
+
+fn joined(lines: &[TicketLine], separator: &str) -> String {
+    lines.iter().map(TicketLine::text).collect::<Vec<_>>().join(separator)
+}
+
+/// Two agents can do the same harm under different assumptions, but a ticket says so only once.
+fn without_repeats(mut sentences: Vec<String>) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    sentences.retain(|sentence| seen.insert(sentence.clone()));
+    sentences
+}
+
+fn numbered(heading: &str, steps: &[String]) -> Vec<TicketLine> {
+    let steps = steps.iter().zip(1..).map(|(step, number)| TicketLine::Step(number, step.clone()));
+    std::iter::once(TicketLine::Heading(heading.to_owned())).chain(steps).collect()
 }
 
 fn bulleted(heading: &str, items: &[String]) -> Vec<TicketLine> {

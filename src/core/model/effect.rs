@@ -275,11 +275,14 @@ impl Effect {
             ("would charge", "would take effect"),
             ("have charged", "have taken effect"),
             ("it charged", "it took effect"),
-            ("that customer and amount", "the same customer and amount"),
+            ("this customer and amount", "the same customer and amount"),
             ("another amount", "other arguments"),
             ("another order's", "another task's"),
-            ("the invoice number", "the job number"),
-            ("a 400 or a 402", "a 400"),
+            ("other orders", "other tasks"),
+            ("which order", "which task"),
+            ("invoice-7", "job-7"),
+            ("declined", "rejected"),
+            ("To charge", "To try again"),
         ];
         self.substitute_nouns(&replace_phrases(sentence, &replacements.map(|(old, new)| (old, new.to_owned()))))
     }

@@ -125,16 +125,39 @@ impl SimDuration {
         self.split_into_units(|number, unit| format!("{number} {}", unit.symbol))
     }
 
+    /// Like [`Self::human`], but a long time is `28 min 45 s` instead of `1,725 s`.
+    pub(crate) fn readable(self) -> String {
+        let is_whole_hours = self.as_ms().is_multiple_of(Self::hours(1).as_ms());
+        if self < Self::secs(1_000) || is_whole_hours { self.human() } else { self.in_mixed_units() }
+    }
+
+    /// Rounds down to one unit of [`Self::in_words`], so that 270 s become 4 minutes.
+    pub(crate) fn rounded_down(self) -> Self {
+        Self::ms(self.as_ms() - self.as_ms() % self.largest_spoken_unit_ms())
+    }
+
+    /// Rounds up to one unit of [`Self::in_words`], so that 270 s become 5 minutes.
+    pub(crate) fn rounded_up(self) -> Self {
+        Self::ms(self.as_ms().next_multiple_of(self.largest_spoken_unit_ms()))
+    }
+
+    fn largest_spoken_unit_ms(self) -> u64 {
+        self.spoken_units().iter().map(|unit| unit.ms).find(|ms| *ms <= self.as_ms()).unwrap_or(1)
+    }
+
+    /// People say "24 hours", but "2 days".
+    fn spoken_units(self) -> &'static [SpokenUnit] {
+        if self < Self::hours(48) { &SPOKEN_UNITS[1..] } else { &SPOKEN_UNITS[..] }
+    }
+
     fn split_into_units(self, describe: fn(u64, &SpokenUnit) -> String) -> String {
         if self.is_zero() {
             return describe(0, &SECOND);
         }
-        // People say "24 hours", but "2 days".
-        let units = if self < Self::hours(48) { &SPOKEN_UNITS[1..] } else { &SPOKEN_UNITS[..] };
 
         let mut rest = self.as_ms();
         let mut parts = Vec::new();
-        for unit in units {
+        for unit in self.spoken_units() {
             if rest >= unit.ms {
                 parts.push(describe(rest / unit.ms, unit));
                 rest %= unit.ms;

@@ -15,7 +15,9 @@
 mod changes;
 pub(crate) mod client;
 mod guess;
+mod lease;
 mod person;
+mod send_once;
 pub(crate) mod service;
 mod trial;
 mod undone;
@@ -23,12 +25,15 @@ mod undone;
 use crate::model::spec::RunSpec;
 use crate::model::{SimDuration, Time};
 use crate::trace::OutcomeKind;
+pub(crate) use changes::with_client_following_recipe;
 pub use changes::{AdviceLine, Changes};
-pub(crate) use changes::{SendOnceReason, with_client_following_recipe};
 use client::ClientChange;
+pub use lease::longer_lease_advice;
 pub(crate) use person::longest_request_time;
+pub use send_once::guessed_retention_warning;
+pub(crate) use send_once::{SendOnceReason, resends_key, retention_request};
 use trial::{FixChange, ends_no_worse_than, is_corrected_by, with_fix, without};
-pub use undone::{fails_because_of_key, fails_because_of_stored_error, stored_error_advice};
+pub use undone::{STORED_ERROR_ADVICE, fails_because_of_key, fails_because_of_stored_error};
 
 /// Changes after which a run is right, or ends in an honest unknown.
 #[derive(Clone, Debug)]
@@ -118,14 +123,16 @@ fn remark_for_client_fix(recommended: &Changes) -> &'static str {
     match recommended.reason_to_send_once() {
         Some(SendOnceReason::NoKeys) => "Without keys, no retry is safe.",
         Some(SendOnceReason::ShortRetention) => "Keys expire too soon for a safe retry.",
+        Some(SendOnceReason::OverlappingRequests) => "No retry is safe unless a lock outlasts the work.",
+        Some(SendOnceReason::GuessedRetention) => "Resend only once you know how long keys are kept.",
         None => "The service already honours keys.",
     }
 }
 
 /// Looks for a stopgap beyond the client's recommended changes, which were not enough.
 ///
-/// For example, a service stores keys, so the client is told to resend. But the service does not lock a key, and a
-/// resend that overlaps the first request charges again. The client can avoid that by waiting longer or sending once.
+/// For example, a service stores keys, so the client is told to resend. But the service crashes before it
+/// saves the key, and the resend charges again. The client can avoid that by sending once.
 fn remark_for_service_fix(run: &RunSpec, recommended: &Changes) -> &'static str {
     let sending_once: Vec<FixChange> =
         client::recipe_for_sending_once(run).into_iter().map(FixChange::Client).collect();

@@ -26,11 +26,6 @@ pub(crate) fn longest_safe_resend_period(run: &RunSpec) -> Option<SimDuration> {
     Some(SimDuration::ms(retention.saturating_sub(key_expiry_margin(settings)?.as_ms())))
 }
 
-/// Whether no resend is safe, because the service stores no keys or forgets them too soon.
-pub(super) fn must_send_once(run: &RunSpec) -> bool {
-    longest_safe_resend_period(run) == Some(SimDuration::ZERO)
-}
-
 /// Whether the first agent pins its key, and resends it for longer than [`longest_safe_resend_period`].
 pub(crate) fn key_lifetime_lacks_margin(run: &RunSpec) -> bool {
     let Some(pin) = run.key_source().pin_options() else { return false };

@@ -2,7 +2,7 @@
 //!
 //! No list of runs covers everything. So each setting of a strategy and a contract is examined: its value is either
 //! harmless, or safe only under an [`Assumption`]. For example, a service that locks a key for 60 s needs the
-//! assumption "the service's work never outlasts its 60 s lock".
+//! assumption "the service's work never outlasts its lock of 1 minute".
 //!
 //! In the witness for that assumption, the work outlasts the lock, and a copy of the request arrives meanwhile. If that
 //! causes a duplicate, the verdict depends on how plausible the run is:

@@ -239,13 +239,13 @@ impl Bounds {
         let delays = match &self.delays {
             Delays::Critical => {
                 let longest = match delay_limit {
-                    Some(limit) => limit.human(),
-                    None => format!("{} after the last report", scenario.horizon.human()),
+                    Some(limit) => limit.readable(),
+                    None => format!("{} after the last report", scenario.horizon.readable()),
                 };
                 format!("delays up to {longest}, wherever the order of events changes")
             }
             Delays::Listed(delays) => {
-                format!("delays {}", delays.iter().map(|delay| delay.human()).collect::<Vec<_>>().join(", "))
+                format!("delays {}", delays.iter().map(|delay| delay.readable()).collect::<Vec<_>>().join(", "))
             }
         };
         format!("{}; fault kinds: {}; {delays}", self.brief(scenario), names.join(", "))

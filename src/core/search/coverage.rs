@@ -81,7 +81,7 @@ pub fn describe_ordinary_events(spec: &RunSpec, extra: &ExtraRuns) -> Option<Str
     }
 
     let faults: Vec<&str> = coverage.hazards.iter().map(|hazard| hazard.name()).collect();
-    let slow = ordinary::slow_processing_time(spec.settings()).human();
+    let slow = ordinary::slow_processing_time(spec.settings()).readable();
     let has_second = coverage.circumstances.contains(&CircumstanceKind::SecondOperation);
     let second = if has_second { ", and with a second operation" } else { "" };
     Some(format!("Ordinary events: {}. Each also ran with a service that takes {slow}{second}.", faults.join(", ")))
@@ -171,7 +171,7 @@ pub(crate) fn untested_given_stated_fault(
     // A service may lock a key for a limited time while it works on the request. If the contract says that the work is
     // shorter than the lock, the check trusts the contract, and tries no longer work.
     if let Some(lock) = ordinary::trusted_lock_duration(spec.settings()) {
-        names.push(format!("work that outlasts the lock of {}", lock.human()));
+        names.push(format!("work that outlasts the lock of {}", lock.in_words()));
     }
     if bounds.faults > 0 {
         names.push(untested_delays(spec, bounds));
@@ -283,7 +283,7 @@ fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRu
 fn untested_delays(spec: &RunSpec, bounds: &Bounds) -> String {
     match bounds.delays {
         // The search chose the delays itself, up to the horizon.
-        Delays::Critical => format!("delays over {}", spec.settings().horizon.human()),
+        Delays::Critical => format!("delays over {}", spec.settings().horizon.in_words()),
         // The search tried only the delays that the user listed.
         Delays::Listed(_) => "other delays".to_owned(),
     }

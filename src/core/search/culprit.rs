@@ -103,8 +103,8 @@ impl CulpritSetting {
             Self::ExpiredLease(lease) => describe_lease(lease, settings.contract.processing),
             Self::ConflictingAgents(one, other) => describe_agents(settings, one, other),
             Self::TimeoutTooShort(agent) => {
-                let timeout = timeout_of(settings, agent).human();
-                format!("a response takes {}, but the client waits only {timeout}", round_trip(settings).human())
+                let timeout = timeout_of(settings, agent).readable();
+                format!("a response takes {}, but the client waits only {timeout}", round_trip(settings).readable())
             }
         }
     }
@@ -112,11 +112,11 @@ impl CulpritSetting {
 
 fn describe_lease(lease: SimDuration, work: SimDuration) -> String {
     let problem = if lease < work {
-        format!("is shorter than the {} of work", work.human())
+        format!("is shorter than the {} of work", work.readable())
     } else {
         "expires before a response arrives".to_owned()
     };
-    format!("the lease of {} {problem}, so the queue delivers the request again", lease.human())
+    format!("the lease of {} {problem}, so the queue delivers the request again", lease.readable())
 }
 
 fn describe_agents(settings: &Scenario, one: AgentId, other: AgentId) -> String {
@@ -125,7 +125,7 @@ fn describe_agents(settings: &Scenario, one: AgentId, other: AgentId) -> String 
     let event = if task.id == other_task.id { "a second agent runs the same task" } else { "another operation starts" };
 
     let gap = SimDuration::ms(start.as_ms().abs_diff(other_start.as_ms()));
-    if gap.is_zero() { format!("{event} at the same time") } else { format!("{event} {} later", gap.human()) }
+    if gap.is_zero() { format!("{event} at the same time") } else { format!("{event} {} later", gap.readable()) }
 }
 
 fn round_trip(settings: &Scenario) -> SimDuration {

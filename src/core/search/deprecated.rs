@@ -3,8 +3,10 @@
 #![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 #![expect(deprecated, missing_docs, reason = "each deprecation note names the documented replacement")]
 
+pub(crate) mod best_candidate;
 #[deprecated = "no command uses it; `search::odds` gives probabilities"]
 pub mod risk;
+pub(crate) mod variants;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 

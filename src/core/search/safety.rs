@@ -19,7 +19,6 @@
 pub(crate) mod assumed;
 pub(crate) mod sweep;
 mod text;
-pub(crate) mod variants;
 
 use super::assumption;
 use super::assumption::Assumption;
@@ -40,7 +39,7 @@ use crate::trace::{OutcomeKind, Trace, Verdict};
 #[non_exhaustive]
 pub struct ExtraRuns {
     /// Grouped by trigger. Each group starts with its simplest run.
-    runs: Vec<ExtraRun>,
+    pub(super) runs: Vec<ExtraRun>,
     /// All assumptions of the policy, including those for which no witness was run.
     assumptions: Vec<Assumption>,
     /// Whether a run was left out for having too many events.
@@ -50,8 +49,8 @@ pub struct ExtraRuns {
 }
 
 #[derive(Clone, Debug)]
-struct ExtraRun {
-    trigger: Trigger,
+pub(super) struct ExtraRun {
+    pub(super) trigger: Trigger,
     /// The trace, with one outcome for each agent.
     run: JudgedRun,
     /// If the run is a witness, the index of its assumption in [`ExtraRuns::assumptions`].
@@ -77,7 +76,7 @@ impl ExtraRuns {
         Self::crashes_and_exhaustion(spec, bounds).with_ordinary_events(spec, bounds).with_witnesses(spec, bounds)
     }
 
-    fn crashes_and_exhaustion(spec: &RunSpec, bounds: &Bounds) -> Self {
+    pub(super) fn crashes_and_exhaustion(spec: &RunSpec, bounds: &Bounds) -> Self {
         let mut extra = Self::default();
         for (agent, run) in crash::runs(spec) {
             match run {
@@ -102,7 +101,7 @@ impl ExtraRuns {
     }
 
     /// Adds the policy's assumptions, and those of their witnesses that can affect the verdict.
-    fn with_witnesses(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
+    pub(super) fn with_witnesses(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
         self.assumptions = assumption::of(spec);
         for (index, assumption) in self.assumptions.iter().enumerate() {
             for witness in assumption.witnesses() {

@@ -2,6 +2,7 @@
 #![allow(deprecated, reason = "these items refer to each other")]
 
 pub(super) mod cause;
+pub(super) mod predicate;
 mod renamed;
 
 use std::ops::Deref;

@@ -10,6 +10,7 @@ pub(crate) mod vocabulary;
 use strum::IntoStaticStr;
 
 pub use super::deprecated::Who;
+pub use super::deprecated::predicate::in_short;
 use super::event::{agent_event, attempt_event, ledger_event, service_event};
 use super::steps;
 use super::world::Charge;
@@ -20,7 +21,7 @@ use crate::model::strategy::SuccessCache;
 use crate::model::task::Args;
 use crate::model::text::capital;
 use crate::model::{Effect, SimDuration, Time};
-pub use brief::{headline, in_short};
+pub use brief::headline;
 use message::{narrate_arrival, narrate_send};
 use vocabulary::{DefaultVocabulary, Vocabulary};
 

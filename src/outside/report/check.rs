@@ -7,7 +7,7 @@
 //! FAIL mine.json: duplicate, charges=2, agent reported: completed (WRONG: …). Why: expected exactly-once
 //! ```
 
-use retryscope_core::internal::recipe::fix::{Changes, fails_because_of_stored_error, stored_error_advice};
+use retryscope_core::internal::recipe::fix::{Changes, STORED_ERROR_ADVICE, fails_because_of_stored_error};
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::{assumption, caveat, outcome};
 use retryscope_core::model::{Scenario, Text};
@@ -218,7 +218,7 @@ pub(crate) fn advice(checked: &[CheckResult], length: ReportLength) -> Option<St
         return Some(advice_for_wrong_outcome(&wrong.file, &wrong.run, length));
     }
     let undone = failed.iter().find(|checked| fails_because_of_stored_error(&checked.run))?;
-    let advice = undone.run.spec().settings().task.effect().substitute_nouns(&stored_error_advice("The service"));
+    let advice = undone.run.spec().settings().task.effect().substitute_nouns(STORED_ERROR_ADVICE);
     Some(format!("{} leaves its task undone. {advice}", undone.file))
 }
 
@@ -272,11 +272,10 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     excerpt::add_run(report, run, run.worst());
 
     let changes = Changes::to_pass_safety_check(spec);
-    let mut remarks_on_client_fix = vec![fix::sufficiency_remark(&changes, spec)];
-    remarks_on_client_fix.extend(needed_expectation(&changes, run));
+    let remarks_on_client_fix = Vec::from_iter(needed_expectation(&changes, run));
 
     // The client may have nothing to change, as when the service is to blame. `add_changes` then drops the remarks.
-    let client_fix = fix::add_changes(report, &changes, remarks_on_client_fix);
+    let client_fix = fix::add_changes(report, &changes, spec, remarks_on_client_fix);
     if client_fix == ClientFix::Needed {
         let shown_only_with_details = "the material arguments, and a remedy for MCP clients";
         fix::add_footer(report, client_fix, shown_only_with_details);

@@ -23,7 +23,7 @@ use retryscope_core::internal::coverage::{
     ExtraRunOutcome, describe_bounds, describe_ordinary_events, describe_trigger, describe_untested, extra_run_outcomes,
 };
 use retryscope_core::internal::outcome;
-use retryscope_core::internal::recipe::fix::Changes;
+use retryscope_core::internal::recipe::fix::{Changes, guessed_retention_warning};
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::number::counted;
 use retryscope_core::search::FaultKind;
@@ -130,7 +130,7 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, ve
         SearchVerdict::Pass => {
             let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
             assumptions::add_claim(report, &claim, &assumed.conditions());
-            report.add_lines(assumed.pinned_key_recommendation());
+            report.add_lines(guessed_retention_warning(search.spec()).or_else(|| assumed.pinned_key_recommendation()));
             if search.findings().counts.of(OutcomeKind::HonestUnknown) > 0 {
                 report.add_line(PERSON_MUST_WAIT_SENTENCE);
             }
@@ -147,7 +147,7 @@ fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: 
     }
 
     let changes = Changes::to_pass_safety_check(search.spec());
-    let client_fix = fix::add_changes(report, &changes, vec![fix::sufficiency_remark(&changes, failure.spec())]);
+    let client_fix = fix::add_changes(report, &changes, failure.spec(), Vec::new());
     let can_network_copy_requests = search.bounds().kinds.contains(&FaultKind::Copied);
     if can_network_copy_requests && !search.scenario().contract.stores_keys() {
         report.add_line(NO_COPIES_HINT);

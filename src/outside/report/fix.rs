@@ -7,7 +7,7 @@
 //! Your client needs 3 changes:                                          the instructions: a heading,
 //! - Pin the key: save it and the first arguments, and resend those.     its steps,
 //! That corrects this run.                                               and remarks
-//! `retryscope starter` writes tested code for this recipe. …            the footer
+//! For tested code, see `retryscope starter --help`. …                   the footer
 //! ```
 //!
 //! A report is built as an [`Outline`], which is shortened to fit when it is printed. Each [`Cut`] is a stage of that
@@ -15,7 +15,7 @@
 //! part of the report at that stage.
 
 use retryscope_core::internal::recipe;
-use retryscope_core::internal::recipe::fix::{AdviceLine, Changes};
+use retryscope_core::internal::recipe::fix::{AdviceLine, Changes, longer_lease_advice};
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::Value;
 
@@ -33,8 +33,14 @@ pub(super) enum ClientFix {
     NotNeeded,
 }
 
-/// Adds the snippet, the client's changes and the service's changes. If the client has any, `remarks` follow them.
-pub(super) fn add_changes(report: &mut Outline, changes: &Changes, remarks: Vec<String>) -> ClientFix {
+/// Adds the snippet, the client's changes and the service's changes. If the client has any, a sentence says
+/// whether they correct the `failing` run, and `remarks` follow.
+pub(super) fn add_changes(
+    report: &mut Outline,
+    changes: &Changes,
+    failing: &RunSpec,
+    remarks: Vec<String>,
+) -> ClientFix {
     add_snippet(report, changes);
 
     let material_arguments_line = changes.material_arguments_line();
@@ -42,8 +48,11 @@ pub(super) fn add_changes(report: &mut Outline, changes: &Changes, remarks: Vec<
     let has_client_steps = lines.iter().any(|line| matches!(line, AdviceLine::Step(_)));
     if has_client_steps {
         lines.extend(material_arguments_line.clone());
+        lines.push(AdviceLine::Remark(sufficiency_remark(changes, failing)));
         lines.extend(remarks.into_iter().map(AdviceLine::Remark));
     }
+    lines.extend(longer_lease_advice(failing).map(AdviceLine::Remark));
+    lines.extend(changes.retention_line());
     lines.extend(changes.service_lines());
     add_instructions(report, lines, material_arguments_line.as_ref());
 
@@ -51,7 +60,7 @@ pub(super) fn add_changes(report: &mut Outline, changes: &Changes, remarks: Vec<
 }
 
 /// Whether the client's changes are enough for a failing run of the user's scenario, as a sentence.
-pub(super) fn sufficiency_remark(changes: &Changes, failing: &RunSpec) -> String {
+fn sufficiency_remark(changes: &Changes, failing: &RunSpec) -> String {
     let verb = if changes.fixed_client_survives(failing) { "That corrects" } else { "That alone does not correct" };
     format!("{verb} this run.")
 }
@@ -92,8 +101,8 @@ pub(super) fn add_footer(report: &mut Outline, client_fix: ClientFix, shown_only
     let details_hint = format!("--details adds {shown_only_with_details}.");
     match client_fix {
         ClientFix::Needed => {
-            report.add_to_full_report_only([recipe::STARTER_HINT, recipe::GUARD_HINT].map(str::to_owned));
-            report.add_to_short_report_only(format!("{} {details_hint}", recipe::STARTER_HINT));
+            report.add_to_full_report_only([recipe::STARTER_HELP_HINT, recipe::GUARD_HINT].map(str::to_owned));
+            report.add_to_short_report_only(format!("{} {details_hint}", recipe::STARTER_HELP_HINT));
         }
         ClientFix::NotNeeded => report.add_to_short_report_only(details_hint),
     }
@@ -136,5 +145,9 @@ fn member(name: &str, value: &Value) -> String {
 /// The recipe for a recorded run, which cannot be simulated again.
 pub(super) fn general_recipe() -> String {
     let [summary, report_unknown_step] = [recipe::PINNING_SUMMARY, recipe::REPORT_UNKNOWN];
-    format!("The usual fix:\n- {summary}\n- {report_unknown_step}\n{}\n{}", recipe::STARTER_HINT, recipe::GUARD_HINT)
+    format!(
+        "The usual fix:\n- {summary}\n- {report_unknown_step}\n{}\n{}",
+        recipe::STARTER_HELP_HINT,
+        recipe::GUARD_HINT
+    )
 }

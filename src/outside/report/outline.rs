@@ -1,4 +1,4 @@
-//! Keeps the text of `explore`, `advise` and `check` within [`LINES_MAX`] lines.
+//! Keeps the text of `explore`, `advise` and `check` within a number of lines.
 //!
 //! A report is a list of parts. Some have shorter forms, and each [`Cut`] is made only if the report is still too long.
 //!
@@ -10,15 +10,15 @@
 
 use strum::VariantArray;
 
-/// The most lines that a command prints for one file, unless the user asks for details.
+/// The most lines that `explore` and `check` print for one file, unless the user asks for details.
 const LINES_MAX: usize = 30;
 
 /// How much of a report to print.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReportLength {
-    /// At most 30 lines.
+    /// At most 30 lines, or 36 for `advise`.
     Short {
-        /// Lines that the command prints outside the report, such as warnings. They count towards the 30.
+        /// Lines that the command prints outside the report, such as warnings. They count towards that limit.
         other_lines: usize,
     },
     /// Everything, as with `--details`.
@@ -44,8 +44,6 @@ pub(super) enum Cut {
     Lists,
     /// The timeline keeps only the line that shows the harm, such as the second charge.
     Timeline,
-    /// The numbered steps of `advise` become one line.
-    Steps,
 }
 
 /// A report whose length has not been chosen yet.
@@ -99,6 +97,11 @@ impl Outline {
 
     /// The report as text. If a short report is too long even after every cut, it is returned in that shortest form.
     pub(super) fn text(&self, length: ReportLength) -> String {
+        self.text_within(LINES_MAX, length)
+    }
+
+    /// Like [`Self::text`], with another limit for the short report.
+    pub(super) fn text_within(&self, lines_max: usize, length: ReportLength) -> String {
         let ReportLength::Short { other_lines } = length else {
             return join_lines(self.0.iter().flat_map(|part| &part.full));
         };
@@ -106,7 +109,7 @@ impl Outline {
         let mut text = String::new();
         for &cut in Cut::VARIANTS {
             text = join_lines(self.0.iter().flat_map(|part| part.lines_after(cut)));
-            if text.lines().count() + other_lines <= LINES_MAX {
+            if text.lines().count() + other_lines <= lines_max {
                 break;
             }
         }

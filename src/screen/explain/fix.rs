@@ -11,7 +11,7 @@
 
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::{self, RunFix};
-use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, PinOptions, Policy, RunSpec};
 use retryscope_core::model::{Contract, Scenario, Strategy, Text};
 use retryscope_core::trace::OutcomeKind;
 use retryscope_core::trace::world::Charge;
@@ -58,6 +58,7 @@ fn for_simulation(run: &RunSpec) -> Option<Fix> {
     let simulated = fix::find(run)?;
 
     let mut further = simulated.precautionary_changes;
+    further.extend(fix::longer_lease_advice(run));
     if !simulated.postponed_changes.is_empty() {
         // This warning goes in the second line, because a small window leaves out the third.
         further.push("A risk remains.".to_owned());
@@ -117,7 +118,7 @@ fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<
 /// What to tell the author of a recorded client. Only the first variant that applies is shown.
 #[derive(PartialEq, Eq)]
 enum Advice {
-    /// The service keeps no keys, and the fix does not change that. So the client must never resend.
+    /// No resend to this service is safe, and the fix does not change the service.
     SendOnce,
     /// Even a client that follows the recipe needs these changes.
     GoBeyondRecipe {
@@ -134,7 +135,8 @@ enum Advice {
 
 impl Advice {
     fn choose(history: RunHistory<'_>, duplicate: Option<&Charge>, simulated: &RunFix) -> Self {
-        if !history.trace.scenario().contract.stores_keys() && !simulated.changes_service {
+        let sends_once = simulated.spec.key_source().pin_options().is_some_and(PinOptions::sends_once);
+        if sends_once && !simulated.changes_service {
             return Self::SendOnce;
         }
 

@@ -81,6 +81,26 @@ def test_the_guide_needs_no_person_for_a_refused_connection_or_a_stored_decline(
         assert (run(exercise, url, *call), len(requests)) == (outcome, 2)
 
 
+@pytest.mark.parametrize("exercise", ["python"], indirect=True)
+@pytest.mark.parametrize(
+    ("script", "outcome"),
+    [
+        ([{"resultCode": "Authorised"}], "completed"),
+        ([{"resultCode": "Refused"}], "failed"),
+        ([{"resultCode": "Pending"}], "unknown"),
+        ([204], "unknown"),
+        ([422], "unknown"),
+        ([None, {"resultCode": "Refused"}], "unknown"),
+    ],
+)
+def test_the_guide_reads_a_decline_that_comes_with_200(exercise, script, outcome):
+    first_call, call, _ = snippets(DOCS / "guides/use-once.md")
+    install_as_package(exercise)
+    with stub(*script) as (url, requests):
+        assert run(exercise, url, set_up(first_call), call, PRINT_OUTCOME["python"]) == outcome
+    assert len({request.key for request in requests}) == 1
+
+
 def test_the_header_of_once(exercise):
     call = snippets(exercise.folder / "solution/README.md")[0]
     header = re.findall(r"^(?://)?( {3,}.*\n)", exercise.file("solution/once").read_text().split("\nimport ")[0], re.M)
@@ -106,7 +126,7 @@ def test_a_call_with_a_pool_and_the_decision_of_a_person(exercise, cluster):
 @pytest.mark.parametrize("exercise", ["python"], indirect=True)
 def test_the_guide_to_operations(exercise, cluster):
     alert, prune = snippets(DOCS / "guides/operate-once.md")
-    _, test = snippets(DOCS / "guides/use-once.md")
+    *_, test = snippets(DOCS / "guides/use-once.md")
     install_as_package(exercise)
     history = """
 from retryscope_once import Response, once

@@ -53,7 +53,7 @@ fn faults(call: u32, delay: &str) -> Vec<Move> {
         unusual("other faults of lookups", json!({ "lookup": call, "response": { "delay": delay } })),
         unusual("other crashes", json!({ "call": call, "service": "crash" })),
         unusual("a queue's redelivery", json!({ "call": call, "request": { "lease": delay, "deliveries": 3 } })),
-        unusual("delays over 1 h", json!({ "call": call, "request": { "delay": "30h" } })),
+        unusual("delays over 1 hour", json!({ "call": call, "request": { "delay": "30h" } })),
     ]
 }
 

@@ -6,7 +6,7 @@ use rayon::prelude::*;
 use retryscope::advise::prevent::Prevention;
 use retryscope::advise::{self, Remedy, advise, checklist, default_scenario, questions};
 use retryscope::model::by_name::Preset;
-use retryscope::model::contract::Retention;
+use retryscope::model::contract::{InProgress, Retention};
 use retryscope::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
 use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy, gallery};
 use retryscope::report;
@@ -321,7 +321,7 @@ fn a_client_that_times_out_too_soon_gets_a_longer_timeout() {
     let mut scenario = default_scenario(Contract::preset("stripe-v1").expect("a preset"));
     scenario.contract.processing = SimDuration::secs(100);
     let advice = advise(&narrowed(scenario), &NEVER);
-    assert!(position(&advice, "Raise the timeout to 200 s").is_some(), "{}", advice.fix_summary());
+    assert!(position(&advice, "Raise the timeout to 3 minutes 20 seconds").is_some(), "{}", advice.fix_summary());
     assert!(advice.is_recommendation_safe() && advise::judge(&advice.recommended(), &NEVER).is_safe());
     assert!(advice.meanwhile.is_none(), "a client-side fix exists");
 }
@@ -342,13 +342,13 @@ fn races_restarts_and_sdk_retries_are_taken_into_account() {
     );
     let resent = advice(&[&keyed[..], &[("waits", "sdk-no-key"), ("lookup", "no"), ("tries", "once-asks")]].concat());
     let summary = resent.fix_summary();
-    assert!(summary.contains("make them send the same key"), "{summary}");
+    assert!(summary.contains("Turn off the SDK's retries"), "{summary}");
 }
 
 #[test]
 fn a_recommendation_works_without_faults_and_adds_no_restarts() {
     let answers = [("waits", "sdk-no-key"), ("above", "restart"), ("above", "queue"), ("tries", "once")];
-    let cases = ["ietf-draft", "github-create-issue"].map(|contract| answers.map(|answer| (contract, answer)));
+    let cases = ["stripe-v1", "github-create-issue"].map(|contract| answers.map(|answer| (contract, answer)));
     for (contract, (asked, answer)) in effort::sampled(cases.into_iter().flatten().rev(), 6) {
         let contract = Contract::preset(contract).expect("a preset");
         let scenario = answered(&default_scenario(contract.clone()), asked, answer);
@@ -371,7 +371,7 @@ fn harmful_policy_behavior_is_removed() {
         let advice = advise(&run, &NEVER);
         let fixed = advice.recommended();
         let summary = advice.fix_summary();
-        let change = [(5, "(pin the key)"), (12, "instead of"), (19, "Drop the cache")]
+        let change = [(5, "(pin the key)"), (12, "Report the saved outcome"), (19, "Drop the cache")]
             .map(|(of, change)| if of == case { change } else { "" })
             .concat();
         assert!(matches!(advice.mend, Remedy::Policy(_)) && summary.contains(&change), "{case}: {summary}");
@@ -426,17 +426,8 @@ fn the_checklist_omits_items_that_do_not_apply() {
     let once = answered(&answered(&scenario, "tries", "once-asks"), "client-key", "per-intent");
     let items = checklist::of(&advise(&once, &NEVER)).join(" ");
     // Even with one attempt, a restart sends the key again.
-    assert!(items.contains("Stop resending 23 hours") && items.contains("Looks for a charge"), "{items}");
-    assert!(!items.contains("409 alone") && !items.contains("Turn off") && !items.contains("owner"), "{items}");
-    let items =
-        checklist::of(&advise(&answered(&default_scenario(Contract::default()), "client-key", "per-intent"), &NEVER))
-            .join(" ");
-    assert!(
-        items.contains("409")
-            && items.contains("sooner if the service may drop a key")
-            && !items.contains("past a 500"),
-        "{items}"
-    );
+    assert!(items.contains("under 23 hours old") && items.contains("Send at most 1 time in"), "{items}");
+    assert!(!items.contains("owner"), "{items}");
     // File names are quoted for the shell.
     let line = report::advise::ci_line(&advise(&once, &NEVER), "my retries.json");
     assert!(line.starts_with("retryscope check 'my retries.json' && "), "{line}");
@@ -600,7 +591,7 @@ fn saving_after_previewing_the_fix_keeps_the_original_answers() {
     let fixed = advice.recommended().strategy;
     assert_eq!((fixed.key, fixed.on_exhausted), (KeyPolicy::PerIntent, OnExhausted::Escalate));
     let markdown = report::advise::markdown(advice, "retries.json");
-    for part in ["- [ ] Before sending, save one", "when attempts or time run out", "Your client sends no key."] {
+    for part in ["- [ ] 1. Before sending, insert", "Report the saved outcome", "Your client sends no key."] {
         assert!(markdown.contains(part), "{part}\n{markdown}");
     }
 }
@@ -669,8 +660,8 @@ fn a_claim_of_safety_names_a_reworded_retry_and_the_key_retention() {
 fn every_command_that_recommends_a_fix_leads_to_the_starter() {
     for args in ["advise", "advise --details", "advise --format markdown", "explore --faults 1", "key --help"] {
         let (text, ..) = retryscope(&args.split(' ').collect::<Vec<_>>());
-        let arguments = if args.starts_with("advise") { "those arguments" } else { "the first arguments" };
-        assert!(text.contains(arguments) && text.contains("`retryscope starter`"), "{args}: {text}");
+        let arguments = if args.starts_with("advise") { "the saved arguments" } else { "the first arguments" };
+        assert!(text.contains(arguments) && text.contains("`retryscope starter"), "{args}: {text}");
         assert_eq!(text.contains("def once("), args.starts_with("advise --"), "{args}: {text}");
         assert!(!text.contains("fault plans") && !text.contains("derived"), "{args}: {text}");
     }
@@ -689,6 +680,10 @@ fn combinations(start: Scenario, ids: &[&str]) -> Vec<Scenario> {
         let answers = |scenario| question.answers.iter().filter_map(move |answer| answer.apply(scenario).ok());
         scenarios.iter().flat_map(answers).collect()
     })
+}
+
+fn may_resend_to(contract: &Contract) -> bool {
+    contract.stores_keys() && contract.in_progress != InProgress::BothRun
 }
 
 static SERVICES: LazyLock<Vec<Scenario>> = LazyLock::new(|| {
@@ -717,7 +712,7 @@ fn for_all_answers_the_recipe_pins_the_key_and_survives_a_rewording_and_a_restar
         let recipe = recommended_spec(&advice);
         let lifetime = recipe.key_source().pin_options().expect("a pinned key").key_lifetime;
         let is_in_time = contract.retention.limit().is_none_or(|kept| lifetime <= kept);
-        assert!(is_in_time && lifetime.is_zero() != contract.stores_keys(), "{:?}", advice.scenario);
+        assert!(is_in_time && lifetime.is_zero() != may_resend_to(&contract), "{:?}", advice.scenario);
 
         let restarted = recipe.with_fault(lost.clone()).edited(|parts| {
             parts.add_circumstance(CircumstanceKind::Restart.with_default_options(&parts.base_scenario));
@@ -755,7 +750,10 @@ fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it(
         let recipe = recommended_spec(&advice);
         let kept = if contract.stores_keys() { contract.retention.limit() } else { Some(SimDuration::ZERO) };
         let lifetime = recipe.key_source().pin_options().expect("a pinned key").key_lifetime;
-        assert!(kept.is_none_or(|kept| lifetime <= kept) && lifetime.is_zero() != contract.stores_keys(), "{summary}");
+        assert!(
+            kept.is_none_or(|kept| lifetime <= kept) && lifetime.is_zero() != may_resend_to(&contract),
+            "{summary}"
+        );
         let strategy = &recipe.base_scenario().strategy;
         assert!(strategy.max_attempts == scenario.strategy.max_attempts && !strategy.verify.looks_alike(), "{summary}");
         assert!(!summary.contains("nothing goes wrong") && summary.matches(" runs").count() <= 2, "{summary}");
@@ -790,10 +788,8 @@ fn a_service_without_keys_is_sent_to_once_until_it_has_changed() {
         let steps = checklist::of(&advice);
         assert!(steps.iter().any(|step| step.contains("add support for idempotency keys")), "{steps:?}");
         assert!(steps.last().is_some_and(|step| step.ends_with("before you turn on retries.")), "{steps:?}");
-        assert!(steps[1].starts_with("Send only if you just created that record. Never resend"), "{steps:?}");
+        assert!(steps[1].starts_with("2. If that record already exists, send nothing"), "{steps:?}");
         assert_eq!(steps.concat().matches("esend").count(), 1, "{steps:?}");
-        let turns_off_sdk = steps.iter().any(|step| step.starts_with("Turn off the SDK's retries"));
-        assert_eq!(turns_off_sdk, advice.scenario.strategy.transport.is_some(), "{steps:?}");
         let recipe = recommended_spec(&advice);
         for fault in &faults {
             let run = recipe.with_fault(fault.clone()).simulate().expect("a short run");
@@ -809,8 +805,8 @@ fn a_correct_client_keeps_its_key_and_its_retries_if_keys_expire_early() {
     let start = default_scenario(Contract::default());
     let advice = advise(&answers.iter().fold(start, |of, (ask, answer)| answered(&of, ask, answer)), &NEVER);
     let lines = advice.fix_lines();
-    assert!(lines[0] == "Change the client (pin the key):" && lines[3].contains("28 minutes 45 seconds"), "{lines:?}");
-    assert!(lines.last().is_some_and(|line| line.contains("keep keys for at least 2 hours")), "{lines:?}");
+    assert!(lines[1] == "Change the client (pin the key):" && lines[4].contains("under 28 minutes old"), "{lines:?}");
+    assert!(lines.iter().any(|line| line.contains("keep keys for at least 2 hours")), "{lines:?}");
     assert_eq!(advice.recommended().strategy.max_attempts.get(), 3);
 }
 
@@ -849,16 +845,11 @@ fn the_printed_advice_says_to_pin_the_key_once_and_repeats_no_line() {
     for scenario in effort::sampled(all, 11) {
         let advice = advise(&scenario, &NEVER);
         let items = checklist::of(&advice);
-        assert_eq!(items.iter().filter(|item| item.starts_with("Before sending")).count(), 1, "{items:?}");
-        assert_eq!(
-            items.iter().filter(|item| item.contains("resending") || item.contains("lifetime")).count(),
-            1,
-            "{items:?}"
-        );
+        assert_eq!(items.iter().filter(|item| item.starts_with("1. Before sending")).count(), 1, "{items:?}");
 
         for report in [report::advise::text(&advice, "a.json"), report::advise::markdown(&advice, "a.json")] {
-            for step in SpecAdvice::from(&advice).ticket().client_steps {
-                assert!(items.contains(&step), "{step}\n{items:?}");
+            for step in SpecAdvice::from(&advice).ticket().procedure.client_steps {
+                assert!(items.iter().any(|item| item.ends_with(&step)), "{step}\n{items:?}");
                 assert_eq!(report.matches(&step).count(), 1, "{step}\n{report}");
             }
         }

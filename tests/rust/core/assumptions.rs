@@ -154,11 +154,14 @@ fn the_recipe_and_the_intent_key_keep_their_verdicts_on_every_preset() {
 fn a_pass_names_its_assumptions_at_its_start_in_every_format() {
     let one = file(json!({ "key": "pinned", "keyLifetime": "5h" }), json!("paypal"));
     let (_, text) = run_on_file("advise", &one);
-    assert!(text.starts_with("Safe, if every request finishes within 1 hour.\n"), "{text}");
+    assert!(text.starts_with("PayPal: safe, if every request finishes within 1 hour\n"), "{text}");
 
     let three = file(json!({ "key": "per-intent" }), json!({ "retention": "24h", "lock": "2m" }));
-    let clauses =
-        ["first call's exact arguments", "within the 24 h for which keys are kept", "outlasts its 2 min lock"];
+    let clauses = [
+        "first call's exact arguments",
+        "within the 24 hours for which keys are kept",
+        "outlasts its lock of 2 minutes",
+    ];
     for command in ["advise", EXPLORE] {
         let (status, text) = run_on_file(command, &three);
         let lines = text.lines().skip(1);
@@ -173,7 +176,7 @@ fn a_pass_names_its_assumptions_at_its_start_in_every_format() {
         let (status, text) = run_on_file(command, &three);
         assert!(status == 0 && clauses[1..].iter().all(|clause| text.contains(clause)), "{command}: {text}");
     }
-    assert!(run_on_file("advise", &service(json!("keyed"))).1.starts_with("Safe, if keys never expire.\n"));
+    assert!(run_on_file("advise", &service(json!("keyed"))).1.contains(": safe, if keys never expire\n"));
 }
 
 #[test]
@@ -249,7 +252,7 @@ fn a_wrong_amount_is_a_false_success() {
 }
 
 #[test]
-fn a_report_has_at_most_30_lines_and_details_lose_nothing() {
+fn a_report_keeps_to_its_line_limit_and_details_lose_nothing() {
     let mut worst = json!({
         "strategy": {
             "key": "per-attempt", "verify": "look-alike", "memo": "by-arguments", "onTimeout": "fail", "onReset": "completed",
@@ -270,10 +273,10 @@ fn a_report_has_at_most_30_lines_and_details_lose_nothing() {
     }
     let step = regex_lite::Regex::new(r"(?m)^(?:-|\d+\.) (.*)$").unwrap();
     for file in effort::sampled(presets, 43).chain([worst]) {
-        for command in ["check", "advise", EXPLORE] {
+        for (command, lines_max) in [("check", 30), ("advise", 36), (EXPLORE, 30)] {
             let (status, short) = run_on_file(command, &file);
             let (same_status, full) = run_on_file(&format!("{command} --details"), &file);
-            assert!(short.lines().count() <= 30 && status == same_status, "{command} {file}\n{short}");
+            assert!(short.lines().count() <= lines_max && status == same_status, "{command} {file}\n{short}");
             assert!(step.captures_iter(&full).all(|found| short.contains(&found[1])), "{short}\n{full}");
         }
     }

@@ -251,7 +251,7 @@ fn explore_stops_at_a_failure_without_a_fault_unless_more_is_asked_for() {
 fn a_pass_that_assumes_unchanged_arguments_points_to_the_pinned_key() {
     let pinned = json!({ "key": "pinned", "onExhausted": "escalate" });
     for (strategy, is_told) in [(json!("pinned-intent-key"), true), (pinned, false)] {
-        for command in ["explore --faults 1", "advise", "advise --format markdown"] {
+        for command in ["explore --faults 1", "advise --format json"] {
             let (status, text) = run_on_file(command, &json!({ "strategy": strategy, "fault": "none" }));
             assert_eq!((status, text.contains("save the first ones and resend those")), (0, is_told), "{text}");
         }

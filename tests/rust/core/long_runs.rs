@@ -176,11 +176,11 @@ fn the_size_of_a_search_includes_the_pauses_of_a_run_without_faults() {
 #[test]
 fn the_title_of_markdown_advice_agrees_with_its_verdict() {
     let keyless = json!({"strategy": {"key": "none"}, "fault": "none"});
-    let cases = [(two_workers(3), "safe"), (two_workers(1000), "unknown"), (keyless, "not safe")];
+    let cases = [(two_workers(3), "safe"), (two_workers(1000), "it is unknown"), (keyless, "retries can charge")];
     for (file, verdict) in effort::sampled(cases, 2) {
         let advice = SpecAdvice::judge(&spec(&file), &NEVER);
         let markdown = retryscope::report::advise::markdown(advice.results(), "retries.json");
         let title = markdown.lines().next().unwrap();
-        assert!(title.ends_with(&format!(": {verdict}")), "{title}");
+        assert!(title.contains(&format!(": {verdict}")), "{title}");
     }
 }

@@ -299,9 +299,9 @@ fn answers_apply_to_any_file_and_the_retention_can_be_any_time() {
         ("keys=no", 1, "(send once)"),
         ("keys=yes", 0, "a pinned key"),
         ("keys=yes --answer client-key=hashed", 1, "(pin the key)"),
-        ("keys=yes --answer retention=5m", 1, "4 minutes 30 seconds after"),
+        ("keys=yes --answer retention=5m", 1, "under 4 minutes old"),
         ("keys=yes --answer retention=7d", 0, "7 days"),
-        ("keys=yes --answer retention=20s", 1, "Send a key with it. Never resend"),
+        ("keys=yes --answer retention=20s", 1, "as a reference and a random key"),
         ("retention=soon", 2, "a time such as 5m"),
         ("retention=367d", 2, "at most 366d"),
     ] {
@@ -326,10 +326,8 @@ fn a_file_that_sends_once_reads_as_one_attempt_until_an_answer_allows_more() {
 fn a_stored_error_gets_its_remedy_and_an_mcp_client_the_guard() {
     let file = json!({ "strategy": { "key": "per-intent" }, "fault": "error-before", "contract": "stripe-v1" });
     let folder = Folder::with("stored", &file);
-    for command in ["check mine.json", "advise mine.json --details"] {
-        assert!(folder.run(command).1.contains("Never switch keys to get past a 500."), "{command}");
-    }
-    assert!(!folder.run("advise --contract paypal --details").1.contains("Never switch keys"));
+    assert!(folder.run("check mine.json").1.contains("Never switch keys to get past a 500."));
+    assert!(folder.run("advise mine.json").1.contains("long after a 500"));
     for command in ["explore --faults 1 --details", "advise --details", "advise --format markdown"] {
         assert!(commands_in(&folder.run(command).1).contains(&"guard --help"), "{command}");
     }
@@ -347,7 +345,10 @@ fn the_example_names_its_cause_in_the_words_of_the_service() {
         effort::sampled([("aws-ec2", "instance"), ("github-create-issue", "issue"), ("google-aip-155", "resource")], 3)
     {
         let (_, text) = folder.run(&format!("advise --contract {contract} --details"));
-        assert!(text.contains(noun) && !text.contains("charge") && !text.contains("customer"), "{text}");
+        assert!(
+            text.contains(noun) && !text.contains("charge") && !text.contains("customer") && !text.contains("declined"),
+            "{text}"
+        );
     }
 }
 

@@ -112,7 +112,7 @@ fn a_report_has_its_verdict_its_run_and_a_working_fix_in_20_lines() {
             );
             let (status, after) = run_on_file(command, &with_pasted_fix(&file, &report));
             assert!(status == 0, "{report}\n{after}");
-            assert!(["def once(", "starter", "guard"].iter().all(|tool| !after.contains(tool)), "{after}");
+            assert!(["def once(", "For tested code", "guard"].iter().all(|tool| !after.contains(tool)), "{after}");
         }
     }
 }
@@ -139,9 +139,9 @@ fn the_ci_commands_pass_the_recommended_policy_and_fail_the_faulty_one() {
     let cases = [
         (json!("github-create-issue"), "copied requests"),
         (json!({ "retention": "20s" }), "copied requests"),
-        (json!("qonto"), "delays beyond the margin of 75 s"),
-        (json!({ "retention": "70s" }), "delays beyond the margin of 30 s"),
-        (json!({ "inProgress": "both-run" }), "late and copied requests"),
+        (json!("qonto"), "delays over 1 minute 15 seconds"),
+        (json!({ "retention": "70s" }), "delays over 30 seconds"),
+        (json!({ "inProgress": "both-run" }), "copied requests"),
         (json!({ "recorded": "after" }), "late and copied requests"),
     ];
     for (contract, left_out) in effort::sampled(cases, 6) {
@@ -174,7 +174,7 @@ fn check_warns_and_advises_unless_the_file_expects_the_harm() {
 }
 
 #[test]
-fn an_unknown_retention_is_taken_to_be_short() {
+fn an_unknown_retention_allows_no_resend() {
     let file = policy(&json!({ "key": "pinned" }), &json!("keyed"));
-    assert_eq!(json_of("advise --answer retention=not-sure", &file)["recipe"]["strategy"]["keyLifetime"], "1725s");
+    assert_eq!(json_of("advise --answer retention=not-sure", &file)["recipe"]["strategy"]["keyLifetime"], "0s");
 }

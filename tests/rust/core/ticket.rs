@@ -1,13 +1,17 @@
 //! The advice as a ticket: someone who follows its sentences literally does not charge twice.
 
+use std::collections::BTreeSet;
+
 use insta::assert_snapshot;
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
-use retryscope::advise::{self, Advice, default_scenario};
+use retryscope::advise::{self, Advice, Remedy, default_scenario};
 use retryscope::model::by_name::Preset as _;
-use retryscope::model::contract::{InProgress, ReadPath, Repeat};
-use retryscope::model::{Contract, SimDuration};
+use retryscope::model::contract::{InProgress, ReadPath};
+use retryscope::model::strategy::KeyPolicy;
+use retryscope::model::{Contract, Fault, SimDuration};
 use retryscope::search::fix::NEVER;
+use retryscope::trace::Payload;
 use retryscope_core::internal::advise::{SpecAdvice, Ticket, questions_on_screen, retention_answer, spec_with_answers};
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
@@ -29,17 +33,37 @@ fn report(contract: &str, answers: &str) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// Random answers to all questions. Every third set has a typed retention.
-fn generated_answers() -> impl Iterator<Item = RunSpec> {
+/// Answers to the questions, and what the test knows of them without asking the program.
+struct Answered {
+    run: RunSpec,
+    is_retention_guessed: bool,
+}
+
+const PRESETS_THAT_GUESS: [&str; 6] = ["ietf-draft", "aws-ec2", "paypal", "square", "google-aip-155", "primer"];
+
+/// A random preset, with random answers to two thirds of the questions. Every third set has a typed retention.
+fn generated_answers() -> impl Iterator<Item = Answered> {
     let questions = questions_on_screen();
     let typed = ["20s", "31s", "61m", "25h"].map(|time| retention_answer(time).unwrap());
-    let start = RunSpec::from_scenario(default_scenario(Contract::default()));
     let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[0; 32]);
     let runs = std::iter::repeat_with(move || {
-        let mut answers: Vec<_> =
-            questions.iter().map(|asked| &asked.answers[random.random_range(0..asked.answers.len())]).collect();
-        answers.extend(typed.get(random.random_range(0..3 * typed.len())));
-        spec_with_answers(&start, &answers).ok()
+        let preset = &Contract::known()[random.random_range(0..Contract::known().len())];
+        let mut is_retention_guessed = PRESETS_THAT_GUESS.contains(&preset.name.as_str());
+        let mut answers = Vec::new();
+        for asked in &questions {
+            let Some(answer) = asked.answers.get(random.random_range(0..asked.answers.len() * 3 / 2)) else { continue };
+            if asked.id == "kept" {
+                is_retention_guessed = answer.say.contains("not sure");
+            }
+            answers.push(answer);
+        }
+        if let Some(time) = typed.get(random.random_range(0..3 * typed.len())) {
+            is_retention_guessed = false;
+            answers.push(time);
+        }
+
+        let run = spec_with_answers(&RunSpec::from_scenario(default_scenario(preset.clone())), &answers).ok()?;
+        Some(Answered { run, is_retention_guessed })
     });
     runs.flatten()
 }
@@ -56,37 +80,61 @@ fn time_after(text: &str, words: &str) -> Option<SimDuration> {
     parts.reduce(|sum, part| sum + part).map(SimDuration::secs)
 }
 
-fn assert_follows_the_rules(run: &RunSpec, ticket: &Ticket) {
-    let contract = &run.settings().contract;
-    let text = ticket.text();
+fn assert_is_complete_and_has_no_repeats(text: &str) {
+    assert!(!text.contains(['{', '}']), "{text}");
+    assert!(!text.contains("amountCents"), "{text}");
+
+    let mut seen = BTreeSet::new();
+    for sentence in text.lines().flat_map(|line| line.split(". ")).filter(|sentence| sentence.contains(' ')) {
+        assert!(seen.insert(sentence.trim_end_matches('.')), "{sentence}\n{text}");
+    }
+    let has_short_unit = text.split([' ', ',', '.', ';']).any(|word| ["s", "min", "h"].contains(&word));
+    assert!(!has_short_unit, "{text}");
+}
+
+/// Returns whether that procedure is the one that resends.
+fn assert_has_the_procedure_of_its_scenario(answered: &Answered, advice: &SpecAdvice) -> bool {
+    let contract = &answered.run.settings().contract;
+    let recommended = read(&json!(advice.recommended_spec()));
+    let strategy = &recommended.settings().strategy;
+    let lifetime = recommended.key_source().pin_options().map(|pin| pin.key_lifetime);
+    let text = advice.ticket().text();
     let says = |words: &str| text.contains(words);
+    let resends = says("go back to step 3");
 
-    assert!(says("Report \"failed\" only if"), "{text}");
-    assert!(!says("amountCents"), "{text}");
-    assert_eq!(says("Turn off the SDK's retries"), run.settings().strategy.transport.is_some(), "{text}");
+    assert_is_complete_and_has_no_repeats(&text);
+    assert_eq!(text.matches("1. Before sending").count(), 1, "{text}");
+    assert_ne!(resends, says("Never resend."), "{text}");
+    assert_eq!(strategy.transport, None, "{text}");
+    assert_eq!(says("Looks at"), contract.reads.path == ReadPath::Works, "{text}");
+    assert_eq!(says("retention=TIME"), answered.is_retention_guessed && contract.stores_keys(), "{text}");
 
-    assert!(ticket.person_steps[0].starts_with("Waits"), "{text}");
-    assert_eq!(time_after(&ticket.person_steps[0], "plus ").unwrap_or_default(), contract.reads.lag, "{text}");
-    assert_eq!(says("Looks for"), contract.reads.path == ReadPath::Works, "{text}");
-    assert!(contract.reads.by_key || !says("with that key"), "{text}");
-
-    if !says("Resend that key") {
-        assert!(says("Never resend, even after a restart."), "{text}");
-        assert_eq!(says("Send a key with it."), contract.stores_keys(), "{text}");
-        return;
+    let may_resend = contract.stores_keys()
+        && contract.in_progress != InProgress::BothRun
+        && !answered.is_retention_guessed
+        && contract.retention.limit().is_none_or(|retention| retention > strategy.timeout);
+    if !resends {
+        let lost_response = recommended.with_fault(Fault::preset("lost-ack").unwrap()).simulate().unwrap();
+        let requests = lost_response.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
+        assert_eq!(requests.count(), 1, "{text}");
+        assert!(!may_resend || advice.results().is_safe(), "{text}");
+        assert!(says("key lifetime of 0.") && !says("Allow 3 attempts"), "{text}");
+        assert_eq!(says("and a random key in"), contract.stores_keys(), "{text}");
+        return false;
     }
-    assert!(contract.stores_keys(), "{text}");
-    if let Some(retention) = contract.retention.limit() {
-        let deadline = time_after(&text, "Stop resending ").expect(&text);
-        assert!(deadline + run.settings().strategy.timeout <= retention, "{text}");
-    }
-    assert_eq!(says("A 409 alone does not prove"), contract.repeat == Repeat::Conflict, "{text}");
-    assert_eq!(says("Sending only once avoids that"), contract.in_progress == InProgress::BothRun, "{text}");
+
+    let deadline = time_after(&text, "\"unknown\", under ").expect(&text);
+    assert!(may_resend, "{text}");
+    assert!(lifetime.is_none_or(|lifetime| deadline <= lifetime && lifetime < deadline + deadline), "{text}");
+    assert!(contract.retention.limit().is_none_or(|retention| deadline + strategy.timeout <= retention), "{text}");
+    assert_eq!(time_after(&text, "key lifetime of "), Some(deadline), "{text}");
+    assert!(says(&format!("Send at most {} time", strategy.max_attempts)), "{text}");
+    true
 }
 
 /// The steps for an unsafe client do not depend on the results of its search, so one result stands in for all.
-fn without_search(run: &RunSpec, stand_in: &Advice) -> Ticket {
-    SpecAdvice::new(run.clone(), stand_in.clone()).ticket()
+fn without_search(run: &RunSpec, stand_in: &Advice) -> SpecAdvice {
+    SpecAdvice::new(run.clone(), Advice { mend: Remedy::None, ..stand_in.clone() })
 }
 
 fn unsafe_result() -> Advice {
@@ -94,22 +142,31 @@ fn unsafe_result() -> Advice {
 }
 
 #[test]
-fn the_steps_of_every_fix_follow_the_rules() {
+fn every_fix_has_one_procedure_which_agrees_with_its_scenario() {
     let stand_in = unsafe_result();
-    for run in generated_answers().take(effort::count(200)) {
-        assert_follows_the_rules(&run, &without_search(&run, &stand_in));
+    let mut procedures = BTreeSet::new();
+    for answered in generated_answers().take(effort::count(400)) {
+        procedures
+            .insert(assert_has_the_procedure_of_its_scenario(&answered, &without_search(&answered.run, &stand_in)));
     }
+    assert_eq!(procedures.len(), 2);
 }
 
 #[test]
-fn the_steps_that_a_safe_client_confirms_follow_the_rules() {
-    let judged = generated_answers()
-        .filter(|run| run.settings().contract.stores_keys() && run.settings().strategy.transport.is_none())
-        .filter(|run| run.settings().contract.in_progress != InProgress::BothRun && run.settings().others.is_empty())
-        .map(|run| (SpecAdvice::judge(&run, &NEVER), run));
+fn a_safe_client_gets_one_procedure_which_agrees_with_its_scenario() {
+    let may_be_safe = |Answered { run, .. }: &Answered| {
+        let contract = &run.settings().contract;
+        let has_stable_key = run.settings().strategy.key == KeyPolicy::PerIntent;
+        has_stable_key
+            && contract.stores_keys()
+            && contract.in_progress != InProgress::BothRun
+            && run.settings().others.is_empty()
+    };
+    let judged =
+        generated_answers().filter(may_be_safe).map(|answered| (SpecAdvice::judge(&answered.run, &NEVER), answered));
 
-    for (advice, run) in judged.filter(|(advice, _)| advice.results().is_safe()).take(effort::count(10)) {
-        assert_follows_the_rules(&run, &advice.ticket());
+    for (advice, answered) in judged.filter(|(advice, _)| advice.results().is_safe()).take(effort::count(12)) {
+        assert_has_the_procedure_of_its_scenario(&answered, &advice);
     }
 }
 
@@ -117,11 +174,11 @@ fn the_steps_that_a_safe_client_confirms_follow_the_rules() {
 #[test]
 fn the_stated_deadline_and_wait_survive_a_late_restart_and_a_late_request() {
     let stand_in = unsafe_result();
-    for run in generated_answers().take(effort::count(100)) {
+    for Answered { run, .. } in generated_answers().take(effort::count(100)) {
         let contract = &run.settings().contract;
-        let text = without_search(&run, &stand_in).text();
-        let deadline = time_after(&text, "Stop resending ").unwrap_or_default();
-        let wait = time_after(&text, "a request can take (").unwrap() + contract.reads.lag;
+        let text = without_search(&run, &stand_in).ticket().text();
+        let deadline = time_after(&text, "\"unknown\", under ").unwrap_or_default();
+        let wait = time_after(&text, "Waits ").unwrap();
 
         let downtime = contract.retention.limit().unwrap_or(SimDuration::hours(48));
         let crash = json!({ "at": "3s", "resumeAfter": downtime, "key": "kept", "progress": "lost" });
@@ -152,41 +209,141 @@ fn the_copied_text_of_three_common_cases() {
 fn a_pinned_client_that_reports_failed_is_safe_only_if_it_stops_doing_so() {
     let report = report("stripe-v1", "client-key=pinned attempts=3-then-fail");
 
-    assert!(report.starts_with("Safe, if all of these hold:\n  Your client reports \"unknown\" instead"), "{report}");
-    assert!(report.contains("Change the client as the first step says"), "{report}");
-    assert!(report.contains("\n1. Report \"failed\" only if"), "{report}");
+    assert!(
+        report.starts_with("Stripe (v1): safe, if all of these hold:\n- Your client reports \"unknown\""),
+        "{report}"
+    );
+    assert!(report.contains("Change the client (pin the key):"), "{report}");
 }
 
 #[test]
-fn only_a_guessed_retention_is_called_a_guess() {
-    let cases = [
-        ("keyed", "retention=not-sure", Some("30m")),
-        ("paypal", "", Some("6h")),
-        ("keyed", "retention=30m", None),
-        ("paypal", "lookup=no", Some("6h")),
-        ("paypal", "retention=6h", None),
-        ("qonto", "", None),
-    ];
-    for (contract, answers, guess) in effort::sampled(cases, 4) {
-        let report = report(contract, answers);
+fn a_sound_client_confirms_the_steps_with_its_own_key() {
+    let text = ticket(&json!("pinned-intent-key"), &json!("stripe-v1")).text();
 
-        let stated = time_after(&report, "1. Find out how long the service keeps keys. This advice assumes ");
-        assert_eq!(stated, guess.map(|time| time.parse().unwrap()), "{report}");
+    assert!(text.contains("Confirm these in your code:\n1. "), "{text}");
+    assert!(text.contains("Save your key, the arguments"), "{text}");
+}
+
+#[test]
+fn a_passing_client_still_passes_with_a_guessed_retention_but_is_told_to_send_once() {
+    let file = json!({ "strategy": "pinned-intent-key", "contract": "paypal", "fault": "none" });
+
+    let (status, advice) = support::run_on_file("advise", &file);
+    let (explore_status, explored) = support::run_on_file("explore --faults 0", &file);
+
+    assert_eq!([status, explore_status], [0, 0]);
+    assert!(advice.contains("Until you know the retention:\n1. ") && advice.contains("Never resend."), "{advice}");
+    assert!(explored.contains("Until you know the retention, send once."), "{explored}");
+}
+
+#[test]
+fn a_saved_scenario_keeps_its_vendor_and_whether_its_retention_is_a_guess() {
+    let cases = [
+        ("paypal", "retention=6h", false),
+        ("paypal", "retention=72h", false),
+        ("paypal", "lookup=no", true),
+        ("keyed", "retention=not-sure", true),
+        ("keyed", "retention=30m", false),
+        ("qonto", "retention=not-sure", true),
+    ];
+    for (contract, answer, is_guess) in effort::sampled(cases, 3) {
+        let naive = json!({ "strategy": "new-key-per-attempt", "contract": contract, "fault": "lost-ack" });
+        let (_, output) = support::run_on_file(&format!("advise --format json --answer {answer}"), &naive);
+        let saved = serde_json::from_str::<Value>(&output).unwrap()["recipe"].take();
+        let mut faulty = naive;
+        faulty["contract"] = saved["contract"].clone();
+
+        let (_, reopened) = support::run_on_file("advise", &saved);
+        let (_, checked) = support::run_on_file("check", &faulty);
+
+        assert_eq!(reopened.contains("guess"), is_guess, "{reopened}");
+        assert_eq!(reopened.contains("Never resend."), is_guess, "{reopened}");
+        assert_eq!(reopened.contains("PayPal-Request-Id"), contract == "paypal", "{reopened}");
+        assert_eq!(checked.contains("The key retention is a guess, so send once"), is_guess, "{checked}");
     }
 }
 
 #[test]
-fn every_preset_has_a_name_and_guesses_the_retention_that_its_source_leaves_open() {
+fn every_preset_has_a_name_its_procedure_and_the_labs_place_for_the_key() {
     let stand_in = unsafe_result();
-    for contract in Contract::all() {
-        let Some(source) = contract.source.clone() else { continue };
-        let is_open = source.unsaid.iter().any(|gap| gap.contains("key retention"));
+    let places = std::fs::read_to_string(support::repository("src/outside/assets/lab/vendor-keys.json")).unwrap();
+    let places: Value = serde_json::from_str(&places).unwrap();
+    for contract in Contract::known().iter().filter(|contract| contract.source.is_some()) {
+        let name = contract.name.as_str();
+        let place = places[name]["header"].as_str().or(places[name]["fields"][0].as_str());
 
-        let ticket = without_search(&RunSpec::from_scenario(default_scenario(contract)), &stand_in);
+        let ticket = without_search(&RunSpec::from_scenario(default_scenario(contract.clone())), &stand_in).ticket();
 
         assert!(!ticket.service.contains("Your service") && !ticket.service.contains("edited"), "{}", ticket.service);
-        assert_eq!(ticket.client_steps[0].starts_with("Find out how long"), is_open, "{}", ticket.service);
+        assert_eq!(
+            ticket.procedure.sends_once,
+            PRESETS_THAT_GUESS.contains(&name) || !contract.stores_keys(),
+            "{name}"
+        );
+        assert!(place.is_none_or(|place| ticket.text().contains(&format!("`{place}`"))), "{}", ticket.text());
     }
+}
+
+#[test]
+fn the_person_waits_for_the_vendors_lookup_unless_the_user_describes_another() {
+    let cases = [
+        ("", "Waits 4 hours", "found after 3 hours by customer and amount (assumed)."),
+        ("lookup=by-key", "Waits 1 hour", "found at once by key."),
+        ("lookup=stale", "Waits 2 hours", "found after 1 minute by customer and amount."),
+    ];
+    for (answer, wait, lookup) in effort::sampled(cases, 3) {
+        let report = report("paypal", answer);
+
+        assert!(report.contains(wait) && report.contains(lookup), "{report}");
+    }
+}
+
+#[test]
+fn every_format_has_the_title_with_its_conditions() {
+    let file = json!({ "strategy": "pinned-key", "contract": "stripe-v1", "fault": "none" });
+    for format in ["text", "markdown", "json"] {
+        let (_, report) = support::run_on_file(&format!("advise --format {format}"), &file);
+
+        assert!(report.contains("Stripe (v1): safe, if every request finishes within 1 hour"), "{report}");
+    }
+}
+
+#[test]
+fn an_sdk_that_repeats_a_key_makes_one_if_the_client_passes_none() {
+    let report = report("stripe-v1", "client-key=none attempts=1-then-escalate timeout=sdk-retries-with-key");
+
+    assert!(report.contains("your SDK makes a new one for each call. A restart"), "{report}");
+    assert!(report.contains("Example: the agent crashes"), "{report}");
+}
+
+#[test]
+fn the_timeout_of_an_sdk_is_never_raised() {
+    let sdk = json!({ "retries": 2, "timeout": "5s", "backoff": "0s", "repeatsKey": false });
+    let strategy = json!({ "key": "none", "timeout": "5m", "transport": sdk });
+    let file = json!({ "strategy": strategy, "fault": "none", "contract": { "processing": "12s" } });
+
+    let (_, output) = support::run_on_file("check", &file);
+
+    assert!(output.contains("Turn off the SDK's retries.") && !output.contains("Raise the timeout"), "{output}");
+}
+
+#[test]
+fn a_longer_lease_is_advised_only_if_it_corrects_the_run() {
+    let file = |lease: SimDuration| {
+        json!({
+            "strategy": { "key": "none", "maxAttempts": 1, "timeout": "30m" },
+            "fault": [{ "call": 1, "request": { "lease": lease, "deliveries": 5 } }],
+            "contract": { "keys": "ignored", "processing": "45s" },
+        })
+    };
+    let short = file(SimDuration::secs(30));
+    let mut never_answered = short.clone();
+    never_answered["fault"][0]["response"] = json!("lose");
+
+    let advised = time_after(&support::run_on_file("check", &short).1, "Raise the queue's lease to ").unwrap();
+
+    assert_eq!(read(&file(advised)).simulate().unwrap().ledger().len(), 1);
+    assert!(!support::run_on_file("check", &never_answered).1.contains("Raise the queue's lease"));
 }
 
 #[test]
@@ -214,6 +371,7 @@ fn a_client_that_never_completes_is_told_why() {
     let rejected = report("square", "client-key=none");
 
     assert!(crashed.contains("a person has to settle the outcome. Allow 3 attempts to avoid that."), "{crashed}");
+    assert_eq!(crashed.matches("Allow 3 attempts").count(), 1, "{crashed}");
     assert!(rejected.contains("The service requires a key, and your client sends none."), "{rejected}");
 }
 
@@ -246,8 +404,8 @@ fn a_pinned_key_without_saved_state_is_safe_only_if_its_record_survives() {
         let report = report("keyed", &format!("client-key=pinned attempts=3-then-escalate restarts={restarts}"));
 
         assert_eq!(report.contains("saved record survives a crash"), loses_state, "{report}");
-        assert_eq!(report.contains("Keep the record in a database."), loses_state, "{report}");
-        assert_eq!(report.contains("Safe as you described it"), !loses_state, "{report}");
+        assert_eq!(report.contains("Change the client"), loses_state, "{report}");
+        assert_eq!(report.contains("Confirm these in your code"), !loses_state, "{report}");
     }
 }
 

@@ -1,6 +1,11 @@
 //! The advice screen, and the marks on the code of the pinned key.
 
+use retryscope::advise::default_scenario;
+use retryscope::lesson;
+use retryscope::model::Contract;
 use retryscope::tui::app::{App, Screen};
+use retryscope::tui::lesson::LessonState;
+use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::HasSpec as _;
 
@@ -29,19 +34,19 @@ fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
             "Example: the first request",
             "Ledger",
             "1. Before sending",
-            "all workers see it.",
+            "a send count of 0",
         ] {
             assert!(shown.contains(part), "{part}\n{shown}");
         }
         let fits_all_steps = size == (200, 55);
-        assert_eq!(shown.contains(" 7. "), fits_all_steps, "{shown}");
+        assert_eq!(shown.contains(" 7. Report"), fits_all_steps, "{shown}");
         assert_eq!(shown.contains("Enter shows all 7 steps."), !fits_all_steps, "{shown}");
         assert!(!shown.contains("Not tested"), "{shown}");
-        assert_eq!(shown.contains("3. Stop resending 23 hours"), size.0 >= 80, "{shown}");
+        assert_eq!(shown.contains("under 23 hours old"), size.0 >= 80, "{shown}");
     }
     press(&mut app, "Enter");
-    let shown = flat(&mut app, (120, 40));
-    for part in ["sends no key", "when attempts or time run out", "Waits after", "keys never expire", "Not tested:"] {
+    let shown = flat(&mut app, (200, 55));
+    for part in ["sends no key", "tested library", "Waits 1 hour", "keys never expire", "Not tested:"] {
         assert!(shown.contains(part), "{part}\n{shown}");
     }
     press(&mut app, "Enter");
@@ -111,9 +116,9 @@ fn skipping_to_the_advice_asks_once_about_key_retention() {
     press(&mut app, "y =");
     assert!(screen(&app).contains("How long does the service keep a key?"), "{}", screen(&app));
     press(&mut app, "← ← Enter Enter");
-    assert!(flat(&mut app, (120, 40)).contains("takes over 1 hour"), "{}", screen(&app));
+    assert!(flat(&mut app, (200, 55)).contains("takes over 1 hour"), "{}", screen(&app));
     press(&mut app, "Esc Esc → → ↓ = Enter");
-    assert!(flat(&mut app, (120, 40)).contains("keys never expire"), "{}", screen(&app));
+    assert!(flat(&mut app, (200, 55)).contains("keys never expire"), "{}", screen(&app));
 }
 
 #[test]
@@ -122,7 +127,8 @@ fn a_safe_policy_shows_its_assumptions_and_a_run_that_it_survives() {
     press(&mut app, "y =");
     for size in SIZES.into_iter().chain([(48, 25)]) {
         let shown = flat(&mut app, size);
-        for part in ["PayPal: safe, if all of these hold:", "exact arguments", "within the 6 h for which", "Ledger"] {
+        for part in ["PayPal: safe, if all of these hold:", "exact arguments", "within the 6 hours for which", "Ledger"]
+        {
             assert!(shown.contains(part), "{part}\n{shown}");
         }
         assert!(!shown.contains("= preview"), "there is no fix to preview\n{shown}");
@@ -172,7 +178,7 @@ fn any_retention_can_be_typed() {
     press(&mut app, "Back m Enter");
     assert!(screen(&app).contains("(x) 7 min"), "{}", screen(&app));
     press(&mut app, "Tab 9 Esc Enter");
-    assert!(flat(&mut app, (80, 24)).contains("Stop resending 6 minutes 30 seconds"), "{}", screen(&app));
+    assert!(flat(&mut app, (80, 24)).contains("under 6 minutes old"), "{}", screen(&app));
 }
 
 #[test]
@@ -189,7 +195,7 @@ fn a_files_record_and_circumstances_reach_the_advice_and_the_saved_file() {
     );
     press(&mut app, "=");
     let shown = flat(&mut app, (80, 24));
-    assert!(shown.contains("(send once)") && shown.contains("Send a key with it."), "{shown}");
+    assert!(shown.contains("(send once)") && shown.contains("and a random key"), "{shown}");
 
     let saved = retryscope_screen::internal::advice_to_save(&app).expect("advice").recommended_spec();
     assert!(
@@ -198,4 +204,29 @@ fn a_files_record_and_circumstances_reach_the_advice_and_the_saved_file() {
     );
     press(&mut app, "space");
     assert!(app.trace().spec().key_source().pin_options().is_some() && !app.trace().worst().is_honest());
+}
+
+#[test]
+fn the_answer_that_an_sdk_repeats_its_key_leaves_the_clients_key_as_it_was() {
+    let mut app = opened();
+
+    press(&mut app, "1 y 8 ← 9 → →");
+
+    let shown = flat(&mut app, (120, 40));
+    assert!(
+        shown.contains("Client key none") && shown.contains("(x) 10 s, 2 SDK retries with the same key"),
+        "{shown}"
+    );
+    assert!(shown.contains("Example: the agent crashes"), "{shown}");
+}
+
+#[test]
+fn from_a_quiz_the_advice_starts_from_its_defaults() {
+    let quiz = LessonState::quiz(lesson::from_str(lesson::quizzes()[1]).unwrap());
+    let mut app = App::with_lesson(quiz, Appearance::default()).unwrap();
+    press(&mut app, &format!("v{} → →", " 1 →".repeat(6)));
+
+    press(&mut app, "m y");
+
+    assert_eq!(app.advising().expect("open").scenario(), &default_scenario(Contract::default()));
 }

@@ -89,7 +89,7 @@ fn a_passing_search_says_what_it_left_out() {
         for expected in [
             "✓ None of 26 fault combinations ends in a duplicate or a false \"completed\".",
             "Not tested: more faults, other crashes, reworded retries, outages, a queue's redelivery,",
-            "other combinations, delays over 1 h.",
+            "other combinations, delays over 1 hour.",
             "Tried: up to 1 fault in 5 calls",
         ] {
             assert!(shown.contains(expected), "{expected}\n{shown}");

@@ -35,7 +35,7 @@ const WINS: [(usize, &str, &str, &str); 10] = [
         12,
         "hold wait deliver wait release deliver",
         "lock on the key expired",
-        "until the request ends. Until then, the agent is safe only if it sends once.",
+        "No retry is safe unless a lock outlasts the work",
     ),
     (13, SLOW_REQUEST, "had expired after 50 s", "The service must keep its keys"),
 ];

@@ -196,7 +196,7 @@ fn every_screen_is_drawn_in_the_width_of_a_small_phone() {
         ("Esc c", "Ledger"),
         ("Esc y = =", "pin the key"),
         ("Enter", "Your client sends no key."),
-        ("Enter Enter Enter", "op.save_outcome(\"completed\")"),
+        ("Enter Enter Enter Enter Enter", "op.save_outcome(\"completed\")"),
     ] {
         phone.keys(keys);
         phone.search();
@@ -219,7 +219,7 @@ fn long_advice_goes_on_over_several_pages_of_a_phone() {
         phone.press("Enter");
     }
     assert!(pages.len() > 1);
-    for change in text.split("\n\n").skip(2).take(4).flat_map(str::lines) {
+    for change in text.split("\n\n").skip(2).flat_map(str::lines) {
         assert!(pages.iter().any(|page| page.contains(change)), "{change}\n{pages:#?}");
     }
 }
@@ -231,7 +231,7 @@ fn the_advice_on_screen_can_be_taken_as_text() {
     assert_eq!(phone.seat.advice_text(), None, "the search has not ended");
     phone.search();
     let text = phone.seat.advice_text().unwrap();
-    let parts = ["(pin the key):\n1. Before sending", "\n- Waits", "\n- Service: keys are optional."];
+    let parts = ["(pin the key):\n1. Before sending", "\n2. Waits", "\n- Service: keys are optional"];
     assert!(text.starts_with("Your service") && parts.iter().all(|part| text.contains(part)), "{text}");
     phone.keys("j");
     assert_eq!(phone.seat.advice_text(), None);

@@ -12,6 +12,7 @@ use crate::advise::{Remedy, bounds};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{OnExhausted, Reaction};
 use crate::model::{Scenario, Strategy};
+use crate::search::deprecated::variants;
 use crate::search::fix::{Fix, is_duplicate_or_false_report, least_wrong};
 use crate::search::{Bounds, safety};
 
@@ -60,7 +61,7 @@ fn smallest_policy_fix(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool) 
     let mut starting_points = vec![current.clone(), asking_person_if_unclear(current)];
     starting_points.dedup();
     let safe_fixes = starting_points.into_iter().flat_map(|strategy| {
-        safety::variants::passing_safety_check(
+        variants::passing_safety_check(
             &Scenario { strategy, ..with_time_for_requests_to_overlap(scenario) },
             bounds,
             is_duplicate_or_false_report,

@@ -18,10 +18,10 @@ use crate::advise::{Answer, Remedy, bounds, changes as describe_policy_changes, 
 use crate::model::number::thousands;
 use crate::model::spec::RunSpec;
 use crate::model::{AgentId, Scenario};
-use crate::search::fix::{
-    Fix, SweepResult, is_duplicate_or_false_report, is_duplicate_or_false_success, passing_candidates,
-};
-use crate::search::{Bounds, safety};
+use crate::search::Bounds;
+use crate::search::deprecated::best_candidate::passing_candidates;
+use crate::search::deprecated::variants;
+use crate::search::fix::{Fix, SweepResult, is_duplicate_or_false_report, is_duplicate_or_false_success};
 use crate::sim::simulate;
 use crate::trace::{OutcomeKind, Trace};
 
@@ -100,8 +100,7 @@ fn try_small_change(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention
     let is_forbidden = forbidden_in_search(scenario);
     // If the service does not lock a key during its work, make that work take time, so that two requests can overlap.
     let searched = with_time_for_requests_to_overlap(scenario);
-    let fixes_that_pass_search =
-        safety::variants::passing_safety_check(&searched, &bounds(scenario), is_forbidden, stop);
+    let fixes_that_pass_search = variants::passing_safety_check(&searched, &bounds(scenario), is_forbidden, stop);
     smallest_that_passes_rerun(scenario, fixes_that_pass_search)
 }
 

@@ -62,6 +62,7 @@ fn shared_policy_answer(scenario: &Scenario) -> Option<Answer> {
         return None;
     }
     Some(Answer {
+        is_guess: false,
         id: "one-policy".to_owned(),
         say: Text::new("the same as the first agent"),
         todo: Some(Text::new("Give every agent the first agent's retry policy.")),

@@ -15,6 +15,7 @@ use crate::model::contract::Retention;
 use crate::model::spec::{KeySource, PinOptions, RunSpec};
 use crate::model::strategy::Attempts;
 use crate::model::{Scenario, SimDuration, Text, json};
+use crate::recipe::vendor;
 
 /// The name of a strategy that matches no preset.
 const CUSTOM_CLIENT_NAME: &str = "your-client";
@@ -44,6 +45,7 @@ pub fn retention_answer(text: &str) -> Result<Answer, String> {
         id: text.to_owned(),
         say: Text::new(&retention.in_words()),
         todo: None,
+        is_guess: false,
         set: json!({ "contract": { "retention": Retention::For(retention) } }),
     })
 }
@@ -101,6 +103,16 @@ fn pinned_or_hashed_answer(question: &Question, run: &RunSpec) -> Option<usize> 
 
 /// Applies all answers. Fails if they contradict each other or the run.
 pub fn spec_with_answers(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json::Errors> {
+    let changed = with_settings_of(run, answers)?;
+    let retention = answers.iter().rfind(|answer| answer.set.pointer("/contract/retention").is_some());
+    let Some(retention) = retention else { return Ok(changed) };
+
+    let mark = if retention.is_guess { vendor::mark_retention_as_guessed } else { vendor::mark_retention_as_stated };
+    Ok(changed.edited(|parts| mark(&mut parts.base_scenario.contract)))
+}
+
+/// Like [`spec_with_answers`], without recording whether the retention is a guess.
+pub(super) fn with_settings_of(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json::Errors> {
     // Unless it is inlined, a circumstance such as `keys-ignored` would override the answer.
     let inlined = run.with_circumstances_inlined();
     let mut changed = with_patches(&inlined, answers)?;
@@ -147,7 +159,8 @@ fn remove_previous_key_settings(document: &mut Value, new_key: &str) {
     }
 }
 
-/// A strategy or a contract that has changed must not keep the name of its old preset.
+/// A strategy or a contract that has changed must not keep the name of its old preset. The contract keeps its
+/// source, by which the advice recognises the vendor.
 fn with_updated_names(changed: &RunSpec, original: &RunSpec) -> RunSpec {
     let is_hashed = *changed.key_source() == KeySource::Hashed;
     changed.edited(|parts| {
@@ -160,7 +173,6 @@ fn with_updated_names(changed: &RunSpec, original: &RunSpec) -> RunSpec {
         };
         if !is_same_service(&scenario.contract, &original.base_scenario().contract) {
             scenario.contract.name = Text::new("your-service");
-            scenario.contract.source = None;
         }
     })
 }

@@ -1,6 +1,6 @@
 //! The start of a [ticket](super): how the user's client does harm today. Each claim comes from a failing run.
 
-use super::TicketVerdict;
+use super::{TicketVerdict, without_repeats};
 use crate::advise::spec::{SpecAdvice, lost_response};
 use crate::advise::text::why_it_never_completes;
 use crate::model::spec::{HasSpec as _, KeySource, RunSpec};
@@ -26,7 +26,7 @@ pub(super) fn verdict(advice: &SpecAdvice) -> TicketVerdict {
     if harms.is_empty() {
         harms.push(advice.negative_verdict());
     }
-    TicketVerdict::NotSafe { summary: summary(advice, &failed), harms }
+    TicketVerdict::NotSafe { summary: summary(advice, &failed), harms: without_repeats(harms) }
 }
 
 fn summary(advice: &SpecAdvice, failed: &[FailedAssumption]) -> String {
@@ -62,6 +62,9 @@ pub(super) fn flaw_of_key(advice: &SpecAdvice) -> Option<&'static str> {
     }
     match advice.spec().key_source() {
         KeySource::None => Some("Your client sends no key."),
+        KeySource::PerAttempt if *advice.answered_spec().key_source() == KeySource::None => {
+            Some("Your client passes no key, so your SDK makes a new one for each call.")
+        }
         KeySource::PerAttempt => Some("Your client sends a new key with each attempt."),
         KeySource::AfterFirst => Some("Your client sends no key with its first attempt."),
         KeySource::PerRun => Some("Your client makes a new key each time that it starts the task."),

@@ -1,14 +1,13 @@
-//! The part of a [ticket](super) that says how far its steps go: the simulated result, the remaining risks, and the
-//! requests to the service's owner that would remove them.
+//! The part of a [ticket](super) that says how far its steps go: the simulated result, and the remaining risks.
 
-use super::TicketLine;
+use super::{TicketLine, without_repeats};
 use crate::advise::bounds;
 use crate::advise::spec::SpecAdvice;
 use crate::advise::text::why_it_never_completes;
 use crate::model::number::thousands;
-use crate::model::spec::{HasSpec as _, PinOptions, RunSpec};
-use crate::recipe::fix::Changes;
+use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::recipe::fix::service::ServiceChange;
+use crate::recipe::fix::{Changes, resends_key};
 use crate::search::assumption::{self, Assumption, AssumptionKind};
 use crate::search::coverage::{self, StatedFault};
 use crate::search::fix::SweepResult;
@@ -17,10 +16,9 @@ use crate::search::safety::ExtraRuns;
 /// Each text is one or more complete sentences.
 #[derive(Clone, Debug, Default)]
 pub struct Outlook {
-    /// The evidence that the client's steps are enough. `None` if they are not.
+    /// The evidence that the recommended scenario is safe. `None` if it is not.
     pub result: Option<String>,
     pub risks: Vec<String>,
-    pub service_steps: Vec<String>,
     /// The limits of `result`.
     pub untested: Option<String>,
 }
@@ -28,22 +26,17 @@ pub struct Outlook {
 impl Outlook {
     /// It lists no risks, because the verdict names them as its conditions.
     pub(super) fn of_safe_client(advice: &SpecAdvice) -> Self {
-        let lead = if advice.record_overrides_failed() { "with that change, " } else { "" };
         Self {
-            result: Some(describe_pass(lead, advice.spec(), advice.current_policy_results())),
+            result: Some(describe_pass(advice.spec(), advice.current_policy_results())),
             untested: Some(advice.untested_sentence()),
             ..Self::default()
         }
     }
 
     pub(super) fn after_changes(advice: &SpecAdvice, changes: &Changes) -> Self {
-        let mut outlook = Self {
-            risks: remaining_risks(changes),
-            service_steps: service_steps(advice.spec(), changes),
-            ..Self::default()
-        };
+        let mut outlook = Self { risks: remaining_risks(changes), ..Self::default() };
         let results = advice.results();
-        let was_fix_checked = results.proposes_changes();
+        let was_fix_checked = results.proposes_changes() || results.meanwhile.is_some();
         if !was_fix_checked {
             return outlook;
         }
@@ -52,13 +45,18 @@ impl Outlook {
         let check = results.recommended_results();
         // The check tries only a few faults at a time, so it can miss a risk that the service has to remove, such as a
         // key that expires during many retries. Such a pass is not reported.
-        if check.passes() && outlook.service_steps.is_empty() {
-            outlook.result = Some(describe_pass("with these changes, ", &checked_run, check));
+        if check.passes() && changes.service_changes().is_empty() {
+            outlook.result = Some(describe_pass(&checked_run, check));
             outlook.untested = Some(describe_untested(advice.spec(), changes, &checked_run));
         }
-        outlook.risks.extend(why_it_never_completes(&checked_run, check));
 
-        let only_needs_person = check.is_harmless() && outlook.service_steps.is_empty();
+        let problem = why_it_never_completes(&checked_run, check);
+        let is_in_verdict = problem == why_it_never_completes(&advice.searched_spec(), advice.current_policy_results());
+        if !is_in_verdict {
+            outlook.risks.extend(problem);
+        }
+
+        let only_needs_person = check.is_harmless() && changes.service_changes().is_empty();
         if results.found_no_remedy() && !only_needs_person {
             outlook.risks.push("The check could not confirm that these changes are enough.".to_owned());
         }
@@ -66,16 +64,16 @@ impl Outlook {
     }
 
     pub fn lines(&self) -> Vec<TicketLine> {
-        let sentences = self.result.iter().chain(&self.risks).chain(&self.service_steps).chain(&self.untested);
+        let sentences = self.result.iter().chain(&self.risks).chain(&self.untested);
         sentences.cloned().map(TicketLine::Text).collect()
     }
 }
 
-fn describe_pass(lead: &str, run: &RunSpec, check: &SweepResult) -> String {
+fn describe_pass(run: &RunSpec, check: &SweepResult) -> String {
     let last_items = if run.rewording().is_some() { ", a restart and a reworded retry" } else { " and a restart" };
     run.settings().task.effect().substitute_words(&format!(
-        "Result: {lead}none of {} simulated runs charged twice or reported falsely. They cover lost, late and repeated \
-         requests, server errors{last_items}.",
+        "Result: none of {} simulated runs charged twice or reported falsely. They test the recommended scenario, not \
+         these sentences, and cover lost, late and repeated requests, server errors{last_items}.",
         thousands(check.plans)
     ))
 }
@@ -97,43 +95,34 @@ fn remaining_risks(changes: &Changes) -> Vec<String> {
     let mut risks: Vec<String> =
         assumption::of(&fixed).iter().map(|assumption| describe_risk(assumption, &fixed, changes)).collect();
     if assumption::relies_on_permanent_keys(&fixed) {
-        let risk = "this advice assumes that keys never expire. If they do, a late request can charge again.";
+        let risk = if resends_key(&fixed) {
+            "this advice assumes that keys never expire. If they do, a late request can charge again."
+        } else {
+            "if keys expire, a late copy of that one request from a queue or a proxy can charge again."
+        };
         risks.push(fixed.settings().task.effect().substitute_words(risk));
     }
-    risks.iter().map(|risk| format!("Remaining risk: {risk}")).collect()
+    without_repeats(risks).iter().map(|risk| format!("Remaining risk: {risk}")).collect()
 }
 
 fn describe_risk(assumption: &Assumption, fixed: &RunSpec, changes: &Changes) -> String {
     let effect = fixed.settings().task.effect();
-    let resends = !fixed.key_source().pin_options().is_some_and(PinOptions::sends_once);
+    let resends = resends_key(fixed);
     let keys_expire_too_soon = changes.service_changes().contains(&ServiceChange::KeepKeysForever);
     let harm = assumption.harm_clause(effect);
     match assumption.kind {
         AssumptionKind::NoCopies => {
             "a queue or a proxy can still deliver that one request twice. Only the service can prevent that.".to_owned()
         }
-        AssumptionKind::NoOverlap if resends => effect.substitute_words(
-            "after a timeout, the first request may still be running, and both would charge. Sending only once avoids \
-             that, until the service locks its keys.",
-        ),
         AssumptionKind::RequestTime | AssumptionKind::KeyRetention if resends && keys_expire_too_soon => {
             format!("{harm}. Sending only once lowers that risk, but leaves more outcomes unknown.")
         }
-        AssumptionKind::KeyRetention | AssumptionKind::NoOverlap if !resends => {
+        AssumptionKind::KeyRetention | AssumptionKind::LockHolds if !resends => {
             format!("a queue or a proxy can still deliver that one request twice, and {harm}.")
         }
-        AssumptionKind::ResendsConnect => format!("{harm}. Turning off its retries avoids that."),
+        AssumptionKind::NoOverlap if !resends => effect.substitute_words(
+            "if a queue or a proxy copies that one request, the two can overlap, and both would charge.",
+        ),
         _ => format!("{harm}."),
     }
-}
-
-fn service_steps(own_run: &RunSpec, changes: &Changes) -> Vec<String> {
-    let mut steps: Vec<String> =
-        changes.service_changes().iter().map(|change| change.request_to_owner(own_run)).collect();
-    if changes.reason_to_send_once().is_some()
-        && let Some(last) = steps.last_mut()
-    {
-        last.push_str(" Then run `retryscope advise` again before you turn on retries.");
-    }
-    steps
 }

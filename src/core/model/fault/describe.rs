@@ -19,6 +19,13 @@ enum Style {
     Ordinal,
 }
 
+impl Style {
+    /// `summary` prints the style `List`, whose text must not change.
+    fn time(self, time: SimDuration) -> String {
+        if self == Self::List { time.human() } else { time.readable() }
+    }
+}
+
 /// A fault plan as part of a sentence, such as `on call 1, the response is lost`.
 pub fn in_prose(plan: &FaultPlan) -> String {
     plan.describe_as(Style::Prose)
@@ -43,7 +50,7 @@ impl FaultPlan {
         }
         let calls = self.calls.iter().map(|call| call.describe(style));
         let lookups = self.lookups.iter().map(|lookup| lookup.describe(style));
-        let outages = self.outages.iter().map(Outage::describe);
+        let outages = self.outages.iter().map(|outage| outage.describe(style));
         let pauses = self.pauses.iter().map(Pause::describe);
         calls.chain(lookups).chain(outages).chain(pauses).collect::<Vec<_>>().join("; ")
     }
@@ -56,8 +63,11 @@ impl CallFault {
         {
             return clause;
         }
-        let clauses =
-            [self.request.describe("request", style), self.service.describe(), self.response.describe("response")];
+        let clauses = [
+            self.request.describe("request", style),
+            self.service.describe(),
+            self.response.describe("response", style),
+        ];
         describe_entry(&format!("call {}", self.call), clauses, style)
     }
 
@@ -68,13 +78,14 @@ impl CallFault {
         }
         let ordinal = ORDINALS.get(self.call.get() as usize - 1)?;
         let request = self.request.describe(&format!("{ordinal} request"), Style::Ordinal);
-        request.xor(self.response.describe(&format!("{ordinal} response")))
+        request.xor(self.response.describe(&format!("{ordinal} response"), Style::Ordinal))
     }
 }
 
 impl LookupFault {
     fn describe(&self, style: Style) -> String {
-        let clauses = [self.request.describe("lookup"), self.service.describe(), self.response.describe("result")];
+        let clauses =
+            [self.request.describe("lookup", style), self.service.describe(), self.response.describe("result", style)];
         describe_entry(&format!("lookup {}", self.lookup), clauses, style)
     }
 }
@@ -97,19 +108,19 @@ impl Pause {
 }
 
 impl Outage {
-    fn describe(&self) -> String {
+    fn describe(&self, style: Style) -> String {
         let behaviour = match self.sees {
             OutageResponse::Unavailable => "returns 503",
             OutageResponse::Nothing => "does not respond",
         };
-        format!("the service is down from {} to {} and {behaviour}", self.from.human(), self.until.human())
+        format!("the service is down from {} to {} and {behaviour}", style.time(self.from), style.time(self.until))
     }
 }
 
 impl RequestDelivery {
     fn describe(self, request: &str, style: Style) -> Option<String> {
         match self {
-            Self::Once(delivery) => delivery.describe(request),
+            Self::Once(delivery) => delivery.describe(request, style),
             Self::Copied { copies, apart } => {
                 let times = match copies.get() {
                     2 => "twice".to_owned(),
@@ -118,11 +129,11 @@ impl RequestDelivery {
                 if style != Style::List && apart.is_zero() {
                     return Some(format!("the {request} arrives {times} at once"));
                 }
-                Some(format!("the {request} arrives {times}, {} apart", apart.human()))
+                Some(format!("the {request} arrives {times}, {} apart", style.time(apart)))
             }
             Self::Leased { lease, deliveries } => Some(format!(
                 "a queue redelivers the {request} every {} until it is acknowledged, {deliveries} times at most",
-                lease.human()
+                style.time(lease)
             )),
             Self::Refused => Some(format!("the {request} gets no connection")),
         }
@@ -131,13 +142,13 @@ impl RequestDelivery {
 
 impl MessageDelivery {
     /// Describes the fault of a message such as "response", or returns `None` for normal delivery.
-    fn describe(self, message: &str) -> Option<String> {
+    fn describe(self, message: &str, style: Style) -> Option<String> {
         match self {
             Self::Delivered => None,
             Self::Lost => Some(format!("the {message} is lost")),
-            Self::Delayed(by) => Some(format!("the {message} takes {} to arrive", by.human())),
+            Self::Delayed(by) => Some(format!("the {message} takes {} to arrive", style.time(by))),
             Self::Drawn { from, to } => {
-                Some(format!("the {message} takes from {} to {} to arrive", from.human(), to.human()))
+                Some(format!("the {message} takes from {} to {} to arrive", style.time(from), style.time(to)))
             }
             Self::Reset => Some(format!("the connection is reset during the {message}")),
         }

@@ -126,7 +126,7 @@ fn describe_service(contract: &Contract) -> String {
         (Keys::Refused, _) => "the service refuses keys".to_owned(),
         (Keys::Stored | Keys::Required, None) => format!("the service honours keys{recording}"),
         (Keys::Stored | Keys::Required, Some(retention)) => {
-            format!("the service keeps keys for {}{recording}", retention.human())
+            format!("the service keeps keys for {}{recording}", retention.readable())
         }
     }
 }
@@ -148,7 +148,7 @@ impl KeySource {
         match self.pin_options() {
             Some(pin) if pin.sends_once() => format!("{}, sent once", self.phrase()),
             Some(pin) if pin.key_lifetime != PinOptions::DEFAULT_KEY_LIFETIME => {
-                format!("{}, resent for up to {}", self.phrase(), pin.key_lifetime.human())
+                format!("{}, resent for up to {}", self.phrase(), pin.key_lifetime.readable())
             }
             _ => self.phrase().to_owned(),
         }
@@ -172,7 +172,7 @@ impl PinOptions {
         let resending = if self.sends_once() {
             "The harness saves the call under its operation ID, and sends it only once.".to_owned()
         } else {
-            format!("The key is pinned, and the harness resends it for up to {}.", self.key_lifetime.human())
+            format!("The key is pinned, and the harness resends it for up to {}.", self.key_lifetime.readable())
         };
         let material = match &self.material {
             None => "Every argument is material.".to_owned(),

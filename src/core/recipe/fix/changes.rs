@@ -16,6 +16,7 @@ mod text;
 pub use text::AdviceLine;
 
 use super::client::{self, ClientChange};
+use super::send_once::{SendOnceReason, resends_key};
 use super::service::{self, ServiceChange};
 use super::trial::{FixChange, is_corrected_by, with_fix, without};
 use crate::model::spec::{PinOptions, RunSpec};
@@ -52,6 +53,17 @@ impl Changes {
         Self { client: client::recipe_for_all_faults(run), ..Self::for_stated_fault(run) }
     }
 
+    /// The changes with which a client that passes the safety check does what the advice says, if it needs any. For
+    /// example, the check takes a guessed retention at its word, but the advice is to send once.
+    pub(crate) fn precautions_for_safe_client(run: &RunSpec) -> Option<Self> {
+        let client = if resends_key(run) && SendOnceReason::of(run).is_some() {
+            client::recipe_for_all_faults(run)
+        } else {
+            client::limits_on_resending(run)
+        };
+        (!client.is_empty()).then(|| Self { run: run.clone(), client, service: Vec::new() })
+    }
+
     /// Asks the service only for the changes that still matter once the client is fixed.
     fn drop_needless_service_changes(&mut self) {
         let run_with_fixed_client = self.spec_with_client_changes();
@@ -84,13 +96,9 @@ impl Changes {
         is_corrected_by(failing, &self.client_steps().collect::<Vec<_>>())
     }
 
-    /// `None` if the client can resend to today's service. That needs a service which keeps keys for longer than the
-    /// fixed client's timeout.
+    /// `None` if the fixed client can resend to today's service.
     pub(crate) fn reason_to_send_once(&self) -> Option<SendOnceReason> {
-        if !self.run.settings().contract.stores_keys() {
-            return Some(SendOnceReason::NoKeys);
-        }
-        lifetime::must_send_once(&self.spec_with_client_changes()).then_some(SendOnceReason::ShortRetention)
+        SendOnceReason::of(&self.spec_with_client_changes())
     }
 
     pub(crate) fn client_changes(&self) -> &[ClientChange] {
@@ -122,7 +130,7 @@ impl Changes {
 
         let service = self.service.iter().copied().map(FixChange::Service);
         let changed = with_fix(&self.run, &self.client_steps().chain(service).collect::<Vec<_>>());
-        if lifetime::must_send_once(&changed) {
+        if SendOnceReason::of(&changed).is_some() {
             return None;
         }
 
@@ -143,12 +151,4 @@ impl Changes {
 /// service's changes.
 pub(crate) fn with_client_following_recipe(run: &RunSpec) -> RunSpec {
     with_fix(run, &client::recipe_for_all_faults(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
-}
-
-/// Why a client cannot safely resend to its service.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum SendOnceReason {
-    NoKeys,
-    /// A key expires so soon that no resend is sure to arrive in time, as with keys kept for 20 s and a 30 s timeout.
-    ShortRetention,
 }

@@ -10,12 +10,15 @@
 //! |---|---|---|
 //! | for 5 min | 5 min - 30 s | resends the key, and reports unknown after the lifetime |
 //! | for 20 s, or not at all | 0 s | sends once, because a resend could take effect again |
+//!
+//! [`SendOnceReason`] has the other cases in which the client sends once.
 
 mod apply;
 mod change;
 
 use super::guess::GuessedReportFix;
 use super::person;
+use super::send_once::SendOnceReason;
 use crate::model::SimDuration;
 use crate::model::spec::{KeySource, RunSpec};
 use crate::recipe::lifetime;
@@ -31,7 +34,7 @@ pub(crate) fn missing_recipe_parts(spec: &RunSpec) -> Vec<ClientChange> {
     // The lifetime depends on the timeout, so raise the timeout first.
     let with_timeout = with_changes(spec, timeout_change.as_slice());
 
-    let mut changes = if lifetime::must_send_once(&with_timeout) {
+    let mut changes = if SendOnceReason::of(&with_timeout).is_some() {
         recipe_for_sending_once(&with_timeout)
     } else {
         recipe_for_resending(&with_timeout)
@@ -66,16 +69,16 @@ pub(super) fn recipe_for_all_faults(spec: &RunSpec) -> Vec<ClientChange> {
 /// The recipe for a service that keeps keys long enough for a resend.
 fn recipe_for_resending(spec: &RunSpec) -> Vec<ClientChange> {
     use ClientChange::{
-        EscalateAfterLastAttempt, PinKey, RepeatKeyInSdk, ShortenKeyLifetime, StopRetryingRefusal,
-        TreatRewordingAsRetry,
+        EscalateAfterLastAttempt, PinKey, ShortenKeyLifetime, StopRetryingRefusal, TreatRewordingAsRetry,
+        TurnOffSdkRetries,
     };
     let mut candidates = vec![PinKey];
     // Stop resending before the service forgets the key.
     candidates.extend(lifetime::longest_safe_resend_period(spec).map(ShortenKeyLifetime));
     // If only free text changes, such as a description, resend the saved call instead of asking a person.
     candidates.push(TreatRewordingAsRetry);
-    // An SDK that retries on its own must send the same key too.
-    candidates.push(RepeatKeyInSdk);
+    // Even with the same key, an SDK's last error can hide that its first try took effect.
+    candidates.push(TurnOffSdkRetries);
     candidates.extend(changes_for_honest_reports(spec, &candidates));
 
     // Retrying a request that the service has refused only wastes attempts. That is too minor to raise with a client
@@ -87,7 +90,14 @@ fn recipe_for_resending(spec: &RunSpec) -> Vec<ClientChange> {
     without_no_ops(spec, candidates)
 }
 
-/// The recipe for a service that takes no keys, or forgets them too soon.
+/// The parts of the recipe that the safety check does not insist on: a full margin, and no retries in an SDK.
+pub(super) fn limits_on_resending(spec: &RunSpec) -> Vec<ClientChange> {
+    let mut candidates = vec![ClientChange::TurnOffSdkRetries];
+    candidates.extend(lifetime::longest_safe_resend_period(spec).map(ClientChange::ShortenKeyLifetime));
+    without_no_ops(spec, candidates)
+}
+
+/// The recipe for a service to which no resend is safe.
 pub(super) fn recipe_for_sending_once(spec: &RunSpec) -> Vec<ClientChange> {
     use ClientChange::{DropLookupByKey, EscalateAfterLastAttempt, SendOnce, TurnOffSdkRetries};
     let mut candidates = vec![
@@ -155,9 +165,8 @@ fn needed_timeout(spec: &RunSpec) -> Option<SimDuration> {
         return None;
     }
 
-    let times_out = spec.settings().all_agent_settings().any(|(_, strategy, _)| {
-        strategy.timeout < round_trip || strategy.transport.as_ref().is_some_and(|sdk| sdk.timeout < round_trip)
-    });
+    // An SDK's own timeout does not matter, because every fix turns off its retries.
+    let times_out = spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.timeout < round_trip);
     if !times_out {
         return None;
     }

@@ -118,7 +118,7 @@ impl ServiceChange {
             Self::HonourKeys => "honour idempotency keys".to_owned(),
             Self::KeepKeysForever => {
                 let kept = contract.retention.limit().unwrap_or_default();
-                format!("keep its keys for longer than {}", kept.human())
+                format!("keep its keys for longer than {}", kept.readable())
             }
             Self::LockKey => "lock the key while its request runs".to_owned(),
             Self::HoldLock => "hold its lock on the key until the request ends".to_owned(),
@@ -191,7 +191,7 @@ fn last_arrival(run: &RunSpec) -> Option<SimDuration> {
 ///
 /// A service *locks* a key so that two requests with that key cannot run at once. If the service has no lock yet, the
 /// fix adds one, which lasts for the duration in the contract.
-fn can_outlast_lock(run: &RunSpec) -> bool {
+pub(super) fn can_outlast_lock(run: &RunSpec) -> bool {
     let contract = &run.settings().contract;
     let Some(lock_duration) = contract.lock.limit() else { return false };
 

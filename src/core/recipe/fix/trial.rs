@@ -9,6 +9,7 @@ use crate::judgement::caveat;
 use crate::model::Text;
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, PinOptions, Policy, RunSpec, SpecParts};
+use crate::recipe::vendor;
 use crate::sim::Simulator;
 use crate::trace::OutcomeKind;
 
@@ -97,10 +98,16 @@ pub(super) fn with_fix(run: &RunSpec, changes: &[FixChange]) -> RunSpec {
 
 /// Renames the contract and each strategy that has changed, so that a fixed policy is not still called `naive-retry`.
 fn rename_changed(parts: &mut SpecParts, before: &SpecParts) {
-    if parts.base_scenario.contract != before.base_scenario.contract {
+    let contract = &mut parts.base_scenario.contract;
+    let old_contract = &before.base_scenario.contract;
+    if contract != old_contract {
+        let is_still_guess = vendor::is_retention_guessed(contract) && contract.retention == old_contract.retention;
         // It is no longer the service that the name and the source describe.
-        parts.base_scenario.contract.name = Text::new("fixed");
-        parts.base_scenario.contract.source = None;
+        contract.name = Text::new("fixed");
+        contract.source = None;
+        if is_still_guess {
+            vendor::mark_retention_as_guessed(contract);
+        }
     }
 
     // `policies` and `change_policies` both go through the agents in order.

@@ -17,9 +17,8 @@ pub fn fails_because_of_key(trace: &Trace) -> bool {
 
 /// The advice for a service that replays errors. The recommended changes omit it, because such a service causes no
 /// duplicate and no false report.
-pub fn stored_error_advice(service: &str) -> String {
-    format!("Never switch keys to get past a 500. {service} repeats that error for the key, but the charge may exist.")
-}
+pub const STORED_ERROR_ADVICE: &str =
+    "Never switch keys to get past a 500. The service repeats that error for the key, but the charge may exist.";
 
 /// Whether a task is left undone only because the service replays a stored error.
 pub fn fails_because_of_stored_error(trace: &Trace) -> bool {

@@ -182,9 +182,9 @@ fn lease_of_first_copy(duplicates: &[Duplicate]) -> Option<SimDuration> {
 fn disproved_lease_clause(lease: SimDuration, work: SimDuration) -> String {
     let lease_was_too_short = lease < work;
     if lease_was_too_short {
-        format!("the queue's lease of {} outlasts the {} of work", lease.human(), work.human())
+        format!("the queue's lease of {} outlasts the {} of work", lease.readable(), work.readable())
     } else {
         // The work ended in time, so the response must have been late or lost.
-        format!("every response arrives within the queue's lease of {}", lease.human())
+        format!("every response arrives within the queue's lease of {}", lease.readable())
     }
 }

@@ -67,7 +67,7 @@ impl Weakness {
 
     fn clause(self, run: &Trace) -> String {
         match self {
-            Self::StaleLookups => format!("lookups lag {} behind the ledger", longest_lag(run).human()),
+            Self::StaleLookups => format!("lookups lag {} behind the ledger", longest_lag(run).readable()),
             Self::NoWorkingLookup => "the service has no working lookup".to_owned(),
             Self::IgnoredKeys => "the service ignores keys".to_owned(),
             Self::ConflictForRepeat => "a repeated key gets a conflict instead of the first response".to_owned(),

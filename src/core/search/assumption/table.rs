@@ -71,7 +71,7 @@ pub(super) fn rows_of_settings(agent: &AgentProfile) -> Vec<AssumptionRow> {
 /// After a report of "unknown", a person waits, and has the operation run again if the ledger shows no effect.
 fn person_waits_long_enough(agent: &AgentProfile) -> Option<AssumptionRow> {
     let wait = agent.person_wait_time?;
-    let clause = format!("every request arrives and ends within the {} that a person waits", wait.human());
+    let clause = format!("every request arrives and ends within the {} that a person waits", wait.in_words());
     Some(AssumptionRow::with_time_limit(AssumptionKind::PersonWaits, wait, clause))
 }
 
@@ -82,7 +82,7 @@ fn person_waits_long_enough(agent: &AgentProfile) -> Option<AssumptionRow> {
 /// | The agent | Assumes that |
 /// |---|---|
 /// | Resends a pinned key for 23 h | "every request finishes within 1 hour" |
-/// | Resends a pinned key for 24 h or more, or does not pin its key | "every retry arrives within the 24 h …" |
+/// | Resends a pinned key for 24 h or more, or does not pin its key | "every retry arrives within the 24 hours …" |
 ///
 /// `None` if no keys are used, or if they never expire.
 fn key_retention(agent: &AgentProfile) -> Option<AssumptionRow> {
@@ -90,7 +90,7 @@ fn key_retention(agent: &AgentProfile) -> Option<AssumptionRow> {
         return None;
     }
     let retention = agent.service.retention?;
-    let kept = retention.human();
+    let kept = retention.in_words();
     let Some(margin) = time_from_last_resend_to_expiry(agent, retention) else {
         let clause = format!("every retry arrives within the {kept} for which keys are kept");
         return Some(AssumptionRow::with_time_limit(AssumptionKind::KeyRetention, retention, clause));
@@ -123,7 +123,7 @@ fn locking(agent: &AgentProfile) -> Option<AssumptionRow> {
             Some(AssumptionRow::new(AssumptionKind::NoOverlap, "two requests with one key never overlap"))
         }
         KeyLocking::For(lock) => {
-            let clause = format!("the service's work never outlasts its {} lock", lock.human());
+            let clause = format!("the service's work never outlasts its lock of {}", lock.in_words());
             Some(AssumptionRow::with_time_limit(AssumptionKind::LockHolds, lock, clause))
         }
     }

@@ -183,7 +183,7 @@ pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String
 
 /// Describes another kind of crash, in which the agent stays down until the service has forgotten its key.
 pub(in crate::search) fn describe_late_restart(scenario: &Scenario, agent: AgentId) -> String {
-    let downtime = strategy_of(scenario, agent).crash.as_ref().unwrap_or(&DEFAULT_CRASH).resume_after.human();
+    let downtime = strategy_of(scenario, agent).crash.as_ref().unwrap_or(&DEFAULT_CRASH).resume_after.readable();
     let agent_name = agent_name(scenario, agent);
     format!("{agent_name} crashes after its first request, and resends an expired key {downtime} later")
 }

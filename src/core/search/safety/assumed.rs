@@ -31,7 +31,7 @@ use crate::trace::OutcomeKind;
 pub(crate) const DUPLICATE_OR_FALSE_REPORT: [Forbid; 3] =
     [Forbid::Duplicate, Forbid::Kind(OutcomeKind::FalseSuccess), Forbid::Kind(OutcomeKind::FalseFailure)];
 
-pub(crate) const SAVE_FIRST_ARGUMENTS: &str = "To be sure of the arguments, save the first ones and resend those.";
+const SAVE_FIRST_ARGUMENTS: &str = "To be sure of the arguments, save the first ones and resend those.";
 
 /// The assumptions of a policy, grouped by what its check has found.
 #[derive(Clone, Debug, Default)]

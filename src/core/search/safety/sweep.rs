@@ -51,7 +51,7 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
 
 impl ExtraRuns {
     /// Adds these runs to the result of the search.
-    pub(super) fn merge_outcomes_into(
+    pub(in crate::search) fn merge_outcomes_into(
         &self,
         result: &mut SweepResult,
         settings: &Scenario,

@@ -56,8 +56,8 @@ impl Failure {
         if let Some(crash) = &self.spec.base_scenario().strategy.crash
             && Time::ZERO + crash.at <= *settled_at
         {
-            let downtime = crash.resume_after.human();
-            causes.push(format!("the agent crashes after {} and restarts {downtime} later", crash.at.human()));
+            let downtime = crash.resume_after.readable();
+            causes.push(format!("the agent crashes after {} and restarts {downtime} later", crash.at.readable()));
         }
         causes.extend(self.spec.describe_circumstances());
 

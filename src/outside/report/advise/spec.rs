@@ -7,7 +7,7 @@
 //!
 //! | `Remedy` | Meaning | Recommended policy |
 //! |---|---|---|
-//! | `Unneeded` | The policy is already safe. | The current one |
+//! | `Unneeded` | The policy is already safe. | The current one, with any precautions |
 //! | `Policy` | A new policy is enough. | That new policy |
 //! | `Answers` | More must change, normally the service. | A *stopgap* for the service as it is today |
 //! | `None` | No safe fix was found. | A stopgap |
@@ -23,10 +23,12 @@ use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::HasSpec as _;
 use serde_json::{Value, json};
 
-use crate::report::fix::ClientFix;
 use crate::report::json::pretty;
 use crate::report::outline::{Cut, Outline, ReportLength};
 use crate::report::{assumptions, build_string, contract_label, excerpt, fix, story, truncated_name};
+
+/// The most lines of the short text. The procedure takes up to 16, and is never shortened.
+const LINES_MAX: usize = 36;
 
 /// Introduces the recipe's pseudocode, which leaves out too much to be copied.
 const RECIPE_INTRODUCTION: &str = "The recipe in outline, which is not complete code:";
@@ -40,10 +42,14 @@ pub fn text(advice: &SpecAdvice, file: &str, length: ReportLength) -> String {
     if let Some(snippet) = advice.changes().as_ref().and_then(fix::snippet) {
         report.add_to_full_report_only([String::new(), fix::SNIPPET_HEADING.to_owned(), snippet]);
     }
-    add_section(&mut report, &ticket.client_lines(), Cut::Steps);
-    add_section(&mut report, &ticket.person_lines(), Cut::Lists);
-    add_section(&mut report, &ticket.outlook.lines(), Cut::Lists);
-    report.add_to_full_report_only(details(advice));
+    report.add_blank_line();
+    report.add_line(ticket.library_line().text());
+    report.add_lines(ticket.client_lines().iter().map(TicketLine::text));
+    report.add_blank_line();
+    report.add_lines(ticket.person_lines().iter().map(TicketLine::text));
+    add_list(&mut report, &ticket.other_change_lines());
+    add_list(&mut report, &ticket.outlook_lines());
+    report.add_to_full_report_only(details(advice, &ticket));
 
     report.add_lines(ticket.answers);
     // The bounds are the limits of the search for faults, such as 3 faults in 4 calls. If the scenario file has a fault
@@ -60,21 +66,17 @@ pub fn text(advice: &SpecAdvice, file: &str, length: ReportLength) -> String {
     report.add_lines(ci_caveat(advice, search.as_ref(), file));
 
     if !advice.results().is_safe() {
-        fix::add_footer(
-            &mut report,
-            ClientFix::Needed,
-            "a timeline, the changes to the file and an outline of the code",
-        );
+        report.add_to_full_report_only([recipe::GUARD_HINT.to_owned()]);
+        report.add_to_short_report_only("--details adds a timeline, and the changes to the scenario file.");
     }
-    report.text(length)
+    report.text_within(LINES_MAX, length)
 }
 
 fn add_verdict(report: &mut Outline, advice: &SpecAdvice, ticket: &Ticket) {
-    match &ticket.verdict {
-        TicketVerdict::Safe { conditions } => assumptions::add_claim(report, "Safe", conditions),
-        TicketVerdict::NotSafe { harms, .. } => {
-            report.add_lines([ticket.title(), harms.join(" ")]);
-        }
+    let reasons = ticket.verdict.reasons();
+    let verdict = report.add_lines(std::iter::once(ticket.title()).chain(reasons.iter().map(TicketLine::text)));
+    if matches!(ticket.verdict, TicketVerdict::Safe { .. }) {
+        verdict.when_shortened(Cut::Lists, [ticket.title_in_one_line()]);
     }
     report.add_line(advice.setup_line());
 
@@ -84,15 +86,18 @@ fn add_verdict(report: &mut Outline, advice: &SpecAdvice, ticket: &Ticket) {
     }
 }
 
-/// Adds a section of the ticket, which becomes one line at `cut`.
-fn add_section(report: &mut Outline, lines: &[TicketLine], cut: Cut) {
+/// Adds a section of the ticket, which becomes one line if the report is too long.
+fn add_list(report: &mut Outline, lines: &[TicketLine]) {
+    if lines.is_empty() {
+        return;
+    }
     let sentences: Vec<String> = lines.iter().map(|line| line.text_with_bullet("")).collect();
     report.add_blank_line();
-    report.add_lines(lines.iter().map(TicketLine::text)).when_shortened(cut, [sentences.join(" ")]);
+    report.add_lines(lines.iter().map(TicketLine::text)).when_shortened(Cut::Lists, [sentences.join(" ")]);
 }
 
 /// More examples and the recipe as code, if the policy is unsafe.
-fn details(advice: &SpecAdvice) -> Vec<String> {
+fn details(advice: &SpecAdvice, ticket: &Ticket) -> Vec<String> {
     let mut lines = vec![String::new()];
     if advice.results().is_safe() {
         return lines;
@@ -104,25 +109,30 @@ fn details(advice: &SpecAdvice) -> Vec<String> {
         lines.extend(failed.iter().map(|failed| assumptions::witness_line(&failed.failure)));
         lines.push(String::new());
     }
-    lines.extend(advice.send_once_warning().map(str::to_owned));
-    lines.push(RECIPE_INTRODUCTION.to_owned());
-    lines.extend(recipe::code_outline().lines.iter().map(|line| format!("  {line}").trim_end().to_owned()));
-    lines.push(String::new());
+    if shows_recipe(advice, ticket) {
+        lines.push(RECIPE_INTRODUCTION.to_owned());
+        lines.extend(recipe::code_outline().lines.iter().map(|line| format!("  {line}").trim_end().to_owned()));
+        lines.push(String::new());
+    }
     lines
 }
 
 /// The full advice as Markdown, plus the counterexample and the recommended contents of the scenario `file`.
 pub fn markdown(advice: &SpecAdvice, file: &str) -> String {
     build_string(|out| {
-        writeln!(out, "# Retries of {}: {}\n", tool_and_contract(advice), verdict_in_title(advice))?;
-        write_ticket(out, &advice.ticket())?;
+        let ticket = advice.ticket();
+        write_ticket(out, &ticket)?;
+        writeln!(out, "Operation: {}.\n", tool_and_contract(advice))?;
         writeln!(out, "{}\n\nBounds: {}.", advice.setup_line(), advice.describe_bounds())?;
 
         if let Some(snippet) = advice.changes().as_ref().and_then(fix::snippet) {
             writeln!(out, "\nIn the scenario file, the client's changes are:\n\n```text\n{snippet}\n```")?;
         }
+        if shows_recipe(advice, &ticket) {
+            write_recipe(out)?;
+        }
         if !advice.results().is_safe() {
-            write_recipe(out, advice)?;
+            writeln!(out, "\n{}", recipe::GUARD_HINT)?;
         }
         write_counterexample(out, advice)?;
         write_scenario_and_ci(out, advice, file)
@@ -130,42 +140,39 @@ pub fn markdown(advice: &SpecAdvice, file: &str) -> String {
 }
 
 fn write_ticket(out: &mut impl Write, ticket: &Ticket) -> fmt::Result {
-    writeln!(out, "{}\n", ticket.title())?;
-    write_lines(out, &ticket.verdict.reasons(), "- ")?;
+    writeln!(out, "# {}\n", ticket.title())?;
+    write_lines(out, &ticket.verdict.reasons())?;
 
     writeln!(out, "## To do\n")?;
-    write_lines(out, &ticket.client_lines(), "- [ ] ")?;
-    write_lines(out, &ticket.person_lines(), "- ")?;
-    write_lines(out, &ticket.outlook.lines(), "- ")?;
+    write_lines(out, &[ticket.library_line()])?;
+    write_checkboxes(out, &ticket.client_lines())?;
+    write_lines(out, &ticket.person_lines())?;
+    write_checkboxes(out, &ticket.other_change_lines())?;
+    write_lines(out, &ticket.outlook_lines())?;
 
     writeln!(out, "## Current setup\n")?;
-    write_lines(out, &ticket.answer_lines(), "- ")
+    write_lines(out, &ticket.answer_lines())
 }
 
-fn write_lines(out: &mut impl Write, lines: &[TicketLine], bullet: &str) -> fmt::Result {
-    lines.iter().try_for_each(|line| writeln!(out, "{}\n", line.text_with_bullet(bullet)))
+fn write_lines(out: &mut impl Write, lines: &[TicketLine]) -> fmt::Result {
+    lines.iter().try_for_each(|line| writeln!(out, "{}\n", line.text()))
 }
 
-fn verdict_in_title(advice: &SpecAdvice) -> &'static str {
-    if advice.results().is_safe() {
-        return "safe";
-    }
-    let current_policy = &advice.results().now;
-    // The policy fails either without a fault, or under some plan. If neither is so, it was only not proved safe.
-    let has_failed_run = current_policy.baseline_problem().is_some() || current_policy.wrong.is_some();
-    if has_failed_run { "not safe" } else { "unknown" }
+fn write_checkboxes(out: &mut impl Write, lines: &[TicketLine]) -> fmt::Result {
+    lines.iter().try_for_each(|line| writeln!(out, "{}\n", line.text_with_bullet("- [ ] ")))
 }
 
-fn write_recipe(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Result {
-    writeln!(out, "\n## The recipe\n")?;
-    if let Some(warning) = advice.send_once_warning() {
-        writeln!(out, "{warning}\n")?;
-    }
-    writeln!(out, "{RECIPE_INTRODUCTION}\n\n```python")?;
+/// The recipe's code resends, so it would contradict the advice to send once.
+const fn shows_recipe(advice: &SpecAdvice, ticket: &Ticket) -> bool {
+    !advice.results().is_safe() && !ticket.procedure.sends_once
+}
+
+fn write_recipe(out: &mut impl Write) -> fmt::Result {
+    writeln!(out, "\n## The recipe\n\n{RECIPE_INTRODUCTION}\n\n```python")?;
     for line in &recipe::code_outline().lines {
         writeln!(out, "{line}")?;
     }
-    writeln!(out, "```\n\n{} {}", recipe::STARTER_HINT, recipe::GUARD_HINT)
+    writeln!(out, "```")
 }
 
 fn write_counterexample(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Result {
@@ -197,7 +204,8 @@ fn tool_and_contract(advice: &SpecAdvice) -> String {
 /// The advice as JSON. `has_no_answers` means that the user gave no answers, so the listed ones are assumed.
 pub fn json(advice: &SpecAdvice, file: &str, has_no_answers: bool) -> String {
     let answer_ids = all_questions().into_iter().map(|question| {
-        let answer_id = answer_index_in(&question, advice.spec()).map(|index| question.answers[index].id.clone());
+        let answer_id =
+            answer_index_in(&question, advice.answered_spec()).map(|index| question.answers[index].id.clone());
         (question.id, answer_id)
     });
     let current_policy = &advice.results().now;
@@ -206,6 +214,7 @@ pub fn json(advice: &SpecAdvice, file: &str, has_no_answers: bool) -> String {
         "assumed": has_no_answers,
         "answers": answer_ids.collect::<Value>(),
         "safe": advice.results().is_safe(),
+        "title": ticket.title_in_one_line(),
         "verdict": advice.verdict_lines().join(" "),
         "assumptions": assumptions::json(&advice.assumptions()),
         "assumesKeysNeverExpire": relies_on_permanent_keys(advice.spec()),
@@ -252,7 +261,7 @@ fn shell_quoted(file: &str) -> String {
 
 /// A warning about the CI commands. A stopgap policy is not safe, so they either fail or leave some faults out.
 fn ci_caveat(advice: &SpecAdvice, search: Option<&CiSearch>, file: &str) -> Option<String> {
-    let is_stopgap_policy = advice.results().meanwhile.is_some();
+    let is_stopgap_policy = advice.results().meanwhile.is_some() && !advice.results().is_safe();
     if !is_stopgap_policy {
         return None;
     }

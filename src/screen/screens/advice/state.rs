@@ -31,11 +31,11 @@ use std::sync::{Arc, OnceLock};
 
 use retryscope_core::advise::{self, Advice, Answer, Question};
 use retryscope_core::internal::advise::{
-    ServiceOrigin, SpecAdvice, Ticket, is_relevant, is_same_spec, questions_on_screen, without_fault_or_expectations,
+    GivenAnswers, SpecAdvice, Ticket, is_relevant, is_same_spec, questions_on_screen, without_fault_or_expectations,
 };
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::model::Scenario;
 use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::model::{Contract, Scenario};
 use retryscope_core::trace::Trace;
 
 use self::pages::RetentionStatus;
@@ -73,7 +73,9 @@ pub struct AdviceState {
     // ── The answers ──
     /// The client and the service that the answers describe. Each changed answer changes this run.
     run_from_answers: RunSpec,
-    origin: ServiceOrigin,
+    /// The contract that the user started with or last picked, before any answers changed it.
+    chosen_contract: Contract,
+    given: GivenAnswers,
     /// Whether the user has confirmed the retention. The duration itself is in `run_from_answers`.
     retention_status: RetentionStatus,
     /// The retention that the user is typing.
@@ -124,6 +126,8 @@ impl AdviceState {
     pub(crate) fn prefilled_from(run: &RunSpec) -> Self {
         let with_circumstances = run.settings();
         let without_circumstances = run.base_scenario();
+        // A strategy that matches no preset is the user's own, so it already describes their client.
+        let is_own_client = without_circumstances.strategy.known_as().is_none();
         Self {
             questions: questions_on_screen().into_iter().filter(|question| is_relevant(question, run)).collect(),
             cursor: 0,
@@ -134,11 +138,11 @@ impl AdviceState {
 
             // A file's `expect` states how the original run ends, which an answer may change.
             run_from_answers: run.edited(|parts| parts.base_scenario.expect = None),
-            origin: ServiceOrigin::new(&with_circumstances.contract),
+            chosen_contract: with_circumstances.contract.clone(),
+            given: if is_own_client { GivenAnswers::default() } else { GivenAnswers::for_built_in_client() },
             retention_status: RetentionStatus::Assumed,
             typed_retention: None,
-            // A strategy that matches no preset is the user's own, so it already describes their client.
-            has_described_client: without_circumstances.strategy.known_as().is_none(),
+            has_described_client: is_own_client,
             refused: None,
 
             simulated_runs: Arc::default(),
@@ -158,8 +162,11 @@ impl AdviceState {
         &self.run_from_answers
     }
 
-    pub(crate) fn set_origin(&mut self, origin: ServiceOrigin) {
-        self.origin = origin;
+    pub(crate) fn set_given_answers(&mut self, contract: &Contract, given: GivenAnswers) {
+        self.chosen_contract.clone_from(contract);
+        self.given = given;
+        // A search that has started may have read the answers differently.
+        *self.search_mut() = BackgroundTask::default();
     }
 
     pub(crate) const fn has_described_client(&self) -> bool {

@@ -8,7 +8,7 @@ use retryscope::model::{Contract, Fault, SimDuration};
 use retryscope::search::fix::NEVER;
 use retryscope::tui::challenges::Challenges;
 use retryscope_core::internal::advise::{
-    ServiceOrigin, SpecAdvice, all_questions, answer_text_in, is_relevant, spec_with_answers,
+    SpecAdvice, all_questions, answer_text_in, is_relevant, service_title, spec_with_answers,
 };
 use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::RunSpec;
@@ -73,7 +73,7 @@ fn rebuilt_from_rows(mut row_of: impl FnMut(&Question) -> Option<String>) -> Run
             listed.push(answer);
         } else if let Some(timeout) = row.strip_suffix(", no SDK retries") {
             strategy["timeout"] = json!(duration(timeout));
-        } else if row == "after a crash at 3 s, with only its key" {
+        } else if row == "after a crash at 3 seconds, with only its key" {
             strategy["crash"] = json!({ "at": "3s", "resumeAfter": "30s", "key": "kept", "progress": "lost" });
         } else {
             let lifetime = if row.ends_with(", sent once") { Some("0 s") } else { row.strip_prefix("pinned for ") };
@@ -236,7 +236,7 @@ fn two_taps_reach_any_preset() {
         let mut phone = Phone::in_advice(size);
         for preset in Contract::all() {
             phone.press("p");
-            phone.tap(&ServiceOrigin::new(&preset).title(&preset));
+            phone.tap(&service_title(&preset));
 
             assert_eq!(phone.seat.app().advising().unwrap().scenario().contract, preset);
             assert!(phone.text().contains("Does the service accept"), "{}", phone.text());
@@ -246,13 +246,33 @@ fn two_taps_reach_any_preset() {
 
 #[test]
 fn a_phone_can_answer_five_minutes_or_not_sure() {
-    for (choice, step) in [("5 minutes", "Stop resending 4 minutes 30 seconds"), ("30 minutes", "1. Find out how long")]
-    {
+    for (choice, step) in [("5 minutes", "under 4 minutes old"), ("30 minutes", "Never resend.")] {
         let mut phone = Phone::in_advice(PHONES[0]);
 
         phone.answer("Key retention", choice);
 
         let copied = phone.get_advice();
         assert!(copied.contains(step), "{copied}");
+    }
+}
+
+#[test]
+fn the_answers_stand_still_while_a_search_runs() {
+    let labels: Vec<String> = all_questions().iter().map(|question| format!("{}  ", question.label)).collect();
+    let rows = |text: &str| -> Vec<_> {
+        labels.iter().map(|label| text.lines().position(|line| line.contains(label))).collect()
+    };
+    for size in effort::sampled(PHONES, 3) {
+        let mut phone = Phone::in_advice(size);
+        // These give a short verdict, and two long ones with conditions.
+        for keys in ["8 →", "6 ←", "←", "3 →"] {
+            phone.keys(keys);
+            let searching = phone.text();
+
+            phone.search();
+
+            assert!(searching.contains("Simulating"), "{searching}");
+            assert_eq!(rows(&phone.text()), rows(&searching), "{searching}\n{}", phone.text());
+        }
     }
 }

@@ -67,7 +67,7 @@ fn a_wider_window_never_has_a_shorter_form() {
 fn a_service_that_requires_a_key_has_a_fix() {
     let mut app = at_end(&scenario(&json!({ "strategy": "naive-retry", "fault": "none", "contract": "square" })));
     press(&mut app, "w");
-    assert!(text(&paint(&app, SIZE)).contains("Fix  Pin the key"));
+    assert!(text(&paint(&app, SIZE)).contains("send it once, with a key."));
     press(&mut app, "Enter");
     assert_eq!(app.trace().tally().charges, 1);
 }

@@ -20,12 +20,15 @@ const REACTIONS: [(&str, &str); 5] = [
     ("a 503 or 429", "onUnavailable"),
 ];
 
-/// Reads a time as a sentence shows it, such as `1,725 s`.
+/// Reads a time as a sentence shows it, such as `28 min 45 s` or `2 minutes`.
 fn duration(text: &str) -> SimDuration {
-    let (number, unit) = text.split_once(' ').expect("a number and a unit");
-    let units = [("ms", 1.0), ("s", 1e3), ("min", 6e4), ("h", 36e5), ("days", 864e5)];
-    let (_, ms) = units.into_iter().find(|(name, _)| *name == unit).expect("a unit");
-    format!("{:.0}ms", number.replace(',', "").parse::<f64>().expect("a number") * ms).parse().expect("a time")
+    let units = [("ms", 1.0), ("milli", 1.0), ("s", 1e3), ("min", 6e4), ("h", 36e5), ("d", 864e5)];
+    let words: Vec<&str> = text.split(' ').collect();
+    let parts = words.chunks(2).map(|part| {
+        let (_, ms) = units.into_iter().find(|(unit, _)| part[1].starts_with(unit)).expect("a unit");
+        part[0].replace(',', "").parse::<f64>().expect("a number") * ms
+    });
+    format!("{:.0}ms", parts.sum::<f64>()).parse().expect("a time")
 }
 
 fn follow_in_client(fix: &str, strategy: &mut Value) {
@@ -54,11 +57,7 @@ fn follow_in_client(fix: &str, strategy: &mut Value) {
     }
     if let Some((_, rest)) = fix.split_once("Raise the timeout to ") {
         let timeout = duration(rest.split(", because").next().expect("a time"));
-        for pointer in ["/timeout", "/transport/timeout"] {
-            if let Some(field) = strategy.pointer_mut(pointer) {
-                *field = json!(timeout.max(serde_json::from_value(field.clone()).expect("a time")));
-            }
-        }
+        strategy["timeout"] = json!(timeout.max(serde_json::from_value(strategy["timeout"].clone()).expect("a time")));
     }
     removed.extend(says("Turn off the SDK").then_some("transport"));
     removed.extend((says("Drop the cache") && strategy["memo"] == "by-arguments").then_some("memo"));
@@ -69,7 +68,6 @@ fn follow_in_client(fix: &str, strategy: &mut Value) {
     }
     let guesses = |value: &Value| *value == "fail" || *value == "completed";
     let edits = [
-        (says("SDK's retries send the same key"), "/transport/repeatsKey", json!(true)),
         (says("Back off for only 1 s"), "/backoff", json!("1s")),
         (sends_once || says("After the last attempt, report unknown"), "/onExhausted", json!("escalate")),
         (

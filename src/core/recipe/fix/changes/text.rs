@@ -16,6 +16,7 @@ use crate::model::number::counted;
 use crate::model::spec::file::short_strategy_json;
 use crate::model::text::truncated_name;
 use crate::recipe::fix::client::ClientChange;
+use crate::recipe::fix::retention_request;
 use crate::recipe::fix::trial::FixChange;
 
 /// A line of a fix.
@@ -53,6 +54,10 @@ impl Changes {
         let heading = match self.reason_to_send_once() {
             Some(SendOnceReason::NoKeys) => "Your service takes no keys, so send once".to_owned(),
             Some(SendOnceReason::ShortRetention) => "Keys expire too soon for a safe retry, so send once".to_owned(),
+            Some(SendOnceReason::OverlappingRequests) => {
+                "Two requests with one key can both run, so send once".to_owned()
+            }
+            Some(SendOnceReason::GuessedRetention) => "The key retention is a guess, so send once".to_owned(),
             None => format!("Your client needs {}", counted(self.client.len(), "change")),
         };
         self.lines(heading, self.client_steps())
@@ -64,6 +69,11 @@ impl Changes {
             return Vec::new();
         }
         self.lines("Only the service can remove the remaining risk".to_owned(), self.service_steps_then_resend())
+    }
+
+    /// A sentence that asks for the key retention, if that is a guess.
+    pub fn retention_line(&self) -> Option<AdviceLine> {
+        retention_request(&self.run).map(AdviceLine::Remark)
     }
 
     fn lines(&self, heading: String, changes: impl Iterator<Item = FixChange>) -> Vec<AdviceLine> {

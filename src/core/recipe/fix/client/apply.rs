@@ -5,7 +5,6 @@
 use serde_json::Value;
 
 use super::ClientChange;
-use crate::model::circumstance::Rewording;
 use crate::model::spec::{KeySource, PinOptions, SpecParts};
 use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
 use crate::model::{SimDuration, Strategy, Task};
@@ -28,17 +27,9 @@ impl ClientChange {
             Self::TreatRewordingAsRetry => treat_rewording_as_retry(parts),
             Self::KeepArguments => keep_arguments(parts),
             Self::LetPersonWait(wait) => person::lengthen_wait(parts, wait),
-            Self::RepeatKeyInSdk => parts.change_policies(|strategy, _key| {
-                if let Some(sdk) = &mut strategy.transport {
-                    sdk.repeats_key = true;
-                }
-            }),
-            Self::RaiseTimeout(timeout) => parts.change_policies(|strategy, _key| {
-                strategy.timeout = strategy.timeout.max(timeout);
-                if let Some(sdk) = &mut strategy.transport {
-                    sdk.timeout = sdk.timeout.max(timeout);
-                }
-            }),
+            Self::RaiseTimeout(timeout) => {
+                parts.change_policies(|strategy, _key| strategy.timeout = strategy.timeout.max(timeout));
+            }
             Self::TurnOffSdkRetries => parts.change_policies(|strategy, _key| strategy.transport = None),
             Self::DropArgumentCache => parts.change_policies(|strategy, _key| {
                 if strategy.memo == SuccessCache::ByArguments {
@@ -178,11 +169,13 @@ fn changes_operation(task: &Task, argument: &str, new_value: &Value) -> bool {
 /// model retries with "Invoice for March", so the harness asks a person instead of resending. After the fix, the
 /// customer and the amount are still material, but the description is not.
 fn treat_rewording_as_retry(parts: &mut SpecParts) {
+    let Some(rewording) = parts.rewording() else { return };
+
     // Find the arguments that are mere wording. Suppose that the retry changes `description` and `amount`. The recipe
     // calls `amount` material, so only `description` is wording.
     let recipe_options = PinOptions::recommended_for(parts);
     let wording_arguments: Vec<String> =
-        arguments_that_retry_may_change(parts).into_iter().filter(|name| !recipe_options.is_material(name)).collect();
+        rewording.retry_arguments().keys().filter(|name| !recipe_options.is_material(name)).cloned().collect();
 
     change_pin_options(parts, |user_options| {
         let treats_wording_as_material = wording_arguments.iter().any(|name| user_options.is_material(name));
@@ -194,26 +187,4 @@ fn treat_rewording_as_retry(parts: &mut SpecParts) {
             }
         }
     });
-}
-
-/// The names of the arguments to which the model may give new values when it retries.
-fn arguments_that_retry_may_change(parts: &SpecParts) -> Vec<String> {
-    let mut names = Vec::new();
-    if let Some(rewording) = parts.rewording() {
-        names.extend(rewording.retry_arguments().keys().cloned());
-    }
-
-    // If the client has an SDK that retries, allow for a rewording even if the scenario states none.
-    //
-    // A material change normally goes to a person, with one exception: if the harness believes that nothing was
-    // charged, it sends the changed call under a new key. An SDK can make that belief false:
-    //
-    // 1. The SDK's first request charges, but gets no response. Its resend cannot connect.
-    // 2. The harness sees only "cannot connect", and concludes that nothing was charged.
-    // 3. The model rewords a material description. The harness sends that call under a new key, and charges again.
-    let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
-    if has_sdk {
-        names.extend(Rewording::default_for(&parts.base_scenario.task).retry_arguments().keys().cloned());
-    }
-    names
 }

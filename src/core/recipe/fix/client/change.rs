@@ -27,8 +27,6 @@ pub(crate) enum ClientChange {
     KeepArguments,
     /// Stops treating free text, such as a description, as material.
     TreatRewordingAsRetry,
-    /// Makes an SDK that retries on its own send the same key each time.
-    RepeatKeyInSdk,
     /// Stops an SDK from retrying on its own.
     TurnOffSdkRetries,
     /// Removes a cache of successful calls, which mistakes a second operation with equal arguments for a repeat.
@@ -69,7 +67,6 @@ impl ClientChange {
             | Self::AllowResendsFor(_)
             | Self::RaiseTimeout(_)
             | Self::KeepArguments
-            | Self::RepeatKeyInSdk
             | Self::TurnOffSdkRetries
             | Self::DropLookupByKey
             | Self::EscalateFailedLookup
@@ -88,25 +85,25 @@ impl ClientChange {
             Self::SendOnce if has_record => "State the key lifetime: it is 0 s here, so the harness sends once.".into(),
             Self::SendOnce => {
                 let [.., ask_step] = recipe::STEPS;
-                format!("Save the call under its operation ID, and send it once. {ask_step}")
+                let key = if run.settings().contract.stores_keys() { ", with a key" } else { "" };
+                format!("Save the call under its operation ID, and send it once{key}. {ask_step}")
             }
             Self::ShortenKeyLifetime(lifetime) => {
-                format!("State the key lifetime: after {}, the harness asks a person instead.", lifetime.human())
+                format!("State the key lifetime: after {}, the harness asks a person instead.", lifetime.readable())
             }
             // "That" is the previous step, in which the service starts to keep keys.
             Self::AllowResendsFor(PinOptions::DEFAULT_KEY_LIFETIME) => "Only after that, resend the pinned key.".into(),
             Self::AllowResendsFor(lifetime) => {
-                format!("Only after that, resend the pinned key for up to {}.", lifetime.human())
+                format!("Only after that, resend the pinned key for up to {}.", lifetime.readable())
             }
             Self::RaiseTimeout(timeout) => raise_timeout_sentence(run, timeout),
             Self::LetPersonWait(wait) => {
-                format!("The person must first wait as long as a request can take, here {}.", wait.human())
+                format!("The person must first wait as long as a request can take, here {}.", wait.readable())
             }
             Self::KeepArguments => {
                 "Do not change a material argument in a retry. That makes it another operation.".into()
             }
             Self::TreatRewordingAsRetry => "State the material arguments, so that new words count as a retry.".into(),
-            Self::RepeatKeyInSdk => "Make the SDK's retries send the same key.".into(),
             Self::TurnOffSdkRetries => "Turn off the SDK's retries.".into(),
             Self::DropArgumentCache => "Drop the cache that mistakes equal arguments for the same operation.".into(),
             Self::DropLookupByArguments => "Drop the lookup.".into(),
@@ -124,9 +121,9 @@ fn raise_timeout_sentence(run: &RunSpec, timeout: SimDuration) -> String {
     let processing = run.settings().contract.processing;
     let latency = run.settings().network.latency;
     let reason = if processing.is_zero() {
-        format!("a response takes {}", (latency + latency).human())
+        format!("a response takes {}", (latency + latency).in_words())
     } else {
-        format!("the service needs {}", processing.human())
+        format!("the service needs {}", processing.in_words())
     };
-    format!("Raise the timeout to {}, because {reason}.", timeout.human())
+    format!("Raise the timeout to {}, because {reason}.", timeout.in_words())
 }

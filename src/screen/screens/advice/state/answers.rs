@@ -5,8 +5,7 @@
 
 use retryscope_core::advise;
 use retryscope_core::internal::advise::{
-    NOT_SURE_RETENTION, RETENTION, RetentionAnswer, ServiceOrigin, answer_index_in, default_task, is_relevant,
-    questions_on_screen, retention_answer, spec_with_answers,
+    answer_index_in, default_task, is_relevant, questions_on_screen, retention_answer, spec_with_answers,
 };
 use retryscope_core::internal::spec::RunSpec;
 
@@ -39,7 +38,7 @@ impl AdviceState {
     /// Selects the first of these answers that contradicts no other answer. An error message names the first
     /// contradictory answer that was tried, if there was one.
     fn choose_first_valid(&mut self, indices: impl IntoIterator<Item = usize>) {
-        let question = self.question();
+        let question = self.question().clone();
         let mut refusal_message = None;
         for answer in indices.into_iter().filter_map(|index| question.answers.get(index)) {
             let Ok(new_run) = spec_with_answers(self.own_answers(), &[answer]) else {
@@ -49,10 +48,7 @@ impl AdviceState {
                     .get_or_insert(format!("Skipped \"{answer_text}\", because it contradicts your other answers."));
                 continue;
             };
-            if question.id == RETENTION {
-                let is_guess = answer.id == NOT_SURE_RETENTION;
-                self.origin.retention = if is_guess { RetentionAnswer::NotSure } else { RetentionAnswer::Stated };
-            }
+            self.given.add(&question);
             self.has_described_client |= self.asks_about_client();
             self.set_answers(&new_run);
             break;
@@ -82,7 +78,8 @@ impl AdviceState {
             }
         });
 
-        self.origin = ServiceOrigin::new(next);
+        self.chosen_contract.clone_from(next);
+        self.given.forget_service();
         self.set_answers(&new_run);
         // The preset says how long keys are kept, but the user has yet to confirm that time.
         self.retention_status = RetentionStatus::Assumed;
@@ -98,16 +95,16 @@ impl AdviceState {
             return false;
         }
         // Replace only the old contract's default task. Any other task is the user's own.
-        self.own_answers().settings().task == default_task(&self.origin.contract)
+        self.own_answers().settings().task == default_task(&self.chosen_contract)
     }
 
     /// Replaces the answers. This returns to the questions, and discards the advice and any typed text.
     pub(super) fn set_answers(&mut self, new_run: &RunSpec) {
         // The user may change an answer about the service and then change it back. The answers then describe the
-        // selected contract again, so restore that contract, including its name.
+        // selected contract again, so restore its name.
         let new_run = new_run.edited(|parts| {
-            if advise::is_same_service(&parts.base_scenario.contract, &self.origin.contract) {
-                parts.base_scenario.contract.clone_from(&self.origin.contract);
+            if advise::is_same_service(&parts.base_scenario.contract, &self.chosen_contract) {
+                parts.base_scenario.contract.name.clone_from(&self.chosen_contract.name);
             }
         });
 
@@ -120,7 +117,8 @@ impl AdviceState {
             cursor: questions.iter().position(|question| question.id == current_id).unwrap_or(0),
             questions,
             run_expected_on_return: self.run_expected_on_return.clone(),
-            origin: self.origin.clone(),
+            chosen_contract: self.chosen_contract.clone(),
+            given: self.given.clone(),
             retention_status: self.retention_status,
             has_described_client: self.has_described_client,
             has_left_preview: self.answers_include_fix(),
@@ -176,7 +174,6 @@ impl AdviceState {
         match changed_run {
             // This also closes the text field.
             Some(changed) => {
-                self.origin.retention = RetentionAnswer::Stated;
                 self.set_answers(&changed);
             }
             None => {

@@ -12,7 +12,7 @@ use std::sync::atomic::Ordering;
 
 use retryscope_core::advise::{Advice, Remedy};
 use retryscope_core::internal::advise::{SpecAdvice, Ticket};
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 
 use super::{AdviceState, Assessment, OwnAdvice, Page};
 use crate::runs::task::{Spawner, Task};
@@ -33,21 +33,22 @@ impl AdviceState {
         let run_counter = Arc::clone(&self.simulated_runs);
         self.ticket = Arc::default();
         let ticket = Arc::clone(&self.ticket);
-        let origin = self.origin.clone();
+        let given = self.given.clone();
+        let run_to_judge = given.run_to_judge(&run_from_answers);
 
         let result_to_show_meanwhile = self.search().latest.clone();
         self.search_mut().start_with(spawner, result_to_show_meanwhile, move |publisher| {
             // A search that would take too long ends without a result, which the screen shows as "Not checked".
-            if !SpecAdvice::is_affordable(&run_from_answers) {
+            if !SpecAdvice::is_affordable(&run_to_judge) {
                 return;
             }
 
             // Stage 1, unless an earlier search has already judged these answers.
             let mut advice = stage_one_advice
-                .unwrap_or_else(|| SpecAdvice::judge_with_progress(&run_from_answers, &publisher.stop, &run_counter));
+                .unwrap_or_else(|| SpecAdvice::judge_with_progress(&run_to_judge, &publisher.stop, &run_counter));
             // Stage 2.
             if needs_fix {
-                advice = advice.with_fix(&publisher.stop, &run_counter).with_origin(origin);
+                advice = advice.with_fix(&publisher.stop, &run_counter).with_answers(run_from_answers, given);
                 if !publisher.is_stopped() {
                     ticket.get_or_init(|| advice.ticket());
                 }
@@ -72,7 +73,8 @@ impl AdviceState {
 
     /// Pairs `advice` with the run that the answers describe.
     pub(crate) fn spec_advice(&self, advice: &Advice) -> SpecAdvice {
-        SpecAdvice::new(self.run_from_answers.clone(), advice.clone()).with_origin(self.origin.clone())
+        SpecAdvice::new(self.given.run_to_judge(&self.run_from_answers), advice.clone())
+            .with_answers(self.run_from_answers.clone(), self.given.clone())
     }
 
     /// [`Self::completed_advice`], paired with the run that the answers describe.
@@ -152,7 +154,7 @@ impl AdviceState {
     pub(super) fn end_preview(&mut self) {
         let Some(own) = self.advice_before_fix.take() else { return };
 
-        self.set_answers(own.advice.spec());
+        self.set_answers(own.advice.answered_spec());
         self.request_fix();
         self.ticket = Arc::new(own.ticket.into());
         *self.search_mut() = Task::from_result(Assessment::of(own.advice));
@@ -178,7 +180,7 @@ impl AdviceState {
     /// Otherwise the fixed client would pass for the user's own, and the advice would ask for no change.
     pub(super) fn own_answers(&self) -> &RunSpec {
         match &self.advice_before_fix {
-            Some(own) => own.advice.spec(),
+            Some(own) => own.advice.answered_spec(),
             None => &self.run_from_answers,
         }
     }

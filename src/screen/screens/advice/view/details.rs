@@ -5,9 +5,9 @@
 //!  Your client sends no key. If a …                          the harm
 //!
 //!  Change the client (pin the key):
-//!  1. Before sending, save one …                             the steps of the client, and then of a person
+//!  1. Before sending, insert a record …                      the steps of the client, and then of a person
 //!
-//!  Result: with these changes, none of …                     the evidence, its limits and the answers
+//!  Result: none of 659 simulated runs …                      the evidence, its limits and the answers
 //!  Enter shows the recipe.
 //! ```
 
@@ -68,7 +68,8 @@ fn sentences(state: &AdviceState, ticket: &Ticket) -> Vec<TicketLine> {
         // A small screen may have cut the conditions on the previous page.
         TicketVerdict::Safe { .. } => [vec![TicketLine::Text(own.title())], own.verdict.reasons()].concat(),
     };
-    [reasons, client_lines(state), own.person_lines(), own.outlook.lines(), own.answer_lines()].concat()
+    let procedure = [vec![own.library_line()], client_lines(state), own.person_lines()].concat();
+    [reasons, procedure, own.other_change_lines(), own.outlook_lines(), own.answer_lines()].concat()
 }
 
 /// The sentences that fit above the last row of the current screen. There is at least one.
@@ -90,13 +91,16 @@ fn visible_sentences(state: &AdviceState, sentences: &[TicketLine], body: Rect) 
     start..sentences.len()
 }
 
-/// The rows of one sentence. A blank row sets each list apart.
+/// The rows of one sentence. A blank row sets each list apart, and also the line that introduces the steps.
 fn sentence_rows(appearance: Appearance, sentences: &[TicketLine], index: usize, body: Rect) -> Vec<Line<'static>> {
     let sentence = &sentences[index];
+    let first_heading = sentences.iter().position(|line| matches!(line, TicketLine::Heading(_)));
+    let introduces_steps = first_heading == Some(index + 1);
     let starts_group = index == 0
+        || introduces_steps
         || match sentence {
             TicketLine::Heading(_) => true,
-            TicketLine::Text(_) => matches!(sentences[index - 1], TicketLine::Bullet(_)),
+            TicketLine::Text(_) => matches!(sentences[index - 1], TicketLine::Step(..) | TicketLine::Bullet(_)),
             TicketLine::Step(..) | TicketLine::Bullet(_) => false,
         };
 

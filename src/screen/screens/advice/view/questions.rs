@@ -16,7 +16,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::advise::Question;
 use retryscope_core::internal::advise::{
-    RETENTION, ServiceOrigin, answer_index_in, answer_text_in, without_fault_or_expectations,
+    RETENTION, answer_index_in, answer_text_in, service_title, without_fault_or_expectations,
 };
 use retryscope_core::model::Contract;
 use retryscope_core::model::by_name::Preset as _;
@@ -29,13 +29,18 @@ use crate::keys::Action;
 use crate::screens::advice::state::AdviceState;
 use crate::stage::preview;
 use crate::theme::StyleRole;
+use crate::widgets::geometry::DESKTOP_COLUMNS_MIN;
 use crate::widgets::lines::{self, LineBuilder, capped_u16, skip_rows, width_inside_margins, write_paragraph};
 use crate::widgets::list;
 
 /// The list of answers shrinks to this many rows to make room for the verdict.
 const LIST_ROWS_MIN: usize = 3;
-/// The rows that a verdict usually takes.
+/// The rows that are reserved for the verdict. They do not depend on its text, so that the answers stand still while a
+/// search runs.
 const VERDICT_ROWS: usize = 4;
+const VERDICT_ROWS_ON_PHONE: usize = 6;
+/// Replaces a verdict whose conditions do not fit.
+const SHORT_SAFE_VERDICT: &str = "Safe, but only under the conditions that the advice lists.";
 /// The blank row above the list of answers, and likewise the one below it.
 const GAP_ROWS: usize = 1;
 /// The space between a question's label and its answer.
@@ -47,12 +52,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let questions = &state.questions;
     let question_text = in_words_of_task(state, &state.question().ask);
     let current_choices = choice_lines(input, state.question(), state, columns);
-    let verdict_or_notice = verdict_or_notice(input, state, columns);
+    let verdict_rows = if area.width < DESKTOP_COLUMNS_MIN { VERDICT_ROWS_ON_PHONE } else { VERDICT_ROWS };
     let choice_heights = questions.iter().map(|question| choice_lines(input, question, state, columns).len());
     let choice_rows_max = choice_heights.max().unwrap_or(0);
 
     // The question is the page's headline. It gets blank rows around it only if everything below still fits.
-    let rows_with_full_list = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + VERDICT_ROWS;
+    let rows_with_full_list = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + verdict_rows;
     let below_question = chrome::draw_headline(frame, area, appearance, &question_text, rows_with_full_list);
     write_paragraph(frame, below_question, &current_choices);
     if input.is_seat() {
@@ -61,18 +66,22 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
         let answer = answer_text_in(state.question(), state.spec());
         input.announce_to_screen_reader(AnnouncementTopic::Goal, &question_text);
         input.announce_to_screen_reader(AnnouncementTopic::Prompt, &format!("Your answer: {answer}."));
-        input.announce_lines_to_screen_reader(AnnouncementTopic::Result, &verdict_or_notice);
     }
 
     // The choices of some questions take more rows than others. If there is room, always reserve the maximum, so that
     // the list of answers does not move from question to question.
-    let rows_with_short_list = choice_rows_max + GAP_ROWS + LIST_ROWS_MIN + GAP_ROWS + verdict_or_notice.len();
+    let rows_with_short_list = choice_rows_max + GAP_ROWS + LIST_ROWS_MIN + GAP_ROWS + verdict_rows;
     let choice_rows =
         if rows_with_short_list <= below_question.height.into() { choice_rows_max } else { current_choices.len() };
     let below_choices = skip_rows(below_question, choice_rows + GAP_ROWS);
 
-    let [list_area, verdict_area] = list_and_verdict_areas(below_choices, questions.len(), verdict_or_notice.len());
+    let [list_area, verdict_area] = list_and_verdict_areas(below_choices, questions.len(), verdict_rows);
     draw_answers(frame, list_area, input, state);
+
+    let verdict_or_notice = verdict_or_notice(input, state, verdict_area);
+    if input.is_seat() {
+        input.announce_lines_to_screen_reader(AnnouncementTopic::Result, &verdict_or_notice);
+    }
     if state.has_described_client() {
         // The example is a failing run or, for a safe client, a lost response that it survives.
         preview::draw_text_and_run(frame, verdict_area, appearance, &verdict_or_notice, state.example_trace());
@@ -88,19 +97,21 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
 pub(super) fn draw_services(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState) {
     let question = "Which service do you call?";
     let presets = Contract::known();
-    let title = |preset| ServiceOrigin::new(preset).title(preset);
     let selected = presets.iter().position(|preset| preset.name == state.scenario().contract.name).unwrap_or(0);
 
     let below_question = chrome::draw_headline(frame, area, input.appearance, question, presets.len());
     let rows = list::draw(frame, below_question, input.appearance, selected, presets.len(), |index, columns| {
-        LineBuilder::new(input.appearance).truncated_text(StyleRole::Text, &title(&presets[index]), columns)
+        LineBuilder::new(input.appearance).truncated_text(StyleRole::Text, &service_title(&presets[index]), columns)
     });
     for (row, index) in rows {
         input.add_click_target(row, Action::Nth(index));
     }
 
     input.announce_to_screen_reader(AnnouncementTopic::Goal, question);
-    input.announce_to_screen_reader(AnnouncementTopic::Prompt, &format!("Your answer: {}.", title(&presets[selected])));
+    input.announce_to_screen_reader(
+        AnnouncementTopic::Prompt,
+        &format!("Your answer: {}.", service_title(&presets[selected])),
+    );
 }
 
 /// The list of answers gets the rows that the verdict does not need: at least [`LIST_ROWS_MIN`], and at most one for
@@ -189,8 +200,9 @@ fn choices(input: &ViewInput<'_>, question: &Question, state: &AdviceState, colu
 
 /// The text below the list of answers. It is the first of these that applies: an error, a request for the key
 /// retention, a request to describe the client, the status of a search that has no result yet, or the verdict.
-fn verdict_or_notice(input: &ViewInput<'_>, state: &AdviceState, columns: usize) -> Vec<Line<'static>> {
+fn verdict_or_notice(input: &ViewInput<'_>, state: &AdviceState, area: Rect) -> Vec<Line<'static>> {
     let appearance = input.appearance;
+    let columns = width_inside_margins(area);
     let wrapped = |role, text: &str| lines::wrap_styled(appearance, role, text, columns);
     if let Some(error_message) = &state.refused {
         return wrapped(StyleRole::WARNING, error_message);
@@ -212,18 +224,24 @@ fn verdict_or_notice(input: &ViewInput<'_>, state: &AdviceState, columns: usize)
         return super::search_status(appearance, state, columns);
     };
 
-    // Show only the verdict's first two lines. The first says whether the client is safe. The second gives an example
-    // of a failure, or explains what "safe" means.
-    let verdict_lines = state.spec_advice(&assessment.advice).verdict_lines();
-    let first_line_role = if assessment.advice.is_safe() { StyleRole::Good } else { StyleRole::Bad };
-    let lines = [first_line_role, StyleRole::Text].into_iter().zip(verdict_lines);
-
     // The notice comes first, so that a small screen never shows the fix's verdict without it.
     let mut text = Vec::new();
     if let Some(notice) = state.preview_notice() {
         let saving = if state.answers_include_fix() && !input.is_seat() { " Ctrl-S saves its steps." } else { "" };
         text = wrapped(StyleRole::HIGHLIGHT, &format!("{notice}{saving}"));
     }
-    text.extend(lines.flat_map(|(role, line)| wrapped(role, &line)));
+
+    let rows = usize::from(area.height);
+    let is_safe = assessment.advice.is_safe();
+    let verdict_lines = state.spec_advice(&assessment.advice).verdict_lines();
+    let verdict = wrapped(if is_safe { StyleRole::Good } else { StyleRole::Bad }, &verdict_lines[0]);
+    let would_cut_conditions = is_safe && text.len() + verdict.len() > rows;
+    text.extend(if would_cut_conditions { wrapped(StyleRole::Good, SHORT_SAFE_VERDICT) } else { verdict });
+
+    // The second line gives an example of a failure, or explains what "safe" means.
+    let explanation = verdict_lines.get(1).map(|line| wrapped(StyleRole::Text, line)).unwrap_or_default();
+    if text.len() + explanation.len() <= rows {
+        text.extend(explanation);
+    }
     text
 }

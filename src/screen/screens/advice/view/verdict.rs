@@ -5,7 +5,7 @@
 //!  Example: the first response is lost.                      its conditions, or the cause of the failure
 //!     Agent          In flight          Ledger               the run
 //!  Change the client (pin the key):
-//!  1. Before sending, save one …                             as many steps as fit
+//!  1. Before sending, insert a record …                       as many steps as fit
 //!  Enter shows all 7 steps.
 //! ```
 
@@ -57,9 +57,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let below_headline = chrome::draw_headline(frame, area, appearance, &headline, rows_needed_below);
     let below_reasons = write_paragraph(frame, below_headline, &reasons);
 
-    // List as many steps as leave space for the picture, but at least one.
+    // List as many steps as leave space for the picture. The first one may shrink the picture, but not displace it.
     let free_rows = usize::from(below_reasons.height);
-    let shown_steps = (1..=step_count).rev().find(|count| rows_with_steps(*count) <= free_rows).unwrap_or(1);
+    let rows_with_first_step = wrap_all(appearance, first_steps(&fix, 1), columns).len() + PROMPT_ROWS;
+    let steps_min = usize::from(rows_with_first_step + usize::from(PICTURE_ROWS_MIN) <= free_rows);
+    let shown_steps = (1..=step_count).rev().find(|count| rows_with_steps(*count) <= free_rows).unwrap_or(steps_min);
     let steps = wrap_all(appearance, first_steps(&fix, shown_steps), columns);
 
     let control = input.control_name("Enter", "next page");

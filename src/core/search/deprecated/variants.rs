@@ -9,11 +9,12 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::{ExtraRuns, Trigger};
+use super::best_candidate::passing_candidates;
 use crate::model::Scenario;
 use crate::model::spec::RunSpec;
 use crate::search::bounds::Bounds;
-use crate::search::fix::{Fix, passing_candidates};
+use crate::search::fix::Fix;
+use crate::search::safety::{ExtraRuns, Trigger};
 use crate::trace::OutcomeKind;
 
 /// The variants that pass both rounds. Each [`Fix`] holds one variant's strategy, and the results of its runs.

@@ -7,8 +7,8 @@
 //! A [`Fix`] holds the new policy as a `Strategy`, which cannot express a pinned key. So if the fix has one key for all
 //! attempts, the user is told to pin that key.
 
-use super::questionnaire::{ATTEMPTS, CLIENT_KEY, LOOKUP};
-use super::{Question, answered, questions};
+use crate::advise::questionnaire::{ATTEMPTS, CLIENT_KEY, LOOKUP};
+use crate::advise::{Question, answered, questions};
 use crate::model::number::counted;
 use crate::model::strategy::habit::Habit;
 use crate::model::strategy::{KeyPolicy, OnExhausted, Verify};

@@ -1,0 +1,183 @@
+//! The steps of a [ticket](super): one of two fixed procedures in `assets/procedures.json`, *resend* or *send once*.
+//!
+//! Only the *blanks*, such as `{deadline}`, and the words for the effect change. Each procedure is safe only as a
+//! whole, so add no step for a special case. Such a case belongs in [`other_changes`](super::other_changes).
+
+use std::sync::LazyLock;
+
+use serde::Deserialize;
+
+use crate::advise::spec::SpecAdvice;
+use crate::model::SimDuration;
+use crate::model::number::counted;
+use crate::model::spec::{KeySource, PinOptions, RunSpec};
+use crate::recipe::fix::client::ClientChange;
+use crate::recipe::fix::{longest_request_time, resends_key};
+use crate::recipe::lifetime;
+use crate::recipe::vendor::{Vendor, is_retention_guessed};
+
+static TEMPLATES: LazyLock<Templates> = LazyLock::new(|| {
+    serde_json::from_str(include_str!("../../assets/procedures.json")).expect("the procedures are read in a test")
+});
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+struct Templates {
+    first_line: String,
+    resend: StepTemplates,
+    send_once: StepTemplates,
+    heading_to_confirm: String,
+    heading_for_guess: String,
+    person_heading: String,
+    and_a_key: String,
+    look: String,
+    look_without_lookup: String,
+    last_lines: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct StepTemplates {
+    heading: String,
+    client: Vec<String>,
+    person: Vec<String>,
+}
+
+/// A procedure with its blanks filled in.
+#[derive(Clone, Debug)]
+pub struct Procedure {
+    pub sends_once: bool,
+    /// Offers the library `once` in place of the steps.
+    pub first_line: String,
+    /// Says whether the client's steps are changes to make, or behaviour to confirm.
+    pub client_heading: String,
+    pub client_steps: Vec<String>,
+    pub person_heading: String,
+    /// How a person settles an unknown outcome.
+    pub person_steps: Vec<String>,
+    /// The vendor's warning, if there is one, and the rules for a settled record.
+    pub last_lines: Vec<String>,
+}
+
+/// The values of the blanks.
+pub(super) struct Blanks<'a> {
+    /// The recommended client, with today's service.
+    pub(super) run: &'a RunSpec,
+    /// How late an effect can appear in a lookup. `None` if the service has no lookup.
+    pub(super) lookup_lag: Option<SimDuration>,
+}
+
+impl Procedure {
+    /// `changes` lead from the user's client to the recommended one.
+    pub(super) fn new(advice: &SpecAdvice, changes: &[ClientChange], blanks: &Blanks<'_>) -> Self {
+        let sends_once = blanks.deadline().is_none();
+        let steps = if sends_once { &TEMPLATES.send_once } else { &TEMPLATES.resend };
+        let contract = &blanks.run.settings().contract;
+        let warning = Vendor::of(contract).and_then(|vendor| vendor.warning.as_ref());
+
+        let must_stop_resending = changes.contains(&ClientChange::SendOnce);
+        let heading = if must_stop_resending && advice.results().is_safe() && is_retention_guessed(contract) {
+            &TEMPLATES.heading_for_guess
+        } else if !must_stop_resending && is_client_sound(advice, changes) {
+            &TEMPLATES.heading_to_confirm
+        } else {
+            &steps.heading
+        };
+
+        Self {
+            sends_once,
+            first_line: blanks.fill(&TEMPLATES.first_line),
+            client_heading: heading.clone(),
+            client_steps: steps.client.iter().map(|step| blanks.fill(step)).collect(),
+            person_heading: TEMPLATES.person_heading.clone(),
+            person_steps: steps.person.iter().map(|step| blanks.fill(step)).collect(),
+            last_lines: warning.into_iter().chain([&TEMPLATES.last_lines]).map(|line| blanks.fill(line)).collect(),
+        }
+    }
+}
+
+/// Whether the client is right as the user described it. Its service, or a person, may still do harm.
+fn is_client_sound(advice: &SpecAdvice, changes: &[ClientChange]) -> bool {
+    if advice.record_overrides_failed() || advice.record_overrides_lost_key() {
+        return false;
+    }
+    advice.results().is_safe() || changes.iter().all(|change| matches!(change, ClientChange::LetPersonWait(_)))
+}
+
+impl Blanks<'_> {
+    /// Adapts the template to the user's effect, and fills its blanks. The user's words are never read as a template.
+    fn fill(&self, template: &str) -> String {
+        let effect = self.run.settings().task.effect();
+        let mut text = String::new();
+        for part in template.split('}') {
+            match part.split_once('{') {
+                Some((words, blank)) => text.extend([effect.substitute_words(words), self.value_of(blank)]),
+                None => text.push_str(&effect.substitute_words(part)),
+            }
+        }
+        text
+    }
+
+    fn value_of(&self, blank: &str) -> String {
+        let settings = self.run.settings();
+        let vendor = Vendor::of(&settings.contract);
+        match blank {
+            "deadline" | "lifetime" => self.deadline().map_or("0".to_owned(), |time| time.rounded_down().in_words()),
+            "attempts" => counted(settings.strategy.max_attempts.get(), "time"),
+            "wait" => self.wait().in_words(),
+            "key" if *self.run.key_source() == KeySource::PerIntent => "your key".to_owned(),
+            "key" => "a random key".to_owned(),
+            "and a key" if settings.contract.stores_keys() => self.fill(&TEMPLATES.and_a_key),
+            "and a key" => String::new(),
+            "key place" => {
+                let place = vendor.and_then(|vendor| vendor.key_place.as_deref());
+                place.unwrap_or("the service's idempotency header or field").to_owned()
+            }
+            "look" if self.lookup_lag.is_some() => self.fill(&TEMPLATES.look),
+            "look" => self.fill(&TEMPLATES.look_without_lookup),
+            "service" => match vendor {
+                Some(vendor) => vendor.name_in_sentence.as_ref().unwrap_or(&vendor.name).clone(),
+                None => "the service".to_owned(),
+            },
+            _ => unreachable!("a test fills every blank, and {blank} is none of them"),
+        }
+    }
+
+    /// How long the client may resend. `None` if it sends once.
+    fn deadline(&self) -> Option<SimDuration> {
+        // A sound client may have no record, and so no limit of its own.
+        let own = self.run.key_source().pin_options().map_or(PinOptions::DEFAULT_KEY_LIFETIME, |pin| pin.key_lifetime);
+        let deadline = lifetime::longest_safe_resend_period(self.run).map_or(own, |longest| own.min(longest));
+        (resends_key(self.run) && !deadline.is_zero()).then_some(deadline)
+    }
+
+    /// The time from the deadline until the key expires. `None` if the client sends once, or if keys never expire.
+    fn margin(&self) -> Option<SimDuration> {
+        let retention = self.run.settings().contract.retention.limit()?;
+        Some(SimDuration::ms(retention.as_ms() - self.deadline()?.as_ms()))
+    }
+
+    fn wait(&self) -> SimDuration {
+        let longest_request = longest_request_time(self.run).max(self.run.person_wait_time().unwrap_or_default());
+        (longest_request + self.lookup_lag.unwrap_or_default()).rounded_up()
+    }
+
+    /// The assumptions behind the deadline and the wait. `docs/reference/explore.md` lists the others.
+    pub(super) fn describe_assumptions(&self) -> String {
+        let margin = match self.margin() {
+            Some(margin) => format!("within the margin of {} before its key expires, and ", margin.in_words()),
+            None => String::new(),
+        };
+        let (less_lag, evidence) = match self.lookup_lag {
+            None => ("", "the service's owner knows of every charge".to_owned()),
+            Some(SimDuration::ZERO) => ("", "the lookup shows every charge at once".to_owned()),
+            Some(lag) => (", less the lookup's lag", format!("the lookup shows every charge after {}", lag.in_words())),
+        };
+        self.run.settings().task.effect().substitute_words(&format!(
+            "The steps assume that every request ends {margin}within the person's wait of {}{less_lag}. That includes \
+             a frozen worker, and work after a 500. They also assume that {evidence}, and that the person can tell which \
+             order it belongs to.",
+            self.wait().in_words()
+        ))
+    }
+}
