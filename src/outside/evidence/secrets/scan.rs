@@ -45,10 +45,24 @@ pub(super) fn find_secrets(text: &str) -> Vec<&str> {
     let mut end = 0;
     while let Some(word) = first_word(&text[end..]) {
         scanner.advance_to(word, end);
-        let secret = scanner.secret_at(word).and_then(credential);
-        let consumed = secret.unwrap_or(word);
-        end = offset(text, consumed) + consumed.len();
-        secrets.extend(secret);
+        let attached = scanner.attached_secret(word).and_then(credential);
+        let introduced = scanner.secret_at(word).and_then(credential);
+
+        // Both are found in `login -password abc`, which may also be `-p` with the value `assword`.
+        for secret in attached.into_iter().chain(introduced) {
+            let start = offset(text, secret);
+            // The two overlap in `-password=abc`.
+            let unmasked = start.max(end)..start + secret.len();
+            if !unmasked.is_empty() {
+                end = unmasked.end;
+                secrets.push(&text[unmasked]);
+            }
+        }
+        // In `sshpass -pMyToken redis-cli -a abc`, the second is really a program.
+        if let Some((_, next_word)) = attached.zip(introduced) {
+            scanner.options.remember_if_known_program(next_word);
+        }
+        end = end.max(offset(text, word) + word.len());
     }
     secrets
 }
@@ -133,7 +147,7 @@ impl<'a> Scanner<'a> {
             login_in_url(address)
         } else if word.starts_with('-') {
             // `--token TOKEN`.
-            self.option_value(word, from_word)
+            self.secret_after_option(word, after)
         } else if is_telegram_bot(word) {
             // `/bot123:TOKEN/sendMessage`.
             Some(take_until(after.strip_prefix(':')?, |letter| letter == '/' || letter.is_whitespace()))
@@ -157,21 +171,26 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// The secret that an option takes. `from_option` is the text from the start of the option on.
-    fn option_value(&self, option: &'a str, from_option: &'a str) -> Option<&'a str> {
-        let after = &from_option[option.len()..];
+    /// The secret that is attached to an option, as in `-pVALUE` and `-uNAME:VALUE`.
+    fn attached_secret(&self, word: &'a str) -> Option<&'a str> {
+        // The value may go on beyond the word, as in `-pab!c`, so it is taken from the text.
+        let value = || leading_value(&self.text[offset(self.text, word) + "-p".len()..]);
+        if self.options.attached_password(word).is_some() {
+            value()
+        } else if word.starts_with("-u") && word != "-u" {
+            value().filter(|login| login.contains(':'))
+        } else {
+            None
+        }
+    }
+
+    fn secret_after_option(&self, option: &str, after: &'a str) -> Option<&'a str> {
         if self.options.takes_secret(option) {
             // `--password VALUE`, unless another option follows instead.
             next_argument(after).filter(|value| !value.starts_with("--"))
-        } else if self.options.attached_password(option).is_some() {
-            // `-pVALUE`. The password may go on beyond the word, as in `-pab!c`, so it is taken from the text.
-            leading_value(&from_option["-p".len()..])
         } else if takes_login(option) {
             // `--user NAME:VALUE`. Without a colon, there is only a name.
             next_argument(after).filter(|login| login.contains(':'))
-        } else if let Some(from_login) = from_option.strip_prefix("-u") {
-            // `-uNAME:VALUE`.
-            leading_value(from_login).filter(|login| login.contains(':'))
         } else {
             None
         }
