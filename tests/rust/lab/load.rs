@@ -39,6 +39,27 @@ fn connect(address: SocketAddr) -> TcpStream {
     stream
 }
 
+/// Opens connections in batches that fit a listen queue, which macOS limits to 128.
+fn connect_many(address: SocketAddr, count: usize) -> Vec<TcpStream> {
+    const BATCH_SIZE: usize = 64;
+
+    let mut streams = Vec::new();
+    while streams.len() < count {
+        streams.push(connect(address));
+        if streams.len() % BATCH_SIZE == 0 {
+            // Connections are accepted in order, so a response shows that the queue is empty.
+            assert_served(address);
+        }
+    }
+    streams
+}
+
+fn assert_served(address: SocketAddr) {
+    let mut stream = connect(address);
+    stream.write_all(b"GET / HTTP/1.1\r\nhost: here\r\n\r\n").expect("the bytes are sent");
+    assert_eq!(status(stream), Some(200));
+}
+
 /// Pays for one order. Returns the status, or `None` after a reset.
 fn pay(lab: &Lab, order: usize, key: Option<&str>) -> Option<u16> {
     pay_as_vendor(lab, order, key, "keyed")
@@ -114,7 +135,7 @@ fn a_thousand_concurrent_clients_are_served() {
     let lab = open(setup("none", Contract::default()));
     let head =
         format!("POST /charges HTTP/1.1\r\nhost: lab\r\nconnection: close\r\ncontent-length: {}\r\n\r\n", ACME.len());
-    let mut all: Vec<TcpStream> = (0..1_000).map(|_| connect(lab.address)).collect();
+    let mut all = connect_many(lab.address, 1_000);
     // Every request is partly sent before any is complete.
     for part in [&head, ACME] {
         for stream in &mut all {
@@ -139,10 +160,8 @@ fn idle_connections_do_not_lock_others_out() {
         thread::yield_now();
     }
     for address in [lab.address, room.address()] {
-        let silent: Vec<TcpStream> = (0..2_100).map(|_| connect(address)).collect();
-        let mut last = connect(address);
-        last.write_all(b"GET / HTTP/1.1\r\nhost: here\r\n\r\n").expect("the bytes are sent");
-        assert_eq!(status(last), Some(200));
+        let silent = connect_many(address, 2_100);
+        assert_served(address);
         assert_eq!((&silent[0]).read(&mut [0]).ok(), Some(0), "the first made room");
     }
     waits.set_nonblocking(true).expect("a socket");
