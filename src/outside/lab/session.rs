@@ -128,7 +128,7 @@ impl Session {
         self.kill_now.store(true, Ordering::Relaxed);
         // Dropping the child kills its process.
         if self.child.take().is_some() {
-            drain_requests(&self.url);
+            drain_requests(&self.engine, &self.url);
         }
         self.wait_for_client_exit();
 

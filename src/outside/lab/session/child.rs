@@ -4,10 +4,10 @@ use std::ffi::OsString;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::process::{ExitStatus, Stdio};
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
-use std::sync::mpsc::{Receiver, channel};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
 use parking_lot::Mutex;
 use retryscope_core::model::Text;
@@ -24,17 +24,28 @@ const RUN_VARIABLE: &str = "RETRYSCOPE_RUN";
 const NO_PROXY_VARIABLES: [&str; 2] = ["no_proxy", "NO_PROXY"];
 /// How long a client has to exit before it is killed.
 const GRACE_PERIOD: Duration = Duration::from_secs(2);
-/// How long to wait for an exited client's output, which its children may hold open.
-const OUTPUT_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long to wait for more output from an exited client, whose children may hold the pipe open.
+const SILENCE_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long to go on forwarding that output. Those children may also never stop writing.
+const FORWARDING_TIMEOUT: Duration = Duration::from_secs(20);
+const OUTPUT_POLL_INTERVAL: Duration = Duration::from_millis(10);
 const LINE_BYTES_MAX: u64 = 64 * 1024;
 
 #[derive(Debug)]
 pub(crate) struct Child {
     pub(crate) process: Process,
-    /// The last non-blank line of standard output.
-    last_line: Arc<Mutex<String>>,
+    output: Arc<OutputProgress>,
     /// Disconnects when the output ends.
     output_ends: Receiver<()>,
+}
+
+/// How far the client's standard output has been read.
+#[derive(Debug, Default)]
+struct OutputProgress {
+    /// The last non-blank line.
+    last_line: Mutex<String>,
+    /// Whether the reader waits for the client, and has no line left to forward.
+    is_waiting: AtomicBool,
 }
 
 /// Whether the user sees the client's output. In both cases, the lab remembers the last line.
@@ -61,38 +72,55 @@ impl Child {
         })?;
 
         let (output_open, output_ends) = channel();
-        let last_line = Arc::<Mutex<String>>::default();
+        let progress = Arc::<OutputProgress>::default();
         if let (_, Some(stdout)) = process.take_pipes() {
-            let last_line = Arc::clone(&last_line);
+            let progress = Arc::clone(&progress);
             let reader = thread::Builder::new().spawn(move || {
-                read_output(stdout, output, &last_line);
+                read_output(stdout, output, &progress);
                 drop(output_open);
             });
             reader.map_err(StartError::Pipes)?;
         }
-        Ok(Self { process, last_line, output_ends })
+        Ok(Self { process, output: progress, output_ends })
     }
 
     /// The report of a client that has exited. A last line such as `unknown` takes precedence over the exit status.
     pub(crate) fn report(&mut self, status: ExitStatus) -> Report {
-        _ = self.output_ends.recv_timeout(OUTPUT_TIMEOUT);
+        self.output.wait_for_end(&self.output_ends);
         let implied_report = if status.success() { Report::Completed } else { Report::Failed };
-        Report::named(&self.last_line.lock()).unwrap_or(implied_report)
+        Report::named(&self.output.last_line.lock()).unwrap_or(implied_report)
     }
 
     /// The last line that the client has written so far, safe to show.
     pub(crate) fn last_line(&self) -> Text {
-        Text::new(&self.last_line.lock())
+        Text::new(&self.output.last_line.lock())
     }
 
     /// Asks the client to exit, kills it after the grace period or once `kill_now` is set, and drains its output.
     pub(crate) fn end(self, kill_now: &AtomicBool) {
-        let Self { mut process, output_ends, .. } = self;
+        let Self { mut process, output, output_ends } = self;
         process.terminate();
         process.wait_for_exit(GRACE_PERIOD, kill_now);
         // Dropping the process kills it.
         drop(process);
-        _ = output_ends.recv_timeout(OUTPUT_TIMEOUT);
+        output.wait_for_end(&output_ends);
+    }
+}
+
+impl OutputProgress {
+    /// The last line may be the client's report. A busy machine or a slow reader of the lab's own output can delay it,
+    /// so the time spent on forwarding does not count as silence.
+    fn wait_for_end(&self, output_ends: &Receiver<()>) {
+        let started = Instant::now();
+        let mut silence = Duration::ZERO;
+        while silence < SILENCE_TIMEOUT
+            && started.elapsed() < FORWARDING_TIMEOUT
+            && output_ends.recv_timeout(OUTPUT_POLL_INTERVAL) == Err(RecvTimeoutError::Timeout)
+        {
+            if self.is_waiting.load(Ordering::Relaxed) {
+                silence += OUTPUT_POLL_INTERVAL;
+            }
+        }
     }
 }
 
@@ -126,16 +154,20 @@ fn no_proxy_hosts(url: &str) -> String {
 }
 
 /// Forwards the output and keeps its last non-blank line.
-fn read_output(stdout: impl Read, output: Output, last_line: &Mutex<String>) {
+fn read_output(stdout: impl Read, output: Output, progress: &OutputProgress) {
     let mut stdout = BufReader::new(stdout);
     let mut line = Vec::new();
-    while stdout.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line).is_ok_and(|n| n > 0) {
+    loop {
+        progress.is_waiting.store(!stdout.buffer().contains(&b'\n'), Ordering::Relaxed);
+        let Ok(1..) = stdout.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line) else { return };
+        progress.is_waiting.store(false, Ordering::Relaxed);
+
         if output == Output::Passed {
             _ = io::stderr().write_all(&line);
         }
         let text = String::from_utf8_lossy(&line);
         if !text.trim().is_empty() {
-            text.trim().clone_into(&mut last_line.lock());
+            text.trim().clone_into(&mut progress.last_line.lock());
         }
         line.clear();
     }
@@ -143,7 +175,24 @@ fn read_output(stdout: impl Read, output: Output, last_line: &Mutex<String>) {
 
 #[cfg(test)]
 mod tests {
-    use super::start_error;
+    use super::*;
+
+    #[test]
+    fn slow_forwarding_does_not_lose_the_last_line() {
+        let progress = &OutputProgress::default();
+        let (output_open, output_ends) = channel();
+
+        thread::scope(|scope| {
+            scope.spawn(move || {
+                thread::sleep(2 * SILENCE_TIMEOUT);
+                read_output(&b"unknown\n"[..], Output::Kept, progress);
+                drop(output_open);
+            });
+            progress.wait_for_end(&output_ends);
+
+            assert_eq!(*progress.last_line.lock(), "unknown");
+        });
+    }
 
     /// Only Windows can return a status above 255, so no test with a real process covers it elsewhere.
     #[test]

@@ -3,19 +3,22 @@
 //! For example, a client posts its report and exits at once. The lab may see the exit first, so it *drains* the
 //! requests: it handles all that were already sent. Only if there is still no report does it use the exit status.
 
-use std::io::{Read, Write};
+use std::io::{self, ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::sync::atomic::AtomicBool;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::child::{self, Child};
 use super::has_reported;
 use crate::lab::engine::Engine;
 use crate::lab::mock::REPORT_PATH;
 
-/// The time limit for draining a client's requests. A lab without free file descriptors would never finish.
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long draining may go on without a new call. A lab without free file descriptors would never finish.
+const STALL_TIMEOUT: Duration = Duration::from_secs(10);
+/// The limit if calls keep coming, as they do from a client that is still running.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(120);
 
+const NOT_DRAINED: &str = "The lab was too busy to read the client's last requests, so it may have missed a retry.";
 const CUT_OFF: &str = "The lab stopped the client before it finished, so it might still have retried.";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -32,7 +35,7 @@ pub(super) fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now
     // If the client is a test suite, its exit status is a part of the result.
     engine.lock_suite().command_succeeded = Some(exit_status.is_some_and(|status| status.success()));
     // The client may have sent its report just before exiting.
-    drain_requests(url);
+    drain_requests(engine, url);
     let has_sent_report = has_reported(engine);
     // The status may show that the client never started. A shell exits with 127 if it cannot find the command.
     if let Some(error) = exit_status.and_then(|status| child::start_error(status.code()?)) {
@@ -57,21 +60,69 @@ pub(super) fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now
 
     child.end(kill_now);
     // The client may have sent more during its grace period.
-    drain_requests(url);
+    drain_requests(engine, url);
     client_end
 }
 
-/// Waits until the lab has handled everything that an exited client sent.
+/// Waits until the lab has handled everything that an exited client sent. If that fails, the verdict is unknown.
 ///
 /// The lab serves connections in order, so this sends a HEAD request and waits for the response. A client's request
 /// with a body takes an extra turn of the event loop, so the first HEAD may overtake it. That is why there are two.
-pub(super) fn drain_requests(url: &str) {
+pub(super) fn drain_requests(engine: &Engine, url: &str) {
     let round_trip = || {
         let mut lab = TcpStream::connect(url.trim_start_matches("http://"))?;
-        lab.set_read_timeout(Some(DRAIN_TIMEOUT))?;
+        lab.set_read_timeout(Some(STALL_TIMEOUT))?;
         write!(lab, "HEAD {REPORT_PATH} HTTP/1.1\r\nhost: lab\r\nconnection: close\r\n\r\n")?;
-        lab.read_to_end(&mut Vec::new())
+        read_while_calls_arrive(lab, || engine.inspect(|simulator, _| simulator.calls()))
     };
-    // If the lab is unreachable, there is nothing to wait for.
-    _ = round_trip().and_then(|_| round_trip());
+    // After any other error, the lab is unreachable, and there is nothing to wait for.
+    if round_trip().and_then(|()| round_trip()).is_err_and(|error| is_timeout(&error)) {
+        engine.warn_unknown(NOT_DRAINED);
+    }
+}
+
+/// Reads a response to its end. A timeout counts only if the lab has handled no call meanwhile, because a busy machine
+/// can take long to work through the earlier requests.
+fn read_while_calls_arrive(mut response: impl Read, mut count_calls: impl FnMut() -> usize) -> io::Result<()> {
+    let started = Instant::now();
+    loop {
+        let calls_before = count_calls();
+        let Err(error) = response.read_to_end(&mut Vec::new()) else { return Ok(()) };
+        if !is_timeout(&error) || count_calls() == calls_before || started.elapsed() > DRAIN_TIMEOUT {
+            return Err(error);
+        }
+    }
+}
+
+/// Unix reports a socket's timeout as `WouldBlock`.
+fn is_timeout(error: &io::Error) -> bool {
+    matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    struct SlowResponse {
+        timeouts: usize,
+    }
+
+    impl Read for SlowResponse {
+        fn read(&mut self, _: &mut [u8]) -> io::Result<usize> {
+            let Some(left) = self.timeouts.checked_sub(1) else { return Ok(0) };
+            self.timeouts = left;
+            Err(ErrorKind::WouldBlock.into())
+        }
+    }
+
+    #[test]
+    fn draining_outlasts_its_timeout_only_while_calls_arrive() {
+        let mut calls = 0..;
+
+        let busy = read_while_calls_arrive(SlowResponse { timeouts: 3 }, || calls.next().unwrap_or_default());
+        let stalled = read_while_calls_arrive(SlowResponse { timeouts: 3 }, || 7);
+
+        assert!(busy.is_ok());
+        assert!(stalled.is_err());
+    }
 }
