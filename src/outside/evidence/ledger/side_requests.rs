@@ -104,8 +104,14 @@ impl Judge<'_> {
         let (tested, untested): (Vec<_>, Vec<_>) =
             self.tasks_with_effect().partition(|task| tested_routes.contains(*task));
         let Some(&last_untested) = untested.last() else { return false };
-        let is_keyed_route_untested = untested.iter().any(|task| ledger.has_key(*task));
 
+        // Neither keys nor the order of the requests show which route is the write.
+        let has_declared_write = ledger.task_indices().any(|task| ledger.task_identity(task).is_declared_write);
+        if !ledger.has_count() && !has_declared_write {
+            return true;
+        }
+
+        let is_keyed_route_untested = untested.iter().any(|task| ledger.has_key(*task));
         // A fault that has gone past a route without keys was aimed at a later one, so it need not test both.
         let has_missed_route = is_keyed_route_untested || tested.first().is_some_and(|first| *first < last_untested);
         has_missed_route && tested.into_iter().all(|task| self.has_no_sign_of_write(task))

@@ -146,11 +146,11 @@ impl EngineState {
         let shortfall = match self.shortfall(&ledger.assessment, options) {
             // `FaultMissedWrite` says that no fault hit a task that took effect. After a defective retry, that is
             // misleading: the fault hit the first attempt, and the ledger mistook the retry for a separate task.
-            Some(TestShortfall::FaultMissedWrite { .. } | TestShortfall::FaultHitUnauthorizedWrite { .. })
-                if has_defective_retry =>
-            {
-                None
-            }
+            Some(
+                TestShortfall::FaultMissedWrite { .. }
+                | TestShortfall::FaultMissedRoute
+                | TestShortfall::FaultHitUnauthorizedWrite { .. },
+            ) if has_defective_retry => None,
             shortfall => shortfall,
         };
 

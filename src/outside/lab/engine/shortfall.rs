@@ -35,6 +35,8 @@ pub(crate) enum TestShortfall {
     FaultMissedWrite {
         request: u32,
     },
+    /// Nothing shows which of several routes is the write, and the fault did not hit them all.
+    FaultMissedRoute,
     /// The fault hit the write, but the service refused that request's credentials.
     FaultHitUnauthorizedWrite {
         status: u16,
@@ -64,6 +66,9 @@ impl TestShortfall {
             Self::FaultNotInjected => "the fault was never injected, so nothing was tested".to_owned(),
             Self::FaultMissedWrite { request } => {
                 format!("the fault went to request {request} and hit no counted write, so nothing was tested")
+            }
+            Self::FaultMissedRoute => {
+                "one of the client's routes got no fault, so its write may be untested".to_owned()
             }
             Self::FaultHitUnauthorizedWrite { status, .. } => {
                 format!("the fault went to a request that got {status} and hit no counted write, so nothing was tested")
@@ -154,7 +159,12 @@ impl EngineState {
 
         let ledger = &self.ledger_state.as_ref()?.ledger;
         if self.fault_missed_write(assessment, ledger) {
-            let missed_write = TestShortfall::FaultMissedWrite { request: first_faulted_call };
+            let are_writes_assumed = !self.current_run.request_kinds_taken_for_writes.is_empty();
+            let missed_write = if are_writes_assumed && assessment.has_fault_hit_task_with_effect {
+                TestShortfall::FaultMissedRoute
+            } else {
+                TestShortfall::FaultMissedWrite { request: first_faulted_call }
+            };
             return Some(self.fault_on_unauthorized_write(ledger).unwrap_or(missed_write));
         }
         // A retry with a refreshed token may be another task. Settling that doubt would only reveal this shortfall.

@@ -492,6 +492,7 @@ fn shortfall_advice(shortfall: TestShortfall, context: &AdviceContext<'_>) -> (&
         TestShortfall::FaultNotInjected => {
             ("The client sent fewer requests than the fault waits for.", Fix::other(&[context.inject_sooner_hint()]))
         }
+        TestShortfall::FaultMissedRoute => (READS_COUNT_AS_EFFECTS, Fix::other(&[&context.side_request_hint()])),
         TestShortfall::FaultMissedWrite { .. } => (
             "The fault hit a request that did not change the count, such as a login.",
             Fix::other(&[&context.identify_write_hint()]),

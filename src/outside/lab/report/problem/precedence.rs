@@ -194,6 +194,7 @@ const fn has_fault_missed_write(judgement: &Judgement) -> bool {
         judgement.shortfall,
         Some(
             TestShortfall::FaultMissedWrite { .. }
+                | TestShortfall::FaultMissedRoute
                 | TestShortfall::FaultHitUnauthorizedWrite { .. }
                 | TestShortfall::WriteNotIdentified
         )

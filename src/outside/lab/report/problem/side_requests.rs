@@ -35,7 +35,7 @@ impl Problem {
             // Two workers that send the same search at once look like a client that has stopped waiting.
             Self::Inconclusive(Doubt::SlowCount) if !has_guessed_route => false,
             Self::Inconclusive(_) | Self::UntestedTask => has_guessed_route || side_requests.may_spoil_run,
-            Self::Shortfall(TestShortfall::FaultMissedWrite { .. }) => {
+            Self::Shortfall(TestShortfall::FaultMissedWrite { .. } | TestShortfall::FaultMissedRoute) => {
                 has_guessed_route || side_requests.may_spoil_run || assessment.side_requests.may_have_taken_fault
             }
             Self::Shortfall(TestShortfall::FaultHitUnauthorizedWrite { was_held_back: false, .. })

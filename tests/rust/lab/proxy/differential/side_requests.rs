@@ -81,6 +81,10 @@ fn no_side_request_causes_a_false_pass_and_the_first_advice_works() {
 
     let results = on_threads(&seeds, |seed| check(&Case::with_side_requests(seed)));
 
+    let sound = seeds.filter(|seed| Case::with_side_requests(*seed).key_policy == KeyPolicy::PerTask).count();
+    let unadvised = results.iter().filter(|result| **result == Ok(true)).count();
+    println!("{unadvised} of {sound} sound clients passed without advice");
+
     let violations: Vec<_> = results.iter().filter_map(|result| result.clone().err()).collect();
     assert!(violations.is_empty(), "{}", violations.join("\n\n"));
     assert!(!effort::is_thorough() || results.contains(&Ok(true)), "every sound client needed advice");
