@@ -11,8 +11,9 @@ was run many times, so the logs are split by task: no task of the held-out part 
     plausible  a write that is not safe to repeat was sent again, after a result that left its outcome unknown
     false      anything else
 
-The script lists the findings that lack a label, and counts them as false. It also runs `--check` on each log, and
-counts the logs that fail, those that list an open call, and those whose exit code differs from that of `--before`.
+The script lists the findings that lack a label, and counts them as false. It also runs `--check` on each log, with
+and without `--strict`. It counts the logs that fail, those that list an open call, and those whose exit code differs
+from that of `--before`.
 """
 
 import argparse
@@ -91,25 +92,26 @@ def report_findings(report: Json) -> None:
     print(f"false alarms: {total - justified}, or {1000 * (total - justified) / calls:.2f} per 1,000 calls")
 
 
-def run_check(program: Path, log: Path) -> subprocess.CompletedProcess[bytes]:
-    result = subprocess.run([program, "import", log, "--check", "--format", "json"], capture_output=True, check=False)
+def run_check(program: Path, log: Path, options: str) -> subprocess.CompletedProcess[bytes]:
+    command: list[str | Path] = [program, "import", log, *options.split(), "--format", "json"]
+    result = subprocess.run(command, capture_output=True, check=False)
     if result.returncode not in (0, 1, 2):
         raise SystemExit(f"{program} exited with status {result.returncode} on {log}")
     return result
 
 
-def report_checks(program: Path, before: Path | None, root: Path, logs: list[Path]) -> None:
+def report_checks(program: Path, before: Path | None, root: Path, logs: list[Path], options: str) -> None:
     counts: Counter[str] = Counter()
     for log in logs:
-        result = run_check(program, root / log)
+        result = run_check(program, root / log, options)
         counts["failed"] += result.returncode != 0
         if result.stdout and json.loads(result.stdout).get("openCalls"):
             counts["open"] += 1
             print(f"open call: {log} (exit code {result.returncode})")
-        if before and (earlier := run_check(before.resolve(), root / log).returncode) != result.returncode:
+        if before and (earlier := run_check(before.resolve(), root / log, options).returncode) != result.returncode:
             counts["changed"] += 1
             print(f"exit code {earlier} -> {result.returncode}: {log}")
-    print(f"logs that fail --check: {counts['failed']} of {len(logs)}")
+    print(f"logs that fail {options}: {counts['failed']} of {len(logs)}")
     print(f"logs that list an open call: {counts['open']} of {len(logs)}")
     if before:
         print(f"exit codes changed: {counts['changed']} of {len(logs)}")
@@ -228,7 +230,8 @@ def main() -> None:
     if not logs:
         parser.error(f"{options.logs} has no messages.json")
     report_findings(run_import(program, options.logs, logs))
-    report_checks(program, options.before, options.logs, logs)
+    for check in ("--check", "--check --strict"):
+        report_checks(program, options.before, options.logs, logs, check)
     report_splices(program, options.logs, logs)
 
 

@@ -8,6 +8,7 @@
 //!   Unicode.
 //! - `json_text` reads and edits JSON without changing the spelling of the rest.
 //! - `reader` decides whether a response is a success, a rejection or an error that may have followed an effect.
+//! - `guard_reply` has the words that mark the guard's own replies.
 //! - [`Identity`] and [`Response`] reduce one request and one response to fingerprints.
 //! - `caller` finds who sent a request, `outline` finds likenesses between requests, and `tasks` groups them.
 //! - [`estimate`] bounds the effects of one task from its responses.
@@ -23,6 +24,7 @@ mod assessment;
 mod caller;
 mod caller_ids;
 pub mod fields;
+pub(crate) mod guard_reply;
 pub(crate) mod history;
 mod identity;
 pub(crate) mod json_size;

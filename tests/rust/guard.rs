@@ -6,6 +6,7 @@ mod directories;
 mod environments;
 mod errors;
 mod harness;
+mod imported;
 mod journal;
 mod keys;
 mod kill;

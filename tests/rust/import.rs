@@ -14,6 +14,7 @@ mod findings;
 mod formats;
 mod frameworks;
 mod fuzz;
+mod guard_replies;
 mod har;
 mod identity;
 mod limits;
@@ -31,5 +32,5 @@ mod transcript_formats;
 mod transcripts;
 mod unrecognised;
 
-mod harness;
+pub(crate) mod harness;
 mod spans;

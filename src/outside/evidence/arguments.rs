@@ -82,6 +82,11 @@ impl Arguments {
         Some(Arc::new(Self::from_value(&without_ids)))
     }
 
+    /// Whether a part of the arguments is missing from [`Self::to_shown_map`].
+    pub(crate) const fn is_shown_in_part(&self) -> bool {
+        self.shown_json.is_shortened
+    }
+
     /// The application's own attributes on a span.
     pub(crate) fn from_attributes(tool_or_route: &str, attributes: Map<String, Value>) -> Self {
         let labels = attributes.iter().filter_map(|(name, value)| Label::from_attribute(tool_or_route, name, value));

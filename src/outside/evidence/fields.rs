@@ -151,6 +151,3 @@ pub fn marks_replay(name: &str, value: &str) -> bool {
     retryscope_core::model::key::names_replay(name)
         && ["true", "1", "yes", "?1"].contains(&value.trim().to_lowercase().as_str())
 }
-
-/// The sentence with which the guard marks a replay in a tool's result, and by which `import` recognises one.
-pub(crate) const GUARD_REPLAY_NOTE: &str = "The tool ran once, and this is a replay of its result.";

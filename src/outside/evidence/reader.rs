@@ -8,7 +8,7 @@
 //!
 //! Start reading at [`classify`], which goes through a response from the outside in:
 //!
-//! - `http` and `rpc` read what the protocols define: statuses, error codes and the wording of the official SDKs.
+//! - `http`, `rpc` and `graphql` read what the protocols define: statuses, error codes and the official SDKs' wording.
 //! - `content` removes the wrappers around a body or a tool's result, and passes the inside to `json` or `text`.
 //! - `json` looks for members that report a failure.
 //! - `text` decides whether a message reports an error, partly by its `opening`, and `error` decides which kind.
@@ -25,6 +25,7 @@ mod content;
 mod context;
 mod error;
 mod explicit_failure;
+mod graphql;
 mod http;
 mod json;
 mod lines;
@@ -42,7 +43,8 @@ use serde_json::Value;
 use self::arguments::ArgumentIndex;
 use self::context::{Context, TextOrigin};
 pub(crate) use self::http::{reports_completion, says_in_progress};
-pub(crate) use self::rpc::{INVALID_PARAMS, background_task_id};
+pub(crate) use self::lines::ends_with_link;
+pub(crate) use self::rpc::{INVALID_PARAMS, PARSE_ERROR, background_task_id};
 
 /// Decides what a response says about the outcome of its call.
 pub(crate) fn classify(response: RawResponse<'_>, call: CallInfo<'_>) -> Classification {
@@ -111,6 +113,17 @@ impl Classification {
         self.basis == Basis::Guess
     }
 
+    /// Combines two parts of one error. The worse wins, except that a 4xx status explains a decoder's error, as in
+    /// `{"status": 400, "error": "Unexpected end of JSON input"}`.
+    fn with_other_part(self, other: Self) -> Self {
+        let better = self.min(other);
+        let worse = self.max(other);
+        match (better.reason, worse.reason) {
+            (Reason::ToolReports4xx(_), Reason::BadUpstreamResponse) => better,
+            _ => worse,
+        }
+    }
+
     fn into_guess_if_ambiguous(self) -> Self {
         if self.kind == ResponseKind::AmbiguousError { Self { basis: Basis::Guess, ..self } } else { self }
     }
@@ -118,11 +131,7 @@ impl Classification {
 
 impl From<Reason> for Classification {
     fn from(reason: Reason) -> Self {
-        let basis = if matches!(reason, Reason::ErrorWithoutCause | Reason::PossibleEffect) {
-            Basis::Guess
-        } else {
-            Basis::Stated
-        };
+        let basis = if reason.hides_cause_or_outcome() { Basis::Guess } else { Basis::Stated };
         Self { kind: reason.kind(), basis, reason }
     }
 }
@@ -179,7 +188,7 @@ pub(crate) enum Reason {
     // `ResponseKind::Rejection`.
     /// An HTTP status that is defined as a refusal, or as a request to resend elsewhere, such as 307.
     RefusalStatus(u16),
-    /// A JSON-RPC code or an SDK's own wording for a request that never reached the tool.
+    /// A JSON-RPC or GraphQL code, or an SDK's own wording for a request that never reached the tool.
     InvalidRequest,
     /// The server needs input from the user, and then the same call again.
     InputRequired,
@@ -207,6 +216,8 @@ pub(crate) enum Reason {
     PartialFailure,
 
     // `ResponseKind::AmbiguousError`.
+    /// A tool could not decode its own API's response, or a gateway says the same. That API may have done the work.
+    BadUpstreamResponse,
     /// A wrapper has replaced the real error, which may have been a timeout.
     ErrorWithoutCause,
     /// The error says that something may have happened. That may be the write, as in "the ticket may have been
@@ -230,6 +241,10 @@ pub(crate) enum Reason {
 }
 
 impl Reason {
+    pub(crate) const fn hides_cause_or_outcome(self) -> bool {
+        matches!(self, Self::BadUpstreamResponse | Self::ErrorWithoutCause | Self::PossibleEffect)
+    }
+
     const fn is_ambiguous(self) -> bool {
         matches!(self.kind(), ResponseKind::AmbiguousError)
     }
@@ -251,7 +266,8 @@ impl Reason {
             | Self::ToolReportsNotSent
             | Self::ToolReports4xx(_)
             | Self::PartialFailure => ResponseKind::OrdinaryError,
-            Self::ErrorWithoutCause
+            Self::BadUpstreamResponse
+            | Self::ErrorWithoutCause
             | Self::PossibleEffect
             | Self::Unreadable
             | Self::TooLargeToRead

@@ -50,11 +50,7 @@ pub(super) fn classify(response: &Message, call: CallInfo<'_>, is_strict: bool) 
         }
         ResponseKind::Rejection => SendOutcome::Rejected,
         ResponseKind::OrdinaryError => SendOutcome::Failed,
-        ResponseKind::AmbiguousError
-            if matches!(reading.reason, Reason::ErrorWithoutCause | Reason::PossibleEffect) =>
-        {
-            SendOutcome::ErrorWithoutCause
-        }
+        ResponseKind::AmbiguousError if reading.reason.hides_cause_or_outcome() => SendOutcome::ErrorWithoutCause,
         // The text may be mere data, as with "Closed issue #12: Login timed out" in a result without `isError`.
         ResponseKind::AmbiguousError if reading.is_guess() => SendOutcome::ReadsLikeTimeout,
         ResponseKind::AmbiguousError => SendOutcome::Unknown,

@@ -20,11 +20,10 @@ use super::outcome::response_text;
 use super::request::ToolRequest;
 use super::request::raw_json::{member, with_member};
 use super::tools::SyntheticResultShape;
+use crate::evidence::guard_reply::{CALL_NOT_SENT, CONFIRMED_BY_PERSON, PREFIX, REPLAY_NOTE};
 use crate::evidence::reader::background_task_id;
 use crate::mcp::message::Message;
 use crate::mcp::rpc::{self, ErrorCode};
-
-const PREFIX: &str = "retryscope guard:";
 
 #[derive(Debug)]
 pub(super) struct Reply {
@@ -64,12 +63,12 @@ impl ReplyComposer<'_> {
             ReplyContent::WithheldWithWarning(blocking_calls) => {
                 self.error(&wording::warning_text(&blocking_calls, self.journal_path))
             }
-            ReplyContent::EndedElsewhereAndDeleted => self.error(
-                "This call was not sent. The same call has ended in another session, and its result is no longer \
-                stored. Do not repeat it. Ask the user to check whether it took effect.",
-            ),
+            ReplyContent::EndedElsewhereAndDeleted => self.error(&format!(
+                "{CALL_NOT_SENT}. The same call has ended in another session, and its result is no longer \
+                stored. Do not repeat it. Ask the user to check whether it took effect."
+            )),
             ReplyContent::JournalUnavailable(reason) => self.error(&format!(
-                "This call was not sent, because it could not be recorded. Tell the user: {}: {reason}.",
+                "{CALL_NOT_SENT}, because it could not be recorded. Tell the user: {}: {reason}.",
                 printable_path(self.journal_path)
             )),
         };
@@ -124,7 +123,7 @@ impl ReplyComposer<'_> {
             return Reply::new(self.error(&text));
         }
 
-        let note = format!("{PREFIX} {opening} {}", crate::evidence::fields::GUARD_REPLAY_NOTE);
+        let note = format!("{PREFIX} {opening} {REPLAY_NOTE}");
         let marked = mark_replay(response, &note);
         Reply::new(self.with_request_id(marked.as_ref().unwrap_or(response)))
     }
@@ -132,11 +131,8 @@ impl ReplyComposer<'_> {
     /// Says that the earlier call took effect, although it has no stored result. The reply is a success if the guard
     /// can make up one that the client accepts, and otherwise an error with the same text.
     fn confirmed_by_person(&self, call: CallLabel) -> String {
-        let text = format!(
-            "This call was not sent, because it is the same as call {}, which took effect, as a person confirmed. Its \
-            result is not available. Do not repeat it. Tell the user that it is done.",
-            cite_call(call)
-        );
+        let opening = not_sent_because_same_as(call, CONFIRMED_BY_PERSON);
+        let text = format!("{opening} Its result is not available. Do not repeat it. Tell the user that it is done.");
         if self.request.requires_background_task() {
             return self.error(&text);
         }
@@ -160,7 +156,7 @@ impl ReplyComposer<'_> {
 }
 
 fn not_sent_because_same_as(call: CallLabel, status_phrase: &str) -> String {
-    format!("This call was not sent, because it is the same as call {}, which {status_phrase}.", cite_call(call))
+    format!("{CALL_NOT_SENT}, because it is the same as call {}, which {status_phrase}.", cite_call(call))
 }
 
 /// Marks a result as a replay: in `_meta` for programs, and with a last text block for the model. An error gets

@@ -114,6 +114,11 @@ pub(super) fn base_name(tool: &str) -> &str {
     tool.rsplit("__").next().unwrap_or(tool)
 }
 
+/// Whether a name such as `mcp__shop__run`, or `mcp__shop__run: curl` for its command, has an MCP prefix.
+pub(super) fn has_server_prefix(tool: &str) -> bool {
+    tool.split(':').next().is_some_and(|name| name.contains("__"))
+}
+
 /// What the names of one server's tools have in common: `mcp__shop` in `mcp__shop__pay`, or `browser` in
 /// `browser_click`.
 pub(super) fn server_name(tool: &str) -> &str {

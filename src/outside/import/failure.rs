@@ -6,8 +6,11 @@
 //! Each call is judged alone here. Once its retries are known, the importer may revise its outcome.
 
 pub(super) mod command;
+mod guard;
+pub(super) mod rpc;
 mod unconfirmed;
 
+pub(super) use self::guard::GuardedEnding;
 pub(super) use self::unconfirmed::ResultConfirmation;
 use super::task::CallOutcome;
 use crate::evidence::reader::{self, CallInfo, Classification, RawResponse, Reason, ResponseKind};
@@ -100,54 +103,6 @@ fn classify_error(text: &str) -> Classification {
 /// Classifies a text that may report a success or an error.
 fn classify_result(text: &str) -> Classification {
     reader::classify(RawResponse::Logged { text, is_error: false }, UNKNOWN_CALL)
-}
-
-/// The outcome for a status code of JSON-RPC, gRPC or Connect.
-pub(super) fn outcome_of_rpc_status(code: &str, message: &str) -> CallOutcome {
-    if let Ok(code @ ..0) = code.parse::<i32>() {
-        let response = serde_json::json!({ "error": { "code": code, "message": message } });
-        if reader::classify(RawResponse::Rpc(&response), UNKNOWN_CALL).kind == ResponseKind::Rejection {
-            return CallOutcome::DEFINITE_REJECTION;
-        }
-    }
-
-    let by_code = outcome_of_grpc_code(code);
-    if by_code.is_success() || by_code.is_ambiguous() {
-        return by_code;
-    }
-
-    // A client makes up a refusal's code if it cannot read the response. Connect for Node.js reports a reset as
-    // `aborted`, and an oversized response is `RESOURCE_EXHAUSTED`.
-    let is_disconnect = outcome_of_transport_error(message) == Some(CallOutcome::ConnectionReset);
-    let is_oversized = by_code == CallOutcome::Status(429) && message.contains("larger than");
-    let may_have_lost_response =
-        is_disconnect || is_oversized || code == "aborted" || message.contains("protocol error");
-    if may_have_lost_response { CallOutcome::Status(500) } else { by_code }
-}
-
-/// Follows <https://cloud.google.com/apis/design/errors>. Connect has gRPC's names in lower case.
-fn outcome_of_grpc_code(code: &str) -> CallOutcome {
-    match code.to_ascii_uppercase().as_str() {
-        "0" | "OK" => CallOutcome::SUCCESS,
-        "1" | "CANCELLED" | "4" | "DEADLINE_EXCEEDED" => CallOutcome::TimedOut,
-        "5" | "NOT_FOUND" => CallOutcome::Status(404),
-        "6" | "ALREADY_EXISTS" | "10" | "ABORTED" => CallOutcome::Status(409),
-        "8" | "RESOURCE_EXHAUSTED" => CallOutcome::Status(429),
-        "14" | "UNAVAILABLE" => CallOutcome::Status(503),
-        "3"
-        | "INVALID_ARGUMENT"
-        | "7"
-        | "PERMISSION_DENIED"
-        | "9"
-        | "FAILED_PRECONDITION"
-        | "11"
-        | "OUT_OF_RANGE"
-        | "12"
-        | "UNIMPLEMENTED"
-        | "16"
-        | "UNAUTHENTICATED" => CallOutcome::DEFINITE_REJECTION,
-        _ => CallOutcome::Status(500),
-    }
 }
 
 // The lines of a command's output.

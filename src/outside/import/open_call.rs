@@ -5,11 +5,14 @@
 //! |---|---|
 //! | The log ends, or the agent calls `pay_v2` | Open |
 //! | `pay` succeeds under the same idempotency key | Settled, if the service honours that key |
-//! | The service's spans show whether it wrote | Settled |
+//! | The guard replays its result to an identical call | Settled |
+//! | The service's spans show whether it wrote | Settled, apart from the next row |
+//! | They show an effect, the client never gets a success, and it makes another write | Open |
 //!
-//! SQL that looks like a read can be open too. [`super::repeated_sql`] has that rule.
+//! Two other kinds of call can be open: [SQL that looks like a read](super::repeated_sql), and a write that
+//! [succeeded twice](repeated_success).
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use retryscope_core::model::Text;
 use retryscope_core::model::text::fit;
@@ -17,17 +20,23 @@ use serde::Serialize;
 
 use super::access::Access;
 use super::finding::{FindingCall, FindingKind, TOOL_NAME_WIDTH_MAX};
+use super::format::LogFormat;
 use super::memory;
 use super::options::Options;
 use super::source_file::SourceFile;
-use super::task::{Call, CallOutcome, Task, TimedOutcome};
-use crate::evidence::Fingerprint;
+use super::task::{Call, CallContext, CallOutcome, ResponseOrigin, Task, TimedOutcome};
+use crate::evidence::history::LinkReason;
+use crate::evidence::{Fingerprint, Outcome};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum OpenCallKind {
     Write,
     RepeatedSql,
+    /// See [`repeated_success`].
+    RepeatedWrite,
+    /// See [`unseen_effect`].
+    UnseenEffect,
 }
 
 /// An open call whose secrets have not been masked yet. Each of its tasks has one call.
@@ -38,6 +47,23 @@ pub(super) struct UnsettledCall {
     pub next_write: Option<Task>,
 }
 
+impl UnsettledCall {
+    fn new(kind: OpenCallKind, task: &Task, index: usize) -> Self {
+        let call = &task.calls[index];
+        let mut alone = task.with_only(call);
+        alone.calls[0].end = call.end.or(last_outcome(call));
+        let next_write = match call.context.as_deref() {
+            Some(context) => {
+                alone.file_index = context.file_index;
+                alone.trace_or_session_id.clone_from(&context.trace_or_session_id);
+                context.next_write.clone()
+            }
+            None => task.calls.get(index + 1).map(|next| task.with_only(next)),
+        };
+        Self { kind, task: alone, next_write }
+    }
+}
+
 /// The indices of the calls that their own task does not settle. A task with a finding has none, because that finding
 /// shows its calls.
 pub(super) fn unsettled_calls(task: &Task) -> Vec<usize> {
@@ -45,13 +71,86 @@ pub(super) fn unsettled_calls(task: &Task) -> Vec<usize> {
         return Vec::new();
     }
     let successful_keys: HashSet<&str> = successes(task).filter_map(|call| call.key.text()).collect();
-    let is_open =
-        |call: &Call| has_unknown_effect(call) && !call.key.text().is_some_and(|key| successful_keys.contains(key));
-    (0..task.calls.len()).filter(|index| is_open(&task.calls[*index])).collect()
+    let mut calls = calls_with_unknown_effect(task);
+    calls.retain(|index| !task.calls[*index].key.text().is_some_and(|key| successful_keys.contains(key)));
+    calls
 }
 
 fn may_have_open_calls(task: &Task) -> bool {
-    task.access != Access::Idempotent && !task.effect_visibility.is_conclusive() && FindingKind::of(task).is_none()
+    // The lab's count covers every call, even if it does not show which of them had the effect.
+    let was_counted_by_lab = task.format == LogFormat::SavedRun && task.effect_source.is_some();
+    !task.effect_visibility.is_conclusive() && !was_counted_by_lab && may_hide_duplicate(task)
+}
+
+fn may_hide_duplicate(task: &Task) -> bool {
+    task.access != Access::Idempotent && FindingKind::of(task).is_none()
+}
+
+/// Their indices, in order. A replay by the guard settles only the latest identical call.
+fn calls_with_unknown_effect(task: &Task) -> Vec<usize> {
+    let mut by_payload: HashMap<_, Vec<usize>> = HashMap::new();
+    for (index, call) in task.calls.iter().enumerate() {
+        if call.is_guard_replay() {
+            by_payload.entry(call.stable_payload_hash()).or_default().pop();
+        } else if has_unknown_effect(call) {
+            by_payload.entry(call.stable_payload_hash()).or_default().push(index);
+        }
+    }
+
+    let mut calls: Vec<usize> = by_payload.into_values().flatten().collect();
+    calls.sort_unstable();
+    calls
+}
+
+/// The index of the call that took effect, if its task never succeeded for the client. That call is open if a write of
+/// another task follows, because the client may have tried again in another way.
+pub(super) fn unseen_effect(task: &Task) -> Option<usize> {
+    let index = task.calls.iter().position(|call| call.is_logged_by_client && call.effect_count() > 0)?;
+    let has_seen_success =
+        successes(task).next().is_some() || task.calls.iter().any(|call| call.client_view().outcome.looks_successful());
+    (!has_seen_success && may_hide_duplicate(task)).then_some(index)
+}
+
+/// Notes the next write after each [`unseen_effect`]. The tasks are those of one client.
+pub(super) fn note_writes_after_unseen_effects(tasks: &mut [Task]) {
+    let mut starts: Vec<_> = tasks.iter().enumerate().map(|(index, task)| (task.calls[0].sent_at, index)).collect();
+    starts.sort_unstable();
+
+    for index in 0..tasks.len() {
+        let Some(call) = unseen_effect(&tasks[index]) else { continue };
+        let position = (tasks[index].calls[call].sent_at, index);
+        if let Some(&(_, next)) = starts.get(starts.partition_point(|start| *start <= position)) {
+            let next_write = tasks[next].with_only(&tasks[next].calls[0]);
+            tasks[index].calls[call].context = Some(Box::new(CallContext::new(&tasks[index], Some(next_write))));
+        }
+    }
+}
+
+/// Two identical calls that both succeeded, if neither a key nor their responses show that they had one effect. A search
+/// by `POST` looks the same, so they give no finding.
+fn repeated_success(task: &Task) -> Option<[&Call; 2]> {
+    // A transcript shows what happened between the calls, and has a rule of its own.
+    let has_only_calls = matches!(
+        task.format,
+        LogFormat::Har | LogFormat::Otlp | LogFormat::Jaeger | LogFormat::Zipkin | LogFormat::EventLog
+    );
+    // A tool such as `browser_click` is repeated all the time.
+    let may_create = task.has_logged_statuses() || task.access == Access::Create;
+    if !has_only_calls || !may_create || task.has_shared_key() {
+        return None;
+    }
+
+    let may_be_effect =
+        |call: &&Call| matches!(call.client_view().outcome, Outcome::Success | Outcome::Accepted | Outcome::Unreadable);
+    let calls: Vec<&Call> = task.calls.iter().filter(may_be_effect).collect();
+    calls.windows(2).map(|pair| [pair[0], pair[1]]).find(|[first, repeat]| {
+        let is_echo = repeat.response.as_ref().is_some_and(|it| it.origin == ResponseOrigin::EchoOfRequest);
+        // Two posts of a form may lead to the same page, such as `/thanks`.
+        let is_redirect = matches!(repeat.status(), Some(300..400));
+        let shows_one_object =
+            !is_echo && !is_redirect && first.client_view().same_object(&repeat.client_view()) == Some(true);
+        repeat.link_reason == Some(LinkReason::SamePayloadWithoutFailure) && !shows_one_object
+    })
 }
 
 fn has_unknown_effect(call: &Call) -> bool {
@@ -117,33 +216,37 @@ impl OpenCallList {
         // `--write-tool` wins, and may have matched a part of the call other than its name. Such a call has `Create`.
         let may_be_declared_write = task.access == Access::Create && !options.write_tools.is_empty();
         let is_declared_safe = !may_be_declared_write && options.declares_safe_to_repeat(&task.operation);
-        if is_declared_safe || !may_have_open_calls(task) {
+        if is_declared_safe {
             return;
         }
 
         let unsettled = unsettled_calls(task);
-        let is_settled_by_key = task.calls.iter().filter(|call| has_unknown_effect(call)).count() > unsettled.len();
+        for &index in &unsettled {
+            self.add(UnsettledCall::new(OpenCallKind::Write, task, index));
+        }
+        if let Some(index) = unseen_effect(task)
+            && !unsettled.contains(&index)
+            && task.calls[index].context.as_ref().is_some_and(|context| context.next_write.is_some())
+        {
+            self.add(UnsettledCall::new(OpenCallKind::UnseenEffect, task, index));
+        }
+        if !may_have_open_calls(task) {
+            return;
+        }
+
+        if let Some([first, repeat]) = repeated_success(task) {
+            let next_write = Some(task.with_only(repeat));
+            self.add(UnsettledCall { kind: OpenCallKind::RepeatedWrite, task: task.with_only(first), next_write });
+        }
+        let is_settled_by_key = calls_with_unknown_effect(task).len() > unsettled.len();
         let is_repeated_under_key = task.effect_count() + task.uncertain_effects > 1 && task.has_shared_key();
         self.trusts_keys |= is_settled_by_key || is_repeated_under_key;
-
-        for index in unsettled {
-            let call = &task.calls[index];
-            let mut alone = task.with_only(call);
-            alone.calls[0].end = call.end.or(last_outcome(call));
-            let next_write = match call.context.as_deref() {
-                Some(context) => {
-                    alone.file_index = context.file_index;
-                    alone.trace_or_session_id.clone_from(&context.trace_or_session_id);
-                    context.next_write.clone()
-                }
-                None => task.calls.get(index + 1).map(|next| task.with_only(next)),
-            };
-            self.add(UnsettledCall { kind: OpenCallKind::Write, task: alone, next_write });
-        }
     }
 
     pub(super) fn add(&mut self, call: UnsettledCall) {
-        let request = keyed_request(&call.task, &call.task.calls[0]);
+        // A repeated write has succeeded, and would settle itself.
+        let can_key_settle = call.kind != OpenCallKind::RepeatedWrite;
+        let request = if can_key_settle { keyed_request(&call.task, &call.task.calls[0]) } else { None };
         let fits = self.listed_bytes <= memory::OPEN_CALLS_BYTES_MAX;
         if fits {
             self.listed_bytes +=

@@ -27,6 +27,8 @@ const MASKING_NOTE: &str = "Secrets are masked on a best-effort basis. Read this
 const KEY_NOTE: &str = "This result assumes that the service honoured each repeated idempotency key.";
 const OPEN_CALL_ADVICE: &str = "To settle an unknown outcome, import the service's spans too, or make the client retry \
     under one idempotency key. If a call is safe to repeat, pass --read-tool.";
+const UNSEEN_EFFECT_ADVICE: &str = "To settle an unknown outcome, make the client retry under one idempotency key until \
+    it receives the result.";
 
 /// One labelled line of a finding's description. Safe to print.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -149,8 +151,8 @@ impl OpenCall {
 
         let LocatedCall { trace, call, .. } = &self.located;
         add("Where", self.location() + &trace_suffix(trace.as_ref()));
-        if self.kind == OpenCallKind::RepeatedSql {
-            add("Evidence", "This SQL was sent again. It shows no write, but may still make one.".to_owned());
+        if let Some(evidence) = self.kind.evidence() {
+            add("Evidence", evidence.to_owned());
         }
         if !call.arguments.is_null() {
             add("Arguments", arguments_text(&call.arguments));
@@ -167,6 +169,24 @@ impl OpenCall {
             None => add("Then", "no other write".to_owned()),
         }
         details
+    }
+}
+
+impl OpenCallKind {
+    /// Why the call is open, unless its own ending shows that.
+    const fn evidence(self) -> Option<&'static str> {
+        match self {
+            Self::Write => None,
+            Self::RepeatedSql => Some("This SQL was sent again. It shows no write, but may still make one."),
+            Self::RepeatedWrite => Some(
+                "The same write succeeded twice, and nothing shows that it had only one effect. If it only reads, as a \
+                 search does, pass --read-tool.",
+            ),
+            Self::UnseenEffect => Some(
+                "This call took effect, but its client never received a success. Check whether the next write did the \
+                 same work again.",
+            ),
+        }
     }
 }
 
@@ -395,7 +415,8 @@ impl Analysis {
             let more = counted(unlisted, "more call");
             write_wrapped(f, "", &format!("Pass --format json to see {more} with an unknown outcome."), columns)?;
         }
-        write_wrapped(f, "", OPEN_CALL_ADVICE, columns)
+        let has_service_side = self.open_calls.iter().all(|open| open.kind == OpenCallKind::UnseenEffect);
+        write_wrapped(f, "", if has_service_side { UNSEEN_EFFECT_ADVICE } else { OPEN_CALL_ADVICE }, columns)
     }
 
     fn introduction(&self) -> Vec<String> {

@@ -9,10 +9,13 @@ use super::access::Access;
 use super::model_url::is_model_url;
 use super::repeated_sql::SqlStatements;
 use super::spans::sql::{self, Statement};
+use super::tool::UNNAMED_INPUT;
 use crate::evidence::words;
 
 /// A body that is neither JSON nor a form is passed to this module as `{"text body": "..."}`.
 pub(super) const RAW_BODY_MEMBER: &str = "text body";
+/// The same for any body in a HAR file that has no named fields.
+pub(super) const HAR_BODY_MEMBER: &str = "body";
 /// The members of a body that may hold a SQL statement.
 const SQL_MEMBERS: [&str; 6] = ["sql", "query", "statement", "stmt", "q", RAW_BODY_MEMBER];
 
@@ -37,7 +40,22 @@ pub(super) fn request_access(method: &str, url: &str, body: &Value) -> Access {
 
 /// `None` unless the body is GraphQL, JSON-RPC or SQL.
 pub(super) fn body_access(body: &Value) -> Option<Access> {
-    sql_access(body).or_else(|| Access::of_graphql_or_json_rpc(body))
+    sql_access(body).or_else(|| operations_access(body))
+}
+
+/// Classifies a GraphQL or JSON-RPC body, or a batch of them. A batch is a read if all its operations are.
+pub(super) fn operations_access(body: &Value) -> Option<Access> {
+    let Some(batch) = top_level_array(body) else { return Access::of_graphql_or_json_rpc(body) };
+    let accesses: Vec<_> = batch.iter().map(Access::of_graphql_or_json_rpc).collect();
+    let most_harmful = *accesses.iter().flatten().max()?;
+    // An unknown operation, such as a persisted query, may write.
+    Some(if accesses.contains(&None) { most_harmful.max(Access::MayWrite) } else { most_harmful })
+}
+
+/// The items of a body that was sent as an array. Its reader has put it into an object.
+fn top_level_array(body: &Value) -> Option<&Vec<Value>> {
+    let wrapper = body.as_object().filter(|members| members.len() == 1)?;
+    [RAW_BODY_MEMBER, HAR_BODY_MEMBER, UNNAMED_INPUT].iter().find_map(|name| wrapper.get(*name)?.as_array())
 }
 
 /// Adds the SQL in the body of a request, unless its method says that it is safe to repeat.

@@ -5,6 +5,7 @@ mod delivery;
 mod key;
 mod outcome;
 mod response;
+mod supplied_ids;
 
 use std::sync::Arc;
 
@@ -14,7 +15,8 @@ pub(super) use self::call::{Call, CallContext, excerpt};
 pub(super) use self::delivery::Delivery;
 pub(super) use self::key::LoggedKey;
 pub(super) use self::outcome::{CallOutcome, TimedOutcome, is_success};
-pub(super) use self::response::{LoggedResponse, RedirectTarget};
+pub(super) use self::response::{LoggedResponse, RedirectTarget, ResponseOrigin, has_own_id};
+pub(super) use self::supplied_ids::SuppliedIds;
 use super::access::Access;
 use super::format::LogFormat;
 use super::tool_kind::ToolKind;

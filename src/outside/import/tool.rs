@@ -23,6 +23,7 @@ use std::sync::Arc;
 use serde_json::{Map, Value};
 
 use self::classify::{classify_tool, collect_sql, is_known_to_change_data};
+pub(super) use self::input::UNNAMED_INPUT;
 use self::input::has_unparsed_json;
 pub(super) use self::input::parse_named_arguments;
 pub(super) use self::key::Payload;

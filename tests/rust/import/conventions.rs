@@ -25,10 +25,12 @@ fn a_failed_write_may_have_been_applied_unless_it_was_refused() {
         ("azure.cosmosdb", "408", "", "1 possible"),
         ("postgresql", "23505", "", "1 once"),
         ("postgresql", "40001", "", "1 once"),
-        ("postgresql", "", "UniqueViolation", "1 once"),
+        ("postgresql", "", "Unknown result for insert into deadlock_log", "1 possible"),
+        ("postgresql", "", "invalid message format", "1 possible"),
+        ("mysql", "", "failed: INSERT INTO a VALUES (1) ON DUPLICATE KEY UPDATE n = 1", "1 possible"),
         ("postgresql", "", "connection refused", "1 once"),
-        ("sqlite", "", "UNIQUE constraint failed: charges.key", "1 once"),
-        ("mysql", "", "ER_DUP_ENTRY", "1 once"),
+        ("sqlite", "SQLITE_CONSTRAINT_UNIQUE", "UNIQUE constraint failed: charges.key", "1 once"),
+        ("mysql", "ER_DUP_ENTRY", "", "1 once"),
         ("mysql", "1062", "", "1 once"),
         ("azure.cosmosdb", "429", "", "1 once"),
     ] {
@@ -44,8 +46,12 @@ fn a_failed_write_may_have_been_applied_unless_it_was_refused() {
 
 #[test]
 fn a_rollback_does_not_settle_a_commit_that_lost_its_connection() {
-    for (error, expected) in [("connection reset", "1 possible"), ("deadlock detected", "1 once")] {
-        let statements = [statement(INSERT, 10), statement("COMMIT", 20).failed(error), statement("ROLLBACK", 30)];
+    for (error, expected) in [("connection reset", "1 possible"), ("DeadlockDetected", "1 once")] {
+        let statements = [
+            statement(INSERT, 10),
+            statement("COMMIT", 20).with("error.type", error).failed(""),
+            statement("ROLLBACK", 30),
+        ];
 
         assert_eq!(verdicts(&retry_after(&statements)), expected, "{error}");
     }
@@ -109,6 +115,10 @@ fn batched_inserts_and_those_of_cosmos_db_show_that_a_key_was_ignored() {
     let attempts = [lost_ack("a1", 0), success("a2", 2_000)].map(|attempt| attempt.key("k").running(&[]));
     for (operation, expected) in [
         ("BATCH INSERT", "1 duplicate"),
+        ("BATCH INSERT INTO a VALUES (1) ON CONFLICT DO UPDATE SET n = 1", "1 unknown"),
+        ("BATCH INSERT OR REPLACE a", "1 unknown"),
+        ("BATCH INSERT a INSERT b ON CONFLICT DO NOTHING", "1 duplicate"),
+        ("BATCH UPDATE a SET n = n + 1", "1 duplicate"),
         ("MULTI RPUSH", "1 duplicate"),
         ("PIPELINE XADD", "1 duplicate"),
         ("create_item", "1 duplicate"),
@@ -155,7 +165,7 @@ fn the_code_of_a_refusal_proves_nothing_if_the_client_lost_the_response() {
         ("10", "read ECONNRESET", "1 possible"),
         ("invalid_argument", "protocol error: incomplete envelope", "1 possible"),
         ("RESOURCE_EXHAUSTED", "received message larger than max", "1 possible"),
-        ("RESOURCE_EXHAUSTED", "quota exceeded", "1 unknown"),
+        ("RESOURCE_EXHAUSTED", "quota exceeded", "1 possible"),
         ("INVALID_ARGUMENT", "the timeout is larger than 60", "1 unknown"),
     ] {
         let spans = [rpc("a1", 0, code).failed(message), rpc("a2", 500, "OK")];
@@ -172,5 +182,86 @@ fn receiving_or_settling_a_message_is_no_write() {
 
             assert_eq!(verdicts(&log(&[], &[client("a1", 0).failed("timed out"), client("a2", 500)])), expected);
         }
+    }
+}
+
+#[test]
+fn the_type_of_an_error_can_prove_a_refusal() {
+    for attribute in ["error.type", "exception.type"] {
+        for (name, expected) in [
+            ("psycopg.errors.UniqueViolation", "1 once"),
+            ("java.sql.SQLIntegrityConstraintViolationException", "1 once"),
+            ("InvalidMessageError", "1 possible"),
+            ("SyntaxError", "1 possible"),
+            ("no result from deadlock_log", "1 possible"),
+        ] {
+            let insert = statement(INSERT, 10).with(attribute, name).failed("");
+
+            assert_eq!(verdicts(&retry_after(&[insert])), expected, "{attribute}: {name}");
+        }
+    }
+}
+
+#[test]
+fn only_a_rollback_rules_out_a_failed_batch() {
+    for (attribute, value, expected) in [
+        ("db.operation.name", "BATCH INSERT", "1 possible"),
+        ("db.operation.name", "orders.insertMany", "1 possible"),
+        ("db.query.summary", "PIPELINE RPUSH", "1 possible"),
+        ("db.operation.batch.size", "2", "1 possible"),
+        ("db.query.text", "INSERT INTO a VALUES (1); INSERT INTO b VALUES (1)", "1 possible"),
+        ("db.query.text", "SET NOCOUNT ON; INSERT INTO batch_jobs VALUES ('a; b');", "1 once"),
+    ] {
+        let batch = statement(INSERT, 10).with(attribute, value).with("db.response.status_code", "23505").failed("");
+        let statements = [batch, statement("ROLLBACK", 20)];
+
+        assert_eq!(verdicts(&retry_after(&statements[..1])), expected, "{value}");
+        assert_eq!(verdicts(&retry_after(&statements)), "1 once", "rolled back: {value}");
+    }
+}
+
+#[test]
+fn a_rollback_may_belong_to_a_later_step_at_another_address() {
+    let on = |namespace, sql, at| statement(sql, at).with("db.namespace", namespace);
+    for (skipped, rollback, expected) in [
+        ("BEGIN", "ROLLBACK", "1 possible"),
+        ("SAVEPOINT a", "ROLLBACK TO a", "1 possible"),
+        ("ROLLBACK", "ROLLBACK", "1 once"),
+    ] {
+        let statements = [on("shop", INSERT, 10), on("audit", skipped, 20), statement(rollback, 30)];
+
+        assert_eq!(verdicts(&retry_after(&statements)), expected, "{skipped}");
+    }
+}
+
+/// The client's span and the server's.
+fn rpc_spans(id: &str, at: u64, code: &str) -> [Span; 2] {
+    let client = span("client", id, "shop.Orders/Create", at..at + 50);
+    let server = span("server", &format!("{id}s"), "shop.Orders/Create", at + 5..at + 45).under(id);
+    [client, server].map(|span| span.with("rpc.system.name", "grpc").with("rpc.status_code", code))
+}
+
+#[test]
+fn a_code_that_clients_make_up_proves_a_refusal_only_on_the_span_of_the_server() {
+    for code in ["-32700", "-32600", "ABORTED", "aborted", "8", "RESOURCE_EXHAUSTED", "out_of_range"] {
+        let attempts = [rpc_spans("a1", 0, code), rpc_spans("a2", 500, "OK")];
+
+        assert_eq!(verdicts(&log(&[], &attempts.concat())), "1 once", "{code}");
+        assert_eq!(verdicts(&log(&[], &attempts.map(|[client, _]| client))), "1 possible", "only the client: {code}");
+    }
+}
+
+#[test]
+fn an_exception_can_cast_doubt_on_the_code_of_a_refusal() {
+    for (code, message, expected) in [
+        ("-32601", "read ECONNRESET", "1 possible"),
+        ("INVALID_ARGUMENT", "read ECONNRESET", "1 possible"),
+        ("8", "trying to send message larger than max", "1 possible"),
+        ("8", "received message larger than max", "1 once"),
+        ("-32700", "Unexpected end of JSON input", "1 once"),
+    ] {
+        let refused = rpc_spans("a1", 0, code).map(|span| span.with("exception.message", message));
+
+        assert_eq!(verdicts(&log(&[], &[refused, rpc_spans("a2", 500, "OK")].concat())), expected, "{code} {message}");
     }
 }

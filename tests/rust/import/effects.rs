@@ -124,13 +124,13 @@ fn a_write_that_was_rolled_back_is_no_effect() {
 }
 
 #[test]
-fn a_failed_insert_has_no_effect_unless_its_response_was_lost() {
-    let failing = |message| {
-        let insert = query("a9", "a1s", INSERT, 10).failed(message);
+fn a_failed_insert_has_no_effect_if_its_code_shows_a_refusal() {
+    let failing = |code, message| {
+        let insert = query("a9", "a1s", INSERT, 10).with("db.response.status_code", code).failed(message);
         verdicts(&log(&[success("a1", 0).status(500).running(&[]), success("a2", 900)], &[insert]))
     };
-    assert_eq!(failing("duplicate key value violates unique constraint"), "1 once");
-    assert_eq!(failing("read timed out"), "1 possible");
+    assert_eq!(failing("23505", "duplicate key value violates unique constraint"), "1 once");
+    assert_eq!(failing("", "read timed out"), "1 possible");
 }
 
 #[test]

@@ -2,7 +2,9 @@
 
 use serde_json::{Value, json};
 
-use crate::import::harness::{Scratch, analyze, assert_contains, fixture, import_json, retryscope, text, verdicts};
+use crate::import::harness::{
+    Scratch, analyze, assert_contains, fixture, import_json, retryscope, strict_status, text, verdicts,
+};
 
 /// A `POST` at `second` that takes `ms` milliseconds.
 fn entry(second: u32, ms: u32, response: Value) -> Value {
@@ -187,5 +189,76 @@ fn a_success_under_the_same_key_settles_only_a_call_to_the_same_url() {
         let output = retryscope(&["import", &timed_out, "-", "--check", "--strict"], keyed(5, url, 201));
 
         assert_eq!(output.status, expected, "{url}: {}", output.stdout);
+    }
+}
+
+fn exchange(second: u32, sent: &Value, status: u16, received: &Value) -> Value {
+    let mut entry = entry(second, 60, json!({"status": status, "content": {"text": received.to_string()}}));
+    entry["request"]["postData"]["text"] = sent.to_string().into();
+    entry
+}
+
+#[test]
+fn a_double_submit_fails_a_strict_check_unless_the_service_names_one_object() {
+    for (status, received, expected) in [
+        (200, json!({"ok": true}), 2),
+        (202, json!({}), 2),
+        (204, json!(""), 2),
+        (303, json!(""), 2),
+        (200, json!({"cartId": "c-17"}), 2),
+        (200, json!({"id": "order-5"}), 0),
+    ] {
+        let log = har(&[0, 1].map(|second| exchange(second, &json!({"cart": "c-17"}), status, &received)));
+
+        assert_eq!(strict_status(&log, &[]), expected, "{status} {received}");
+    }
+}
+
+#[test]
+fn a_repeated_search_passes_with_the_option_that_the_report_names() {
+    let mut entries = [0, 1, 2].map(|second| exchange(second, &json!({"colour": "red"}), 200, &json!([])));
+    entries[2]["request"]["url"] = "https://shop.test/pay".into();
+    let log = har(&entries);
+
+    let lenient = retryscope(&["import", "-", "--check"], &log);
+
+    assert_eq!(lenient.status, 0);
+    assert_contains(&lenient.stdout, &["succeeded twice", "--read-tool"]);
+    assert_eq!(strict_status(&log, &["--read-tool", "POST /orders"]), 0);
+}
+
+#[test]
+fn a_batch_reads_only_if_all_its_operations_do() {
+    let query = json!({"query": "query { status }"});
+    for (sent, expected) in [
+        (json!([query, query]), ""),
+        (json!([{"jsonrpc": "2.0", "method": "getBalance"}]), ""),
+        (json!([query, {"query": "mutation { pay }"}]), "1 possible"),
+        (json!([query, {"operationName": "Persisted"}]), "1 possible"),
+        (json!({"savedQueries": [query]}), "1 possible"),
+        (json!([]), "1 possible"),
+    ] {
+        let log = har(&[exchange(0, &sent, 502, &json!("")), exchange(1, &sent, 200, &json!([]))]);
+
+        assert_eq!(verdicts(&log), expected, "{sent}");
+    }
+}
+
+#[test]
+fn a_graphql_request_that_was_never_executed_had_no_effect() {
+    let error = |code| json!({"message": "no", "extensions": {"code": code}});
+    let refusal = json!({"errors": [error("PERSISTED_QUERY_NOT_FOUND")]});
+    for (received, expected) in [
+        (refusal.clone(), 0),
+        (json!([refusal, {"errors": [error("UNAUTHENTICATED")]}]), 0),
+        (json!([refusal, {"data": {"pay": true}}]), 1),
+        (json!({"data": null, "errors": [error("FORBIDDEN")]}), 1),
+        (json!({"errors": [error("FORBIDDEN"), error("INTERNAL_SERVER_ERROR")]}), 1),
+        (json!({"errors": [{"path": ["pay"], "extensions": {"code": "FORBIDDEN"}}]}), 1),
+    ] {
+        let sent = json!({"query": "mutation { pay }"});
+        let log = har(&[exchange(0, &sent, 200, &received), exchange(1, &sent, 200, &json!({"data": {"pay": true}}))]);
+
+        assert_eq!(strict_status(&log, &[]), expected, "{received}");
     }
 }

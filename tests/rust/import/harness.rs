@@ -72,6 +72,11 @@ pub(crate) fn stdout(args: &[&str], input: impl AsRef<[u8]>) -> String {
     output.stdout
 }
 
+/// The exit status of `import --check --strict`.
+pub(crate) fn strict_status(log: &str, options: &[&str]) -> i32 {
+    retryscope(&[&["import", "-", "--check", "--strict"], options].concat(), log).status
+}
+
 /// What `retryscope import` prints for a log, with its run.
 pub(crate) fn text(log: impl AsRef<[u8]>) -> String {
     stdout(&["import", "-", "--show-run"], log)

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::import::harness::{
-    Scratch, analyze, assert_contains, assert_refused, calls, import_json, retryscope, stdout,
+    Scratch, analyze, assert_contains, assert_refused, calls, import_json, retryscope, stdout, strict_status,
 };
 use crate::import::spans::{log, lost_ack, otlp, span, success, tool};
 use crate::import::transcripts::{TIMEOUT, call, chat};
@@ -14,10 +14,6 @@ const KEY_NOTE: &str = "assumes that the service honoured";
 
 fn open_count(log: &str) -> u64 {
     json!(analyze(log).summary)["openCalls"].as_u64().unwrap()
-}
-
-fn strict_status(log: &str, options: &[&str]) -> i32 {
-    retryscope(&[&["import", "-", "--check", "--strict"], options].concat(), log).status
 }
 
 fn backup(host: &str, result: &str) -> Vec<Value> {
@@ -219,4 +215,43 @@ fn an_incomplete_check_says_so_in_its_first_line() {
 
     assert!(stdout(&["import", "-"], format!("{log}{{\"event\":\n")).starts_with("Incomplete check: a part"));
     assert!(retryscope(&["import", "-", "absent.json"], log).stdout.starts_with("Incomplete check: 1 file"));
+}
+
+#[test]
+fn an_effect_that_its_client_never_saw_is_open_if_another_write_follows() {
+    let unseen = || lost_ack("a1", 0).key("k");
+    let retry = || success("a2", 2_000).key("k").running(&[]);
+    let other = |id| success(id, 4_000).path("/purchases");
+    for (case, attempts, expected) in [
+        ("another route", vec![unseen(), other("a3")], 1),
+        ("a trace for each call", vec![unseen(), other("b3")], 1),
+        ("after a refused retry", vec![unseen(), retry().status(409), other("a3")], 1),
+        ("no other write", vec![unseen(), retry().status(409)], 0),
+        ("after a replay", vec![unseen(), retry(), other("a3")], 0),
+        ("no failure", vec![success("a1", 0), other("a3")], 0),
+    ] {
+        assert_eq!(open_count(&log(&attempts, &[])), expected, "{case}");
+    }
+}
+
+#[test]
+fn an_unseen_effect_in_an_event_log_is_open_too() {
+    let events = |name, steps| crate::import::harness::call(name, &json!({ "task": name }), steps);
+    let unseen = events("a", "0 sent, 10 received, 20 effect, 1000 timed-out");
+    let next = events("b", "2000 sent, 2010 received, 2020 effect, 2030 answered 201");
+
+    assert_eq!(open_count(&unseen), 0);
+    assert_eq!(open_count(&(unseen + &next)), 1);
+}
+
+#[test]
+fn a_traced_tool_that_creates_twice_needs_an_id_of_its_own() {
+    for (result, expected) in [(r#"{"issue_id":"ENG-142"}"#, 1), (DONE, 0)] {
+        let comment = |id, at| {
+            tool(id, "add_comment", &json!({"issue_id": "ENG-142"}), at..at + 50)
+                .with("gen_ai.tool.call.result", result)
+        };
+
+        assert_eq!(open_count(&otlp(&[comment("a1", 0), comment("a2", 500)])), expected, "{result}");
+    }
 }

@@ -343,3 +343,69 @@ fn a_link_after_an_error_does_not_hide_that_error() {
     assert!(passes(&retried("a pull request already exists")));
     assert!(!passes(&retried("the request timed out")));
 }
+
+#[test]
+fn an_id_that_the_call_supplied_excuses_no_repeat() {
+    let input = json!({"issue": {"key": "ENG-142", "number": 17}, "body": "Deployed."});
+    for (result, expected) in [
+        (r#"{"issue_id":"ENG-142","ok":true}"#, false),
+        (r#"[{"issueId":17}]"#, false),
+        (r#"Done: {"issue":{"id":"eng-142","team":{"id":"t9"}}}"#, false),
+        (r#"{"id":"c_907","issue_id":"ENG-142"}"#, true),
+        (r#"{"id":7}"#, true),
+    ] {
+        let comment = call("add_comment", &input, result);
+
+        assert_eq!(passes(&[comment.clone(), comment]), expected, "{result}");
+    }
+}
+
+#[test]
+fn the_line_above_a_final_link_excuses_a_call_only_as_a_conflict() {
+    let tool = |result: &str| call("create_issue", &json!({"title": "Crash"}), result);
+    let command = |result: &str| bash("gh issue create --title Crash", result);
+    for (line, expected) in [
+        ("Could not notify: rate limit exceeded", false),
+        ("Could not notify: HTTP 403", false),
+        ("Could not notify: connection refused", false),
+        ("label not found", false),
+        ("it already exists:", true),
+    ] {
+        let result = format!("Exit code 1\n{line}\nhttps://git.test/issues/9");
+
+        assert_eq!(passes(&[tool(TIMEOUT), tool(&result)]), expected, "{line}");
+        assert_eq!(passes(&[command(TIMEOUT), command(&result)]), expected, "in a shell: {line}");
+    }
+}
+
+#[test]
+fn a_reworded_retry_after_an_unusable_response_does_not_pass() {
+    let mail = |message, result| call("send_email", &json!({"to": "ann", "options": "{", "message": message}), result);
+    for (error, expected) in [
+        ("Failed to send message: Expecting value: line 1 column 1 (char 0)", false),
+        ("Error executing tool set_parameter: Expecting ',' delimiter: line 1 column 9 (char 8)", false),
+        ("Unexpected end of JSON input", false),
+        (r#"{"message":"An invalid response was received from the upstream server"}"#, false),
+        ("Error: cannot read 'options': Expecting value: line 1 column 1 (char 0)", true),
+        ("Error: options is not valid JSON", true),
+        (r#"Error: HTTP 400: {"message":"Unexpected end of JSON input"}"#, true),
+        (r#"{"status":400,"error":"Unexpected end of JSON input"}"#, true),
+        ("Created ticket: Unexpected end of JSON input", true),
+    ] {
+        let steps = [mail("Here is the report.", error), mail("The report is attached.", "Sent")];
+
+        assert_eq!(passes(&steps), expected, "{error}");
+    }
+}
+
+#[test]
+fn a_batch_of_queries_is_a_read_in_a_command_and_in_a_tool() {
+    for (query, expected) in [("query { status }", true), ("mutation { pay }", false)] {
+        let batch = json!([{ "query": query }]);
+        let line = format!("curl -d '{batch}' https://shop.test/graphql");
+        let input = json!({"method": "POST", "url": "https://shop.test/graphql", "body": batch});
+
+        assert_eq!(passes(&[TIMEOUT, "[]"].map(|result| bash(&line, result))), expected, "{line}");
+        assert_eq!(passes(&[TIMEOUT, "[]"].map(|result| call("http_request", &input, result))), expected, "{input}");
+    }
+}

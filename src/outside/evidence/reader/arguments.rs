@@ -28,6 +28,10 @@ impl<'a> ArgumentIndex<'a> {
         Self { value, possible_echoes: OnceCell::new(), words: OnceCell::new(), searched_bytes: Cell::new(0) }
     }
 
+    pub(super) fn has_argument(&self, name: &str) -> bool {
+        self.value.is_some_and(|arguments| arguments.get(name).is_some())
+    }
+
     /// Whether each word of `text` occurs in the name or the value of an argument. For example, the `timeout` in
     /// "Invalid timeout" may be an echo if the call sent `{"timeout": -1}`.
     pub(super) fn contain_words_of(&self, text: &str) -> bool {

@@ -57,9 +57,8 @@ pub(super) fn classify_text(text: &str, context: Context<'_>) -> Classification 
 fn refine(by_wording: Classification, message: &str, context: Context<'_>) -> Classification {
     // "Error POSTing to endpoint" does not say what went wrong, so it has been read as a possible timeout.
     let is_cause_hidden = by_wording.reason == Reason::ErrorWithoutCause;
-    let body_may_say_more = is_cause_hidden
-        || by_wording.kind == ResponseKind::OrdinaryError
-        || by_wording.reason == Reason::PossibleEffect;
+    let body_may_say_more =
+        by_wording.kind == ResponseKind::OrdinaryError || by_wording.reason.hides_cause_or_outcome();
     if !body_may_say_more {
         return by_wording;
     }
@@ -80,7 +79,7 @@ fn refine(by_wording: Classification, message: &str, context: Context<'_>) -> Cl
     let is_about_this_call = text::reports_error(message, context);
     let by_body = if is_about_this_call { by_body } else { by_body.into_guess_if_ambiguous() };
 
-    by_wording.max(by_body)
+    by_wording.with_other_part(by_body)
 }
 
 /// Reads a string inside a service's own JSON, such as the value of `"error"`.
@@ -149,7 +148,7 @@ fn classify_two_blocks(first: &str, last: &str, context: Context<'_>) -> Classif
     // cause of that failure. After "Here is the log", the timeout may be a line of the log.
     let opens_with_error = match by_first.reason {
         // In "Error: the ticket may have been created", only the effect is a guess.
-        Reason::PossibleEffect => text::reports_error(first, context),
+        Reason::PossibleEffect | Reason::BadUpstreamResponse => text::reports_error(first, context),
         _ => by_first.kind.is_error() && !by_first.is_guess(),
     };
     if opens_with_error { worst } else { worst.into_guess_if_ambiguous() }

@@ -9,11 +9,12 @@
 //! | 4. A refused result | "Invalid tools/call result" | Ambiguous |
 //! | 5. An explicit timeout or the like | "Request timed out" | Ambiguous |
 //! | 6. The harness's refusal, in a log | `<tool_use_error>…` | A rejection |
-//! | 7. A hint, or an unread part | "The bank is not responding" | Ambiguous |
+//! | 7. A hint, a decoder's error or an unread part | "The bank is not responding" | Ambiguous |
 //! | 8. Anything else | "Rate limit exceeded" | Ordinary, unless a proxy has dropped the HTTP status |
 //!
 //! Words that merely quote `context.arguments`, such as a ticket's title "Login timed out", are ignored.
 
+mod bad_response;
 mod hints;
 mod message;
 mod ordinary;
@@ -95,9 +96,25 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
     if hints::says_something_may_have_happened(&message) {
         return Reason::PossibleEffect;
     }
+    let names_4xx = matches!(explicit_ordinary_failure, Some(Reason::ToolReports4xx(_)));
+    if !names_4xx && bad_response::is_reported_in(&message) {
+        return Reason::BadUpstreamResponse;
+    }
 
     // 8. Every search for an ambiguous error has failed.
-    ordinary::classify(&message, explicit_ordinary_failure, context.tool)
+    let reason = ordinary::classify(&message, explicit_ordinary_failure, context.tool);
+    if lines::ends_with_link(text) { reason_above_link(reason, &lines) } else { reason }
+}
+
+/// A final link may lead to the object that the call has made, before a later step failed. So only a conflict, such as
+/// "it already exists", still counts as a refusal.
+fn reason_above_link(reason: Reason, lines: &FirstAndLastLine) -> Reason {
+    let line_above = if lines.last.is_empty() { &lines.first } else { &lines.last };
+    match reason {
+        Reason::PartialFailure => reason,
+        Reason::LooksLikeRefusal | Reason::ToolReports4xx(_) if http::names_final_conflict(line_above) => reason,
+        _ => Reason::OtherError,
+    }
 }
 
 /// The exception to step 8. `Error POSTing to endpoint: try again` looks ordinary, but a proxy has dropped the status,

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::context::Context;
 use super::phrases::{self, PhraseList, PhraseMatches};
-use super::{Classification, Reason, ResponseKind, content, lines, rpc};
+use super::{Classification, Reason, ResponseKind, content, graphql, lines, rpc};
 
 /// `body` is `None` if it could not be decoded.
 pub(super) fn classify(status: u16, body: Option<&Value>, context: Context<'_>) -> Classification {
@@ -28,6 +28,10 @@ pub(super) fn classify(status: u16, body: Option<&Value>, context: Context<'_>) 
 
 /// A 2xx status does not prove a success, because the body may report an error.
 fn classify_2xx(status: u16, body: &Value, context: Context<'_>) -> Classification {
+    if graphql::was_refused(body) {
+        return Reason::InvalidRequest.into();
+    }
+
     // JSON-RPC's own codes are negative. Other APIs put an HTTP status in the same place.
     let is_rpc_error = body["error"]["code"].as_i64().is_some_and(i64::is_negative);
     let by_body = if is_rpc_error { rpc::classify(body, context) } else { content::classify(body, context) };
@@ -76,7 +80,7 @@ pub(super) fn classify_status_in_json(value: &Value) -> Option<Reason> {
 }
 
 /// True for "order already exists", and false for "The key exists, try again later".
-fn names_final_conflict(body: &str) -> bool {
+pub(super) fn names_final_conflict(body: &str) -> bool {
     let matches = PhraseMatches::new(&lines::truncate_middle(body));
     matches.has(PhraseList::FinalConflict) && !may_be_in_progress(&matches)
 }

@@ -158,7 +158,7 @@ fn classify_object(object: &Map<String, Value>, object_depth: usize, context: Co
     match error_code_beside_message(&members) {
         // `{"code": 504, "message": "oops"}` states a failure after all.
         Some(by_code) => {
-            let failure = worst.max(by_code.into());
+            let failure = worst.with_other_part(by_code.into());
             if is_nested_or_contradicted { failure.into_guess_if_ambiguous() } else { failure }
         }
         // `{"message": "timed out"}` only mentions one.
@@ -177,7 +177,7 @@ fn find_cause_of_failure(stated: &StatedOutcome<'_>, object_depth: usize, contex
             classify_message_or_nested(member, object_depth, context)
         }
     });
-    causes.fold(stated.worst, Classification::max)
+    causes.fold(stated.worst, Classification::with_other_part)
 }
 
 /// Reads a member such as `message` or `status` as free text, and any other member as nested JSON.

@@ -49,6 +49,11 @@ pub(super) fn only_closes_brackets(line: &str) -> bool {
     line.trim_matches([')', ']', '}', '>']).is_empty()
 }
 
+/// Whether a message is followed by a line that holds only a link.
+pub(crate) fn ends_with_link(text: &str) -> bool {
+    without_final_links(text).len() < text.len()
+}
+
 /// Removes the last lines if they hold only links, so that the message before them becomes the last line.
 pub(super) fn without_final_links(mut text: &str) -> &str {
     while let Some((before, last)) = text.trim_end().rsplit_once('\n') {

@@ -79,6 +79,12 @@ pub(super) enum PhraseList {
     /// `Error POSTing to endpoint`
     #[strum(serialize = "body-wrapper")]
     HttpBodyPrefix,
+    /// "invalid response from the upstream server"
+    BadResponse,
+    /// "Unexpected end of JSON input"
+    DecoderError,
+    /// A sign that a `DecoderError` is about the call itself: "in the argument"
+    OwnInput,
 
     // Words that only resemble a failure.
     /// "timeout set"

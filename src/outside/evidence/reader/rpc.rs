@@ -13,7 +13,7 @@ use super::context::Context;
 use super::{Classification, Reason, ResponseKind, content, http};
 
 // The codes of JSON-RPC 2.0, section 5.1.
-const PARSE_ERROR: i64 = -32_700;
+pub(crate) const PARSE_ERROR: i64 = -32_700;
 const INVALID_REQUEST: i64 = -32_600;
 const METHOD_NOT_FOUND: i64 = -32_601;
 pub(crate) const INVALID_PARAMS: i64 = -32_602;

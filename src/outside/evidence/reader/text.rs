@@ -63,6 +63,11 @@ fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
         return Classification::from(reason).into_guess_if_ambiguous();
     }
 
+    // A log may have lost the flag of an error such as "Unexpected end of JSON input".
+    if first_words == Opening::Neutral && is_only_about_bad_response(&lines) {
+        return Classification::from(error::classify(text, context)).into_guess_if_ambiguous();
+    }
+
     if says_still_running(text, &lines, context) {
         Reason::StillRunning.into()
     } else if first_words == Opening::Confirmation {
@@ -70,6 +75,14 @@ fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
     } else {
         Reason::NoSignOfError.into()
     }
+}
+
+fn is_only_about_bad_response(lines: &FirstAndLastLine) -> bool {
+    if !lines.last.is_empty() || is_data_row(&lines.first) {
+        return false;
+    }
+    let matches = PhraseMatches::new(&mask_quotations(&lines.first, QuotesToRemove::All));
+    matches.has(PhraseList::BadResponse) || matches.has(PhraseList::DecoderError)
 }
 
 /// Reads the fields of a line such as `id: e1, status: queued_timeout`.

@@ -8,6 +8,7 @@ use std::rc::Rc;
 use serde_json::{Value, json};
 
 use super::{OPEN_CALLS_MAX, Proxy, RelayedRequest, log_problem};
+use crate::evidence::guard_reply::{CALL_NOT_SENT, MESSAGE_NOT_SENT, PREFIX};
 use crate::guard::outcome::cancellation_reason;
 use crate::guard::record::{Timestamp, now};
 use crate::guard::reply::ReplyComposer;
@@ -118,7 +119,7 @@ impl Proxy<'_> {
         }
         if self.open_sends.len() >= OPEN_CALLS_MAX || self.coordinator.pending_count() >= OPEN_CALLS_MAX {
             log_problem(&format!("refused {}: {OPEN_CALLS_MAX} calls are still open", request.tool_name()));
-            let text = format!("This call was not sent, because {OPEN_CALLS_MAX} calls are still open. Wait for them.");
+            let text = format!("{CALL_NOT_SENT}, because {OPEN_CALLS_MAX} calls are still open. Wait for them.");
             self.send_to_client(ReplyComposer { request: &request, journal_path: self.journal_path }.error(&text));
             return;
         }
@@ -176,7 +177,7 @@ impl Proxy<'_> {
     fn refuse_hidden_call(&mut self, message: &Message) {
         const PROBLEM: &str = "send each tool call as one valid JSON-RPC request, outside any batch";
         log_problem(&format!("a message was not sent: {PROBLEM}"));
-        let text = format!("retryscope guard: This message was not sent; {PROBLEM}.");
+        let text = format!("{PREFIX} {MESSAGE_NOT_SENT}; {PROBLEM}.");
 
         // Each request gets an error, and so does invalid JSON, which is `null` here. A notification gets none.
         let code = if message.json.is_null() { ErrorCode::Parse } else { ErrorCode::InvalidRequest };

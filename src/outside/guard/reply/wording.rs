@@ -19,6 +19,7 @@ use serde_json::Value;
 
 use self::blocking_call::describe_blocking_call;
 pub(in crate::guard) use self::blocking_call::question_text;
+use crate::evidence::guard_reply::{CALL_NOT_SENT, ESCALATE};
 use crate::guard::coordinator::{BlockingCall, CallLabel, ReplyContent};
 use crate::guard::decision::{WithheldUntil, WithholdReason};
 use crate::guard::error::printable_path;
@@ -36,7 +37,7 @@ const REMINDER_COLUMNS_MAX: usize = 300;
 
 pub(super) fn no_response_text(label: CallLabel, journal_path: &Path) -> String {
     format!(
-        "unknown: escalate. Call {} was sent, but the server gave no usable response. {}",
+        "{ESCALATE} Call {} was sent, but the server gave no usable response. {}",
         cite_call(label),
         escalation(label.call, journal_path)
     )
@@ -45,7 +46,7 @@ pub(super) fn no_response_text(label: CallLabel, journal_path: &Path) -> String 
 /// For the repeat of a call whose outcome is unknown. A person must always check that call.
 pub(super) fn refusal_text(blocking: &BlockingCall, journal_path: &Path) -> String {
     format!(
-        "unknown: escalate. This call was not sent, because it repeats an earlier one.\n{}\n{}",
+        "{ESCALATE} {CALL_NOT_SENT}, because it repeats an earlier one.\n{}\n{}",
         describe_blocking_call(blocking),
         escalation(blocking.reason.earlier_call, journal_path)
     )
@@ -64,7 +65,7 @@ pub(super) fn warning_text(blocking_calls: &[BlockingCall], journal_path: &Path)
     let is_repeat = blocking_calls.iter().any(|call| call.reason.relation.is_repeat());
     let cause =
         if is_repeat { "because it is the same as an earlier one" } else { "because of an earlier call to this tool" };
-    let mut text = format!("This call was not sent, {cause}.\n");
+    let mut text = format!("{CALL_NOT_SENT}, {cause}.\n");
     for blocking in blocking_calls.iter().take(LISTED_CALLS_MAX) {
         _ = writeln!(text, "{}", describe_blocking_call(blocking));
     }

@@ -167,7 +167,7 @@ fn judge_failure(status: Option<u16>, delivery_count: usize, source: Source) -> 
 
 /// Whether a call has no delivery in the log, but may still have reached the service.
 fn may_have_arrived_unlogged(call: &Call, coverage: LogCoverage) -> bool {
-    if !call.deliveries.is_empty() {
+    if !call.deliveries.is_empty() || call.is_guard_replay() {
         return false;
     }
     match call.client_view().outcome {

@@ -18,7 +18,7 @@ use super::{
     ambiguous_network_or_http_error_in, classify_error, has_output_before_error, network_or_http_error_in,
     outcome_of_error, outcome_of_unflagged_result, says_program_did_not_start,
 };
-use crate::evidence::reader::Reason;
+use crate::evidence::reader::{self, Reason};
 use crate::import::shell::{OutputVisibility, Preconditions, ProgramKind};
 use crate::import::task::CallOutcome;
 
@@ -122,6 +122,11 @@ impl PlaceInCommand {
         // A script may make many requests. If it printed something before it failed, some may have succeeded.
         if self.program_kind == ProgramKind::Script && has_output_before_error(printed) {
             return CallOutcome::AmbiguousError;
+        }
+
+        // The link may lead to the new object, so no single line rules out an effect.
+        if reader::ends_with_link(printed) {
+            return outcome_of_error(printed);
         }
 
         // From here on, the error is the write's own. A shell exits with 126 or 127 if it cannot run or find a program.

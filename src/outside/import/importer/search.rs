@@ -24,6 +24,7 @@ use super::batches::SpanBatches;
 use crate::import::analysis::AnalysisBuilder;
 use crate::import::file::FileContents;
 use crate::import::format::LogFormat;
+use crate::import::open_call;
 use crate::import::options::TrackedOptions;
 use crate::import::readers::events::EventLog;
 use crate::import::readers::record;
@@ -127,21 +128,23 @@ impl<'a> TaskSearch<'a> {
     fn add_saved_run(&mut self, file_index: usize) {
         let Some(saved_run) = &self.files[file_index].saved_run else { return };
         for task in record::tasks(saved_run, self.options) {
-            self.add_task_if_selected(file_index, task);
+            if self.options.selects_task(&task) {
+                self.add_task(Task { file_index, ..task });
+            }
         }
     }
 
     fn add_events(&mut self, file_index: usize, events: EventLog) {
-        let warnings =
-            events.analyze(file_index, self.options, &mut |task| self.add_task_if_selected(file_index, task));
+        let mut tasks = Vec::new();
+        let warnings = events.analyze(file_index, self.options, &mut |task| tasks.push(Task { file_index, ..task }));
+        tasks.retain(|task| self.options.selects_task(task));
+        open_call::note_writes_after_unseen_effects(&mut tasks);
+
+        for task in tasks {
+            self.add_task(task);
+        }
         for warning in warnings {
             self.warn(file_index, &warning);
-        }
-    }
-
-    fn add_task_if_selected(&mut self, file_index: usize, task: Task) {
-        if self.options.selects_task(&task) {
-            self.add_task(Task { file_index, ..task });
         }
     }
 

@@ -6,12 +6,14 @@ use retryscope_core::model::json::Error;
 use serde_json::{Map, Value};
 
 use crate::evidence::reader::{self, CallInfo, RawResponse, ResponseKind};
+use crate::evidence::route_objects::path_and_query;
 use crate::evidence::{self, payload};
 use crate::import::input::item::{Attributes, JsonObject, invalid_member, missing_member};
 use crate::import::input::time::{self, TIMESTAMP_EXAMPLE};
+use crate::import::query::HAR_BODY_MEMBER;
 use crate::import::spans::record::{SpanId, SpanKind, SpanRecord};
 use crate::import::spans::request::{payload_from_form, payload_from_pairs};
-use crate::import::task::{LoggedResponse, RedirectTarget, is_success};
+use crate::import::task::{LoggedResponse, RedirectTarget, ResponseOrigin, SuppliedIds, has_own_id, is_success};
 
 const LOCATION: &str = "http.response.header.location";
 
@@ -31,7 +33,12 @@ pub(in crate::import) fn parse_entry(members: Map<String, Value>, number: usize)
     let method = request.take_required_text("method", "a method such as POST").map_err(prefix_error_path("request"))?;
     let mut attributes = headers(&mut request, "request")?;
     attributes.push(("http.request.method".to_owned(), method.as_str().into()));
-    attributes.push(("url.full".to_owned(), request.take_text("url").map_err(prefix_error_path("request"))?.into()));
+    let url = request.take_text("url").map_err(prefix_error_path("request"))?;
+    let body = body(request.take_object("postData").map_err(prefix_error_path("request"))?)
+        .map_err(prefix_error_path("request.postData"))?;
+    let path = Value::from(path_and_query(&url));
+    let supplied = SuppliedIds::of(body.iter().flat_map(Map::values).chain([&path]));
+    attributes.push(("url.full".to_owned(), url.into()));
 
     let mut response = entry.take_object("response")?;
     let status = status(&mut response).map_err(prefix_error_path("response"))?;
@@ -42,7 +49,7 @@ pub(in crate::import) fn parse_entry(members: Map<String, Value>, number: usize)
     {
         response_headers.push((LOCATION.to_owned(), url.into()));
     }
-    let evidence = status.map(|status| response_evidence(status, &response_headers, &mut response));
+    let evidence = status.map(|status| response_evidence(status, &response_headers, &mut response, &supplied));
     attributes.extend(response_headers);
     attributes.extend(status.map(|status| ("http.response.status_code".to_owned(), status.into())));
     // Chromium and Playwright each have a field for a request that got no response. Normally only one is set.
@@ -68,8 +75,7 @@ pub(in crate::import) fn parse_entry(members: Map<String, Value>, number: usize)
         attributes,
         has_failed: status.is_none(),
         status_message,
-        body: body(request.take_object("postData").map_err(prefix_error_path("request"))?)
-            .map_err(prefix_error_path("request.postData"))?,
+        body,
         response: evidence,
         ..SpanRecord::default()
     })
@@ -127,11 +133,16 @@ fn body(mut post_data: JsonObject) -> Result<Option<Map<String, Value>>, Error> 
 }
 
 fn single_field(body: Value) -> Map<String, Value> {
-    Map::from_iter([("body".to_owned(), body)])
+    Map::from_iter([(HAR_BODY_MEMBER.to_owned(), body)])
 }
 
 /// What a response shows about the call's effect: its outcome, and which object it describes.
-fn response_evidence(status: u16, headers: &Attributes, response: &mut JsonObject) -> LoggedResponse {
+fn response_evidence(
+    status: u16,
+    headers: &Attributes,
+    response: &mut JsonObject,
+    supplied: &SuppliedIds,
+) -> LoggedResponse {
     let content = response.take("content").unwrap_or_default();
     let text = content["text"].as_str().unwrap_or_default();
     let decoded = if content["encoding"] == "base64" { STANDARD.decode(text).ok() } else { None };
@@ -150,6 +161,11 @@ fn response_evidence(status: u16, headers: &Attributes, response: &mut JsonObjec
             LoggedResponse::without_object(without_body)
         });
 
+    if logged.evidence.primary_id().is_some()
+        && json.as_ref().is_some_and(|json| !has_own_id(json, |id| supplied.contain(id)))
+    {
+        logged.origin = ResponseOrigin::EchoOfRequest;
+    }
     if matches!(status, 301 | 302)
         && let Some((_, location)) = headers().find(|(name, _)| *name == "location")
     {

@@ -6,12 +6,16 @@
 
 mod agent;
 
+use std::collections::HashMap;
+use std::sync::Arc;
+
 use retryscope_core::model::AgentId;
 use retryscope_core::model::task::payee;
 use retryscope_core::trace::{Trace, Verdict};
 
 use crate::evidence::history::{self, LoggedCall};
 use crate::evidence::{self, Fingerprint, Source};
+use crate::import::finding::FindingKind;
 use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, EffectVisibility, Task, split_into_tasks};
 
@@ -41,10 +45,38 @@ pub(in crate::import) fn tasks(run: &Trace, options: &TrackedOptions) -> Vec<Tas
         tasks = tasks.into_iter().flat_map(split_between_effects).collect();
     }
 
+    let has_loss = run.verdict() == Verdict::Missing || run.observed().is_some_and(|it| it.tasks_missing > 0);
     for task in &mut tasks {
         set_certainty_of_effects(run, task);
+        if !is_real_client {
+            continue;
+        }
+
+        if let Some(operation) = main_operation(&task.calls) {
+            task.operation = operation;
+        }
+        // The events credit each effect to the likeliest request, which may be a log line beside the real write.
+        if !has_loss && FindingKind::of(task) == Some(FindingKind::Missing) {
+            task.effect_visibility = EffectVisibility::Unknown;
+        }
     }
     tasks
+}
+
+/// The route or tool of a real client's call, which the lab stores among its arguments.
+fn operation_of(call: &Call) -> Option<Arc<str>> {
+    Some(call.argument_map().get("tool")?.as_str()?.into())
+}
+
+/// The operation of a task's first call. A [`merged`] task may have several, and the one with the most effects wins.
+fn main_operation(calls: &[Call]) -> Option<Arc<str>> {
+    let operations: Vec<_> = calls.iter().map(operation_of).collect();
+    let mut effects: HashMap<_, usize> = HashMap::new();
+    for (operation, call) in operations.iter().zip(calls) {
+        *effects.entry(operation).or_default() += call.effect_count();
+    }
+    // In a tie, `max_by_key` returns the last item.
+    operations.iter().rev().max_by_key(|operation| effects[operation])?.clone()
 }
 
 fn agent_number(agent: AgentId) -> String {

@@ -13,12 +13,14 @@ use crate::import::write_kind::WriteKind;
 const REFUSING_SQLSTATES: &str = "08001 08004 0A 21 22 23 25 28 3D 3F 40001 40002 40P01 42 44 55 P0";
 /// A connection exception, an unknown completion, and a server's shutdown or I/O error.
 const UNCERTAIN_SQLSTATES: &str = "08 40003 57P 58";
-/// How databases and their drivers report a refusal, as in `UniqueViolation` and "deadlock detected". A single word such
-/// as "unique" would also match the name of a table.
-const REFUSAL_PHRASES: &str = "duplicate key,duplicate entry,dup entry,not unique,violates,unique violation,\
-    key violation,null violation,check violation,constraint violation,integrity violation,integrity error,\
-    unique constraint,key constraint,check constraint,sqlite constraint,constraint failed,deadlock,syntax error,\
-    sql syntax,incorrect syntax,conditional check,conditional request,is locked,wrongtype";
+/// The words in the error types and named codes of a refusal, as in `UniqueViolation` and `ER_DUP_ENTRY`. A bare
+/// `SyntaxError` is not among them, because JavaScript also throws that for an unreadable response.
+const REFUSAL_TYPES: &str = "duplicate key,dup entry,not unique,unique violation,key violation,null violation,\
+    check violation,constraint violation,integrity violation,integrity error,unique constraint,key constraint,\
+    check constraint,sqlite constraint,sqlite busy,deadlock,serialization failure,errors syntax error,sqlsyntax,\
+    conditional check,wrongtype";
+/// The words in the name of an operation that carries several commands, as in `BatchWriteItem` and `insertMany`.
+const BATCH_WORDS: &str = "batch bulk multi pipeline many executemany insertmany updatemany deletemany bulkwrite";
 
 /// Which database a span used.
 #[derive(Clone, Copy, Debug)]
@@ -89,7 +91,22 @@ fn classify_operation(name: &str) -> Option<Statement> {
 
     // A batch may list several commands, as in `PIPELINE GET RPUSH`. An unknown one may write.
     let only_reads = batch.split(' ').all(|command| classify_single(command) == Some(Statement::Read));
-    if only_reads { Some(Statement::Read) } else { most_harmful_write(batch.split(' ')) }
+    if only_reads { Some(Statement::Read) } else { most_harmful_write_of_batch(batch) }
+}
+
+/// Each command is classified with the words after it, such as `ON CONFLICT`. Those words end at the next insert or
+/// increment, so that one command's clause does not excuse another.
+fn most_harmful_write_of_batch(batch: &str) -> Option<Statement> {
+    let words: Vec<&str> = batch.split_whitespace().collect();
+    let starts_command = |previous: &str, word: &str| {
+        previous != "into"
+            && matches!(classify_single(word), Some(Statement::Write(WriteKind::Insert | WriteKind::Increment)))
+    };
+    let commands: Vec<String> =
+        words.chunk_by(|previous, word| !starts_command(previous, word)).map(|command| command.join(" ")).collect();
+
+    // An overwrite may also follow a read, as in `BATCH SELECT UPDATE`.
+    most_harmful_write(commands.iter().map(String::as_str)).or_else(|| most_harmful_write(words.into_iter()))
 }
 
 /// A summary lists every operation with its tables, as in `SELECT carts INSERT orders`.
@@ -123,24 +140,57 @@ fn classify_single(operation: &str) -> Option<Statement> {
 }
 
 /// Whether a failed span has positive evidence that it wrote nothing. After any other error, it may have written.
+///
+/// An error's message is no such evidence, because it may quote a statement or name a table such as `deadlock_log`.
 pub(super) fn was_refused(record: &SpanRecord) -> bool {
-    let message = record.error_message();
-    let outcome = failure::outcome_of_error(&message);
+    // The error refuses one command, and the others may have been applied.
+    if is_batch(record) {
+        return false;
+    }
+    let outcome = failure::outcome_of_error(&record.error_message());
     if matches!(outcome, CallOutcome::TimedOut | CallOutcome::ConnectionReset) {
         return false;
     }
 
-    let code = record.attribute_as_text(&["db.response.status_code", "db.cosmosdb.status_code", "error.type"]);
-    if let Some(is_refusal) = code.and_then(|code| is_refusal_code(record.database()?, &code)) {
+    let attributes = ["db.response.status_code", "db.cosmosdb.status_code", "error.type", "exception.type"];
+    let codes: Vec<_> = attributes.iter().filter_map(|name| record.attribute_as_text(&[name])).collect();
+    let by_code = codes.iter().find_map(|code| is_refusal_code(record.database()?, code));
+    if let Some(is_refusal) = by_code {
         return is_refusal;
     }
-    match outcome {
-        CallOutcome::UnexplainedError => {
-            let spaced = format!(" {} ", words::split(&message).join(" "));
-            REFUSAL_PHRASES.split(',').any(|phrase| spaced.contains(&format!(" {phrase} ")))
-        }
-        _ => !outcome.is_ambiguous(),
+    // `--effect` can also name an HTTP request.
+    record.http_status().is_some_and(failure::is_rejection)
+        || codes.iter().any(|name| is_refusal_type(name))
+        || outcome == CallOutcome::NotSent
+}
+
+fn is_batch(record: &SpanRecord) -> bool {
+    let size = record.attribute_as_text(&["db.operation.batch.size", "db.redis.pipeline_length", "db.redis.num_cmd"]);
+    let statement = record.statement().unwrap_or_default().trim();
+    // Redis's libraries log one command on each line.
+    let has_several_commands =
+        sql::continues_after_write(statement) || (record.database() == Some("redis") && statement.contains('\n'));
+
+    let attributes = ["db.operation.name", "db.operation", "db.query.summary"];
+    let names = attributes.iter().filter_map(|name| record.string_attribute(&[name]));
+    size.is_some_and(|size| size != "1")
+        || has_several_commands
+        || names.chain([record.name.as_str(), statement]).any(names_batch)
+}
+
+/// True for `BATCH INSERT` and `orders.insertMany`, but not for `INSERT batch_jobs` or `batch_jobs.insert`.
+fn names_batch(name: &str) -> bool {
+    let operation = name.split([' ', '\n', '(']).next().and_then(|first| first.rsplit('.').next());
+    operation.is_some_and(|operation| words::list_contains_any(BATCH_WORDS, &words::split(operation)))
+}
+
+fn is_refusal_type(name: &str) -> bool {
+    // Some libraries log a whole message as the type.
+    if name.contains(' ') {
+        return false;
     }
+    let spaced = format!(" {} ", words::split(name).join(" "));
+    REFUSAL_TYPES.split(',').any(|words| spaced.contains(&format!(" {words} ")))
 }
 
 /// `None` if the code does not say. Of a product's own codes, only those for constraints and deadlocks are known.

@@ -8,6 +8,7 @@ use serde_json::{Map, Value};
 
 use crate::evidence::{self, fields};
 use crate::import::failure;
+use crate::import::failure::rpc::RpcStatus;
 use crate::import::input::item::{Attributes, invalid_member, number_text, trim_punctuation};
 use crate::import::input::time::SECOND_NS;
 use crate::import::task::{CallOutcome, LoggedResponse, is_success};
@@ -181,7 +182,13 @@ impl SpanRecord {
             "rpc.connect_rpc.error_code",
             "grpc.status_code",
         ])?;
-        Some(failure::outcome_of_rpc_status(&code, &self.status_message))
+        let status = RpcStatus {
+            code: &code,
+            message: &self.status_message,
+            whole_error: &self.error_message(),
+            is_logged_by_server: self.kind.is_server_or_consumer(),
+        };
+        Some(status.outcome())
     }
 
     /// Everything that the span says about its error. A bare number, which some libraries log as the type, is

@@ -15,13 +15,14 @@ use super::record::{SpanKind, SpanRecord};
 use super::span::Interner;
 use crate::evidence::Fingerprint;
 use crate::evidence::arguments::Arguments;
-use crate::import::access::Access;
+use crate::import::access::{Access, has_server_prefix};
+use crate::import::failure::GuardedEnding;
 use crate::import::limit::Limit;
 use crate::import::options::TrackedOptions;
 use crate::import::query;
 use crate::import::repeated_sql::SqlStatements;
-use crate::import::task::{CallOutcome, LoggedKey, LoggedResponse, excerpt};
-use crate::import::tool::{Payload, ToolUses, response_with_object_id};
+use crate::import::task::{CallOutcome, LoggedKey, LoggedResponse, ResponseOrigin, SuppliedIds, excerpt};
+use crate::import::tool::{Payload, Receipt, ToolUses, response_with_object_id};
 use crate::import::tool_kind::ToolKind;
 
 /// The attributes that identify a message in a queue.
@@ -105,6 +106,7 @@ impl Request {
         } else {
             CallDetails::from_attributes_and_body(record, protocol, options)
         };
+        let ending = Ending::of(record, &call);
         let CallDetails {
             operation,
             tool_kind,
@@ -125,7 +127,6 @@ impl Request {
             guessed_access
         };
 
-        let ending = Ending::of(record);
         // An unread result matters only if the call could cause a duplicate. Known limit: this is judged by the guess,
         // even if `--match` overrules that guess.
         if guessed_access.may_duplicate() && ending.is_too_deep {
@@ -296,19 +297,19 @@ struct Ending {
 }
 
 impl Ending {
-    fn of(record: &SpanRecord) -> Self {
+    fn of(record: &SpanRecord, call: &CallDetails) -> Self {
+        let result = record.tool_result();
+        let by_guard = outcome_by_guard(record, call, result.as_ref().map(|result| result.text.as_str()));
         let outcome = if record.kind.is_server_or_consumer() {
             record.status_sent_by_server().map(CallOutcome::Status)
         } else {
-            record.outcome_for_caller()
+            by_guard.or_else(|| record.outcome_for_caller())
         };
         let has_succeeded = outcome.is_some_and(CallOutcome::is_success);
-        let result = record.tool_result();
 
-        let response = match &result {
-            // Only ids, as in `{"id": "ch_1"}`, can show that two successes made two objects. A result without an id is
-            // not kept.
-            Some(result) if has_succeeded => response_with_object_id(&result.text),
+        let response = match (by_guard, &result) {
+            (Some(CallOutcome::SUCCESS), _) => Some(Box::new(LoggedResponse::guard_replay())),
+            (_, Some(result)) if has_succeeded => response_of_tool(&result.text, call),
             // Otherwise use the HTTP response, if the log recorded one.
             _ => record.response.clone().map(Box::new),
         };
@@ -320,4 +321,31 @@ impl Ending {
             excerpt: error.or_else(|| excerpt(&result?.text)),
         }
     }
+}
+
+/// `None` unless the guard replied to a tool call. A tracer may log that reply as the result or as the error.
+fn outcome_by_guard(record: &SpanRecord, call: &CallDetails, result: Option<&str>) -> Option<CallOutcome> {
+    // A command can print any text, and an agent's own shell is never behind the guard.
+    let is_own_shell = call.is_shell_or_code && call.tool_kind != ToolKind::Mcp && !has_server_prefix(&call.operation);
+    if !record.runs_tool() || record.kind.is_server_or_consumer() || is_own_shell {
+        return None;
+    }
+
+    let exception = record.string_attribute(&["exception.message", "error.message"]);
+    let mut texts = [result, exception, Some(&record.status_message)].into_iter().flatten();
+    let ending =
+        texts.find_map(|text| GuardedEnding::of(text, record.has_failed, call.payload.arguments.as_deref()))?;
+    Some(ending.outcome)
+}
+
+/// Only ids, as in `{"id": "ch_1"}`, can show that two successes made two objects. A result without an id is not kept.
+fn response_of_tool(result: &str, call: &CallDetails) -> Option<Box<LoggedResponse>> {
+    let mut response = response_with_object_id(result)?;
+    if let Some(arguments) = &call.payload.arguments {
+        let supplied = SuppliedIds::of_arguments(arguments);
+        if !Receipt::of(result, |id| supplied.contain(id)).names_object {
+            response.origin = ResponseOrigin::EchoOfRequest;
+        }
+    }
+    Some(response)
 }

@@ -88,6 +88,16 @@ pub(crate) fn is_write(script: &str) -> bool {
     matches!(classify(script), Some(Statement::Write(_)))
 }
 
+/// Whether a script goes on after a write, so that an error may be that of a later statement.
+pub(super) fn continues_after_write(script: &str) -> bool {
+    readings(script).iter().any(|reading| {
+        let text = reading.with_names.to_lowercase();
+        let tokens = tokens(&text);
+        let from_write = statements(&tokens).skip_while(|it| !matches!(classify_one(it), Some(Statement::Write(_))));
+        from_write.skip(1).any(|statement| !statement.is_empty())
+    })
+}
+
 /// Whether every statement of a script is understood. An unknown statement, such as `DO` or `COPY`, may write. So
 /// may a statement that only calls an unknown [function](functions).
 pub(crate) fn is_understood(script: &str) -> bool {

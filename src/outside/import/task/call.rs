@@ -18,7 +18,7 @@ use super::Task;
 use super::delivery::Delivery;
 use super::key::LoggedKey;
 use super::outcome::{CallOutcome, TimedOutcome, is_success_or_redirect};
-use super::response::LoggedResponse;
+use super::response::{LoggedResponse, ResponseOrigin};
 use crate::evidence::arguments::Arguments;
 use crate::evidence::history::{LinkReason, LoggedCall, RetryLocation, TaskMembership};
 use crate::evidence::payload::Fingerprints;
@@ -137,6 +137,11 @@ impl Call {
 
     pub(in crate::import) fn succeeded(&self) -> bool {
         self.outcome().is_some_and(CallOutcome::is_success)
+    }
+
+    /// Whether the guard did not send the call, and gave it the successful result of an earlier one.
+    pub(in crate::import) fn is_guard_replay(&self) -> bool {
+        self.response.as_ref().is_some_and(|response| response.origin == ResponseOrigin::GuardReplay)
     }
 
     /// What the client learned about the call's effect. If the log has no outcome, the view is `Ambiguous`.

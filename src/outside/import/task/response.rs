@@ -10,7 +10,7 @@ use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use crate::evidence::route_objects::{RouteObjects, path_and_query};
-use crate::evidence::{Fingerprint, Response, fields, is_object_id_field};
+use crate::evidence::{Fingerprint, Outcome, Response, fields, is_object_id_field};
 use crate::import::access::Access;
 use crate::import::memory;
 
@@ -27,6 +27,17 @@ pub(in crate::import) struct LoggedResponse {
     pub redirect: Option<Box<RedirectTarget>>,
     /// Whether the body reports a timeout or the like, although the status is a success.
     pub has_ambiguous_error: bool,
+    pub origin: ResponseOrigin,
+}
+
+/// What stands behind a response.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::import) enum ResponseOrigin {
+    Service,
+    /// The service sent it, but the request itself supplied all its main ids.
+    EchoOfRequest,
+    /// The guard sent nothing, and gave the call the result of an earlier one.
+    GuardReplay,
 }
 
 /// A `Location` that names an object, such as `/orders/41`.
@@ -60,11 +71,12 @@ struct IdField {
 impl LoggedResponse {
     /// `None` if the body names no object.
     pub(in crate::import) fn naming_object(evidence: Response, body: &Value) -> Option<Self> {
-        let mut search = IdSearch::default();
-        search.visit(body, Fingerprint::of(()), Rank::default());
-        let best_rank = search.ids.iter().map(|id| id.rank).filter(|rank| !rank.is_list).min()?;
+        let search = IdSearch::of(body);
+        let main_ids = merge_by_path(search.main_ids());
+        if main_ids.is_empty() {
+            return None;
+        }
 
-        let main_ids = merge_by_path(search.ids.iter().filter(|id| id.rank == best_rank));
         let all_ids = merge_by_path(search.ids.iter().filter(|id| !id.rank.is_in_tracing_object));
         let mut main_values: Vec<Fingerprint> = main_ids.iter().map(|id| id.values).collect();
         main_values.sort_unstable();
@@ -80,7 +92,12 @@ impl LoggedResponse {
             has_null: false,
             redirect: None,
             has_ambiguous_error: false,
+            origin: ResponseOrigin::Service,
         }
+    }
+
+    pub(in crate::import) fn guard_replay() -> Self {
+        Self { origin: ResponseOrigin::GuardReplay, ..Self::without_object(Response::new(Outcome::Replay)) }
     }
 
     /// The evidence of this response. If it shares a main id with `earlier`, both get the same primary id.
@@ -107,6 +124,11 @@ impl LoggedResponse {
     }
 }
 
+/// Whether a body has a main id that is no echo of its request.
+pub(in crate::import) fn has_own_id(body: &Value, is_echo: impl Fn(&str) -> bool) -> bool {
+    IdSearch::of(body).main_ids().any(|id| !is_echo(&id.value))
+}
+
 /// The ids with the lowest rank are the main ids.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
@@ -120,7 +142,7 @@ struct Rank {
 struct FoundId {
     rank: Rank,
     path: Fingerprint,
-    value: Fingerprint,
+    value: String,
 }
 
 #[derive(Default)]
@@ -130,6 +152,17 @@ struct IdSearch {
 }
 
 impl IdSearch {
+    fn of(body: &Value) -> Self {
+        let mut search = Self::default();
+        search.visit(body, Fingerprint::of(()), Rank::default());
+        search
+    }
+
+    fn main_ids(&self) -> impl Iterator<Item = &FoundId> {
+        let best_rank = self.ids.iter().map(|id| id.rank).filter(|rank| !rank.is_list).min();
+        self.ids.iter().filter(move |id| Some(id.rank) == best_rank)
+    }
+
     fn visit(&mut self, value: &Value, path: Fingerprint, rank: Rank) {
         let below = Rank { depth: rank.depth + 1, ..rank };
         for item in value.as_array().into_iter().flatten() {
@@ -150,7 +183,7 @@ impl IdSearch {
                 // A field named just `id` outranks the ids beside it.
                 let rank = if has_plain_id && !is_plain_id(name) { below } else { rank };
                 let rank = Rank { is_list: is_id_list, ..rank };
-                self.ids.push(FoundId { rank, path, value: Fingerprint::of(unquoted_text(member)) });
+                self.ids.push(FoundId { rank, path, value: unquoted_text(member) });
             } else {
                 self.visit(member, path, below);
             }
@@ -161,7 +194,7 @@ impl IdSearch {
 fn merge_by_path<'a>(ids: impl Iterator<Item = &'a FoundId>) -> Box<[IdField]> {
     let mut values_by_path: BTreeMap<Fingerprint, Vec<Fingerprint>> = BTreeMap::new();
     for id in ids {
-        values_by_path.entry(id.path).or_default().push(id.value);
+        values_by_path.entry(id.path).or_default().push(Fingerprint::of(&id.value));
     }
     values_by_path.into_iter().map(|(path, values)| IdField { path, values: Fingerprint::of(values) }).collect()
 }

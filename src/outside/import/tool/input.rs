@@ -13,7 +13,7 @@ use serde_json::{Map, Value};
 use crate::evidence::json_size;
 
 /// The name given to an input that is not an object.
-const UNNAMED_INPUT: &str = "input";
+pub(in crate::import) const UNNAMED_INPUT: &str = "input";
 
 /// A tool's input as named arguments. JSON in a string is parsed, and any other value is named `input`.
 pub(in crate::import) fn parse_named_arguments(input: Value) -> Map<String, Value> {

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::evidence::{self, Fingerprint, fields, payload};
 use crate::import::memory;
-use crate::import::task::LoggedResponse;
+use crate::import::task::{LoggedResponse, has_own_id};
 
 /// A longer text is content, in which a word with a digit may be anything.
 const CONFIRMATION_BYTES_MAX: usize = 200;
@@ -57,11 +57,11 @@ pub(in crate::import) struct Receipt {
 }
 
 impl Receipt {
-    /// `is_echo` says whether an id in plain text only repeats the request, as in `Reviewed pull request #8`.
+    /// `is_echo` says whether an id only repeats the request, as in `Reviewed pull request #8`.
     pub(in crate::import) fn of(result: &str, is_echo: impl Fn(&str) -> bool) -> Self {
         let mut headers = result.lines().filter_map(|line| line.trim_start_matches("< ").split_once(':'));
-        let is_marked_in_text = result.contains(fields::GUARD_REPLAY_NOTE)
-            || headers.any(|(name, value)| !name.contains([' ', '"']) && fields::marks_replay(name, value));
+        let is_marked_in_text =
+            headers.any(|(name, value)| !name.contains([' ', '"']) && fields::marks_replay(name, value));
 
         let json = payload::parse(result.as_bytes()).filter(|body| body.is_object() || body.is_array());
         let has_id_in_text =
@@ -70,7 +70,7 @@ impl Receipt {
             Some(body) => (body, ["", ""]),
             None => embedded_object(result.trim()).unwrap_or((Value::Null, [result.trim(), ""])),
         };
-        let names_object = has_id_in_text || names_object(&body);
+        let names_object = has_id_in_text || has_own_id(&body, is_echo);
         let is_replay = is_marked_in_text || has_replay_field(&body);
 
         let mut booleans = Vec::new();
@@ -109,10 +109,6 @@ fn take_booleans(value: &mut Value, path: Fingerprint, taken: &mut Vec<Fingerpri
         }
         _ => {}
     }
-}
-
-fn names_object(body: &Value) -> bool {
-    LoggedResponse::naming_object(evidence::Response::new(evidence::Outcome::Success), body).is_some()
 }
 
 /// A command may print JSON between other text, such as headers and a status. Also returns the text on each side.

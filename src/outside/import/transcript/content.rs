@@ -7,7 +7,7 @@ use retryscope_core::model::json::unquoted_text;
 use serde_json::{Value, json};
 
 use super::ToolResult;
-use crate::evidence::json_size;
+use crate::evidence::{guard_reply, json_size};
 use crate::import::input::time;
 use crate::import::limit::RESULT_DEPTH_MAX;
 use crate::import::{failure, shell};
@@ -96,12 +96,12 @@ fn remove_wrappers(raw: &Value, metadata: &mut WrapperMetadata, wrappers_left: u
         return remove_wrappers(content, metadata, wrappers_left - 1);
     }
 
-    Innermost {
-        is_too_deep: content.is_some(),
-        // The text comes from `raw` and not from the parsed `value`, so that it keeps its original spelling.
-        text: text_of_innermost(raw),
-        value: parsed.unwrap_or_else(|| raw.clone()),
-    }
+    // The text normally comes from `raw`, so that it keeps its original spelling. But the guard's note must become a line
+    // of its own, even if the blocks were logged as a string.
+    let last_block = value.as_array().and_then(|blocks| blocks.last()).and_then(block_text);
+    let is_guard_replay = last_block.and_then(Value::as_str).is_some_and(guard_reply::is_replay_note);
+    let text = text_of_innermost(if is_guard_replay { value } else { raw });
+    Innermost { is_too_deep: content.is_some(), text, value: parsed.unwrap_or_else(|| raw.clone()) }
 }
 
 #[derive(Default)]
@@ -150,7 +150,11 @@ fn parse_python_repr(text: &str) -> Option<Value> {
     let start = text.get(..START_BYTES).unwrap_or(text);
     let marker =
         ["type='text', text=", "{'type': 'text', 'text': "].into_iter().find(|marker| start.contains(marker))?;
-    let inner = shell::string_literals(text.split_once(marker)?.1).into_iter().next()?;
+    let mut literals = shell::string_literals(text.split_once(marker)?.1).into_iter();
+    let mut inner = literals.next()?;
+    if let Some(note) = literals.find(|literal| guard_reply::is_replay_note(literal)) {
+        inner = format!("{inner}\n{note}");
+    }
     Some(json!({"content": inner, "isError": text.contains("isError=True") || text.contains("'isError': True")}))
 }
 

@@ -79,7 +79,9 @@ impl ToolCall {
 impl ToolResult {
     /// How the call ended, judged by this result alone.
     pub(super) fn outcome(&self) -> CallOutcome {
-        if self.is_error {
+        if let Some(ending) = failure::GuardedEnding::of(&self.text, self.is_error, None) {
+            ending.outcome
+        } else if self.is_error {
             failure::outcome_of_error(&self.text)
         } else {
             failure::outcome_of_unflagged_result(&self.text)

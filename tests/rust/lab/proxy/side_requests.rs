@@ -7,6 +7,7 @@ use retryscope_outside::internal::lab::CommandOptions;
 
 use super::groupings::Counted;
 use super::*;
+use crate::import::harness::import_json;
 use crate::lab::any_path;
 
 const KEY: &str = "idempotency-key: k\r\n";
@@ -214,4 +215,83 @@ fn strict_advises_one_task_per_run() {
     let summary = finish_expecting(&service.lab);
     assert_advice(&summary, "fix", "Let the client carry out one task per run");
     assert!(!summary.text(None).contains("--every"));
+}
+
+#[test]
+fn without_a_count_a_key_does_not_show_that_the_fault_hit_the_write() {
+    let lab = any_path::open("lost-ack", |options| options.expect = NonZeroU32::new(2));
+
+    assert!(!post(&lab, "/logs", "idempotency-key: log-1\r\n", r#"{"msg":"start"}"#));
+    pay(&lab, KEY);
+
+    let summary = lab.engine.settle();
+    assert_eq!(json!(summary)["untested"], true);
+    assert_advice(&summary, "fix", ADVISES_MATCH);
+}
+
+#[test]
+fn without_a_count_a_later_route_does_not_test_an_earlier_one() {
+    let server = serve(|_, stream| respond(stream, 200, "", "{}"));
+    let setup = Setup { when: FaultSchedule::Every(2), ..setup("lost-ack") };
+    let lab = open_matching_proxy("POST /*", &server.url(), None, setup, expecting(2));
+
+    pay(&lab, "");
+    assert!(!log(&lab));
+
+    let summary = finish_expecting(&lab);
+    assert_eq!(json!(summary)["untested"], true);
+    assert_advice(&summary, "fix", ADVISES_MATCH);
+}
+
+#[test]
+fn a_retried_login_passes_because_the_fault_moves_on() {
+    let lab = any_path::open("lost-ack", |_| {});
+
+    assert!((0..2).any(|_| post(&lab, "/login", "idempotency-key: login-1\r\n", r#"{"user":"ann"}"#)));
+    pay(&lab, KEY);
+
+    assert_eq!(lab.engine.settle().failure(None), None);
+}
+
+/// The kind and the tool of each finding in the record of the lab's run.
+fn imported_findings(lab: &Lab) -> Value {
+    lab.engine.finish(lab.engine.run());
+    let report = import_json(lab.engine.inspect(|live, _| record::to_text(live.trace())));
+    report["findings"].as_array().unwrap().iter().map(|finding| json!([finding["kind"], finding["tool"]])).collect()
+}
+
+#[test]
+fn an_imported_record_names_the_route_that_was_duplicated() {
+    let service = service("lost-ack", Options::default(), 200);
+    let mock = any_path::open("lost-ack", |_| {});
+    for lab in [&service.lab, &mock] {
+        assert!((0..2).any(|_| post(lab, "/login", KEY, r#"{"user":"ann"}"#)));
+        assert!((0..2).any(|attempt| post(lab, "/charges", &format!("idempotency-key: {attempt}\r\n"), ORDER)));
+
+        assert_eq!(imported_findings(lab), json!([["duplicate", "POST /charges"]]));
+    }
+}
+
+#[test]
+fn an_imported_record_has_no_loss_that_rests_on_a_guessed_route() {
+    let service = service("lost-ack", Options::default(), 202);
+
+    assert!((0..2).any(|_| log(&service.lab)));
+    pay(&service.lab, KEY);
+
+    assert_eq!(imported_findings(&service.lab), json!([]));
+}
+
+#[test]
+fn an_imported_record_keeps_the_loss_that_the_lab_found() {
+    let service = Counted::open("none", expecting(2), |_, rows| {
+        rows.resize(1, String::new());
+        (201, json!({}))
+    });
+
+    for customer in ["ann", "bob"] {
+        post(&service.lab, "/charges", "", &json!({ "customer": customer }).to_string());
+    }
+
+    assert_eq!(imported_findings(&service.lab), json!([["missing", "POST /charges"]]));
 }

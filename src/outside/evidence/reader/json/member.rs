@@ -58,7 +58,7 @@ impl<'a> StatedOutcome<'a> {
         let mut members_without_failure = Vec::new();
         for member in members {
             match classify_stated_outcome(member, context) {
-                Some(failure) if failure.kind.is_error() => worst = worst.max(failure),
+                Some(failure) if failure.kind.is_error() => worst = worst.with_other_part(failure),
                 Some(success_or_progress) => {
                     worst = worst.max(success_or_progress);
                     has_success_or_progress = true;
@@ -131,7 +131,10 @@ pub(super) fn classify_error_value(value: &Value, context: Context<'_>) -> Class
         }),
         Value::Object(object) => context.descend(|inner| {
             let members = object.iter().map(|(name, value)| Member::new(name, value));
-            members.filter_map(|member| classify_error_detail(&member, inner)).max().unwrap_or(unexplained_error)
+            members
+                .filter_map(|member| classify_error_detail(&member, inner))
+                .reduce(Classification::with_other_part)
+                .unwrap_or(unexplained_error)
         }),
         _ => unexplained_error,
     }

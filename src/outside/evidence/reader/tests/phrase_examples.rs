@@ -79,6 +79,9 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         PhraseList::GenericError => flagged == Reason::ErrorWithoutCause,
         // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
         PhraseList::HttpBodyPrefix => flagged == Reason::ErrorWithoutCause,
+        PhraseList::BadResponse | PhraseList::DecoderError => flagged == Reason::BadUpstreamResponse,
+        // "[Invalid argument]: Unexpected end of JSON input".
+        PhraseList::OwnInput => flagged.kind() == ResponseKind::OrdinaryError,
         // "[Invalid] amount".
         PhraseList::Refusal => flagged == Reason::LooksLikeRefusal,
         // "The user doesn't want to proceed". In a log, these are the harness's words, and prove that the call never

@@ -57,14 +57,16 @@ impl Durability {
             Some(TransactionBoundary::Begin | TransactionBoundary::Savepoint(_) | TransactionBoundary::RollbackTo(_))
         );
 
-        // One server can have several addresses, and one transaction can cover several of its databases. So a `COMMIT`
-        // that seems to be elsewhere may have been this write's, and a later rollback then proves nothing.
+        // One server can have several addresses, and one transaction can cover several of its databases. So a boundary
+        // that seems to be elsewhere may have been on this write's connection. A later rollback then proves nothing: the
+        // write may have been committed, or the rollback may belong to a later transaction or savepoint.
         let after_rollback_at = |index: usize| {
-            let may_be_committed = after[..index].iter().any(|other| {
-                matches!(other.boundary, TransactionBoundary::Commit | TransactionBoundary::UnconfirmedCommit)
+            let mut skipped = after[..index].iter().filter(|other| !other.database.matches(database));
+            let may_have_survived = skipped.any(|other| {
+                !matches!(other.boundary, TransactionBoundary::Rollback | TransactionBoundary::RollbackTo(_))
                     && other.database.system == database.system
             });
-            if may_be_committed { Self::Unknown } else { Self::RolledBack }
+            if may_have_survived { Self::Unknown } else { Self::RolledBack }
         };
 
         for (index, timed) in after.iter().enumerate() {

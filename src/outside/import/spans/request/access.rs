@@ -8,6 +8,7 @@ use super::Protocol;
 use crate::import::access::Access;
 use crate::import::options::TrackedOptions;
 use crate::import::pattern::Pattern;
+use crate::import::query;
 use crate::import::spans::record::SpanRecord;
 
 /// Guesses from the attributes and the body of a span that is not a tool's run.
@@ -21,7 +22,7 @@ pub(super) fn guess(record: &SpanRecord, protocol: Protocol, operation: &str, op
     }
     match protocol {
         Protocol::Http => {
-            let by_payload = record.body.clone().and_then(|body| Access::of_graphql_or_json_rpc(&Value::Object(body)));
+            let by_payload = record.body.clone().and_then(|body| query::operations_access(&Value::Object(body)));
             let by_path = || Access::of_request(record.method().unwrap_or_default(), record.path().unwrap_or_default());
             by_payload.unwrap_or_else(by_path)
         }

@@ -3,13 +3,14 @@
 //! The *next write* is that of the same service in the same conversation, or else in the same trace. So after an
 //! agent's `POST /orders`, it is not the `POST /charges` that the shop sends for that order.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use super::TaskBuilder;
 use crate::evidence::Fingerprint;
 use crate::evidence::arguments::Arguments;
 use crate::import::access::Access;
-use crate::import::open_call::{OpenCallKind, OpenCallList, UnsettledCall, unsettled_calls};
+use crate::import::open_call::{OpenCallKind, OpenCallList, UnsettledCall, unseen_effect, unsettled_calls};
 use crate::import::repeated_sql::SqlHistory;
 use crate::import::spans::annotations::InheritedAnnotations;
 use crate::import::spans::calls::CallNode;
@@ -33,6 +34,13 @@ impl CallSpans {
         let outermost = &tree.spans[self.outermost];
         let conversation = annotations.conversation(self.own).unwrap_or_else(|| Fingerprint::of(&outermost.trace_id));
         Fingerprint::of((conversation, &outermost.service_name))
+    }
+
+    /// A client without a span of its own starts a trace for each call. All such calls of one service share this scope.
+    fn scope_across_traces(self, tree: &SpanTree, annotations: &InheritedAnnotations<'_>) -> Option<Fingerprint> {
+        let outermost = &tree.spans[self.outermost];
+        let stands_alone = outermost.is_root() && annotations.conversation(self.own).is_none();
+        stands_alone.then(|| Fingerprint::of(&outermost.service_name))
     }
 
     /// A task that has only this call, as its own span shows it.
@@ -65,36 +73,52 @@ impl WriteOrder {
         let mut writes = Vec::with_capacity(nodes.len());
         for node in nodes.iter().filter(|node| node.access != Access::Read || node.call.effect_count() > 0) {
             let spans = CallSpans::of(node);
-            writes.push(OrderedWrite {
-                scope: spans.scope(tree, annotations),
-                spans,
-                arguments: node.call.arguments.clone(),
-            });
+            for scope in
+                spans.scope_across_traces(tree, annotations).into_iter().chain([spans.scope(tree, annotations)])
+            {
+                writes.push(OrderedWrite { scope, spans, arguments: node.call.arguments.clone() });
+            }
         }
         writes.sort_unstable_by_key(|write| (write.scope, write.spans.own));
         Self(writes)
+    }
+
+    fn after(&self, call: CallSpans, scope: Fingerprint) -> impl Iterator<Item = &OrderedWrite> {
+        let earlier_count = self.0.partition_point(|write| (write.scope, write.spans.own) <= (scope, call.own));
+        self.0[earlier_count..].iter().take_while(move |write| write.scope == scope)
+    }
+}
+
+impl OrderedWrite {
+    fn to_task(&self, tree: &SpanTree) -> Option<Task> {
+        let mut task = self.spans.to_task(tree)?;
+        task.calls[0].arguments.clone_from(&self.arguments);
+        Some(task)
     }
 }
 
 impl TaskBuilder<'_> {
     /// `spans` has one item for each call of the task.
     pub(super) fn add_contexts(&self, task: &mut Task, spans: &[CallSpans]) {
-        for index in unsettled_calls(task) {
+        let unseen = unseen_effect(task).map(|index| (index, self.write_of_other_task_after(spans[index], spans)));
+        let unsettled = unsettled_calls(task).into_iter().map(|index| (index, self.write_after(spans[index])));
+        for (index, next_write) in unseen.into_iter().chain(unsettled) {
             if let Some(alone) = spans[index].to_task(self.tree) {
-                task.calls[index].context = Some(Box::new(CallContext::new(&alone, self.write_after(spans[index]))));
+                task.calls[index].context = Some(Box::new(CallContext::new(&alone, next_write)));
             }
         }
     }
 
     fn write_after(&self, call: CallSpans) -> Option<Task> {
-        let WriteOrder(writes) = &self.write_order;
-        let scope = call.scope(self.tree, &self.annotations);
-        let earlier_count = writes.partition_point(|write| (write.scope, write.spans.own) <= (scope, call.own));
-        let next = writes.get(earlier_count).filter(|next| next.scope == scope)?;
+        self.write_order.after(call, call.scope(self.tree, &self.annotations)).next()?.to_task(self.tree)
+    }
 
-        let mut task = next.spans.to_task(self.tree)?;
-        task.calls[0].arguments.clone_from(&next.arguments);
-        Some(task)
+    fn write_of_other_task_after(&self, call: CallSpans, own_task: &[CallSpans]) -> Option<Task> {
+        let own_spans: HashSet<SpanIndex> = own_task.iter().map(|spans| spans.own).collect();
+        let scopes =
+            [Some(call.scope(self.tree, &self.annotations)), call.scope_across_traces(self.tree, &self.annotations)];
+        let mut later_writes = scopes.into_iter().flatten().flat_map(|scope| self.write_order.after(call, scope));
+        later_writes.find(|write| !own_spans.contains(&write.spans.own))?.to_task(self.tree)
     }
 
     /// The repeat may be in any trace, because many tracers start one for each tool call.

@@ -91,7 +91,8 @@ fn retries_of_open_writes<'a>(writes: &[GroupedWrite<'a>]) -> SearchResult<'a> {
             Event::Sent => {
                 // A task's later writes are already explained, as retries of its first.
                 let starts_task = started_tasks.insert(task);
-                let is_replay = write.receipt.as_ref().is_some_and(|receipt| receipt.is_replay);
+                let is_replay =
+                    write.call.is_guard_replay() || write.receipt.as_ref().is_some_and(|receipt| receipt.is_replay);
                 if starts_task
                     && !is_replay
                     && let Some(first) = open.latest_match(&write.outline)
@@ -217,15 +218,26 @@ impl Group {
 
 fn repeated_successes<'a>(writes: &[GroupedWrite<'a>], changes: &Changes) -> Vec<Suspects<'a>> {
     let mut latest_by_request = HashMap::new();
+    let mut requests_with_lost_result = HashSet::new();
     let mut suspects = Vec::new();
     for &second in writes {
         let Write { call, tool_name, turn, .. } = second.write;
-        if !call.succeeded() || call.key != LoggedKey::Absent {
+        if call.key != LoggedKey::Absent {
             continue;
         }
 
         let payload = call.arguments.as_ref().and_then(|arguments| arguments.fingerprint_without_counters());
         let request = Fingerprint::of((turn, tool_name, payload));
+        if !call.succeeded() {
+            requests_with_lost_result.insert(request);
+            continue;
+        }
+        // The guard's replay counts as the success of the call that lost this result. Without such a call, it is no news.
+        let follows_lost_result = requests_with_lost_result.remove(&request);
+        if call.is_guard_replay() && !follows_lost_result {
+            continue;
+        }
+
         if let Some(first) = latest_by_request.insert(request, second)
             && !changes.has_change_between(first.write, second.write)
             && may_have_two_effects(first.write, second.write, changes)

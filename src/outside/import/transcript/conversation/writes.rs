@@ -5,6 +5,7 @@
 //!
 //! A write's time is its [step](super), until a [clock](super::clock) replaces it.
 
+use std::cell::LazyCell;
 use std::sync::Arc;
 
 use serde_json::Value;
@@ -14,10 +15,10 @@ use crate::evidence::Fingerprint;
 use crate::evidence::reader::{self, CallInfo, RawResponse, Reason, ResponseKind};
 use crate::import::access::Access;
 use crate::import::failure::command::ShellOutput;
-use crate::import::failure::{ResultConfirmation, command};
+use crate::import::failure::{GuardedEnding, ResultConfirmation, command};
 use crate::import::format::LogFormat;
 use crate::import::limit::Limit;
-use crate::import::task::{Call, CallOutcome, TimedOutcome, excerpt};
+use crate::import::task::{Call, CallOutcome, LoggedResponse, SuppliedIds, TimedOutcome, excerpt};
 use crate::import::tool::{Receipt, ToolUse, WriteOutline, response_with_object_id};
 use crate::import::tool_kind::ToolKind;
 use crate::import::transcript::{EntryOrigin, ToolResult};
@@ -143,23 +144,9 @@ impl Conversation {
                 continue;
             }
 
-            // Keep the response if it has an id, as `{"id": 7}` does. But if a command has several writes, the id could
-            // come from any of them, so none keeps it.
-            let response = response_with_object_id(&result.text);
-            let has_object_id = response.is_some();
-            write.call.response = if is_only_write { response } else { None };
+            write.read_success(result, is_only_write);
             self.memory_usage.text_bytes += write.call.response.as_ref().map_or(0, |response| response.counted_bytes());
-
-            // The header that a harness puts before a command's output is no confirmation.
-            let output =
-                if write.is_shell_or_code() { result.as_command_output().printed_text() } else { &result.text };
-            write.confirmation = Some(ResultConfirmation::of(output, has_object_id));
-            let mut receipt = Receipt::of(output, |id| write.is_echoed_id(id));
-            // An id or a mark in shared output may belong to another write, so it excuses none.
-            receipt.names_object &= is_only_write;
-            receipt.is_replay &= is_only_write;
-            self.memory_usage.text_bytes += receipt.counted_bytes();
-            write.receipt = Some(receipt);
+            self.memory_usage.text_bytes += write.receipt.as_ref().map_or(0, Receipt::counted_bytes);
 
             // Skip a write that was only guessed from a script's source code, if the log also has the calls that the
             // script really made. Those calls record their own changes.
@@ -177,17 +164,43 @@ impl Write {
         self.place_in_command.is_some()
     }
 
-    /// Whether an id in the result only repeats the request, as `#8` does after `gh pr review 8`. For a tool such as
-    /// `update_ticket`, the id that it was given is its object.
-    fn is_echoed_id(&self, id: &str) -> bool {
-        if !self.is_shell_or_code() && self.access != Access::Create {
-            return false;
+    /// Stores what a successful result shows. If a command has several writes, an id or a mark in its output could come
+    /// from any of them, so it counts for none.
+    fn read_success(&mut self, result: &ToolResult, is_only_write: bool) {
+        let output = if let Some(replay) = self.guarded_ending(result) {
+            self.call.response = Some(Box::new(LoggedResponse::guard_replay()));
+            self.confirmation = Some(ResultConfirmation::Confirmed);
+            replay.result
+        } else {
+            // The header that a harness puts before a command's output is no confirmation.
+            let output = if self.is_shell_or_code() { result.as_command_output().printed_text() } else { &result.text };
+            let response = response_with_object_id(&result.text);
+            self.confirmation = Some(ResultConfirmation::of(output, response.is_some()));
+            self.call.response = if is_only_write { response } else { None };
+            output
+        };
+
+        let mut receipt = self.receipt_for(output);
+        receipt.names_object &= is_only_write;
+        receipt.is_replay &= is_only_write;
+        self.receipt = Some(receipt);
+    }
+
+    fn receipt_for(&self, output: &str) -> Receipt {
+        // For a tool such as `update_ticket`, the id that it was given is its object.
+        let may_create = self.is_shell_or_code() || self.access == Access::Create || self.tool_kind == ToolKind::Http;
+        let supplied =
+            LazyCell::new(|| self.call.arguments.as_deref().map(SuppliedIds::of_arguments).unwrap_or_default());
+        Receipt::of(output, |id| may_create && supplied.contain(id))
+    }
+
+    fn guarded_ending<'a>(&self, result: &'a ToolResult) -> Option<GuardedEnding<'a>> {
+        // A command can print any text, and an agent's own shell is never behind the guard.
+        let may_be_printed = self.is_shell_or_code() && (!result.is_error || result.exit_code.is_some());
+        if may_be_printed && !access::has_server_prefix(&self.tool_name) {
+            return None;
         }
-        let input = Value::from(self.call.argument_map()).to_string();
-        match id.strip_prefix('#') {
-            Some(number) => input.split(|letter: char| !letter.is_alphanumeric()).any(|word| word == number),
-            None => input.contains(id),
-        }
+        GuardedEnding::of(&result.text, result.is_error, self.call.arguments.as_deref())
     }
 
     fn set_timestamps(&mut self, ended_at: Option<u64>, duration_ns: Option<u64>) {
@@ -209,6 +222,9 @@ impl Write {
     pub(super) fn outcome(&self, result: &ToolResult) -> CallOutcome {
         if result.was_denied_by_user {
             return CallOutcome::DEFINITE_REJECTION;
+        }
+        if let Some(ending) = self.guarded_ending(result) {
+            return ending.outcome;
         }
         // A line such as `curl URL; make` has one output for all its commands. The write's place among them decides
         // whether the write caused an error in that output.
@@ -246,7 +262,7 @@ impl Write {
 
         // Advice can hide a rejection. In "Template not found. Pick another to avoid an invalid response",
         // the words "invalid response" mislead the classifier. So try the first sentence alone.
-        if is_unrecognised_error {
+        if is_unrecognised_error && !reader::ends_with_link(&result.text) {
             let first_sentence = result.text.split(". ").next().unwrap_or_default();
             if classify(first_sentence, arguments.as_ref()).reason == Reason::LooksLikeRefusal {
                 return CallOutcome::ApparentRejection;

@@ -1,0 +1,43 @@
+//! Decides how a call ended if the guard [replied](GuardReply) in place of the tool.
+//!
+//! | Reply | This call | The earlier call |
+//! |---|---|---|
+//! | A warning or a refusal | Was not sent | Keeps its outcome |
+//! | The replay of a success, or a person's confirmation | Succeeded without an effect | Is settled |
+//! | The replay of an error or of unfinished work | Was not sent | Keeps its outcome, as an error may follow an effect |
+
+use serde_json::Value;
+
+use crate::evidence::arguments::Arguments;
+use crate::evidence::guard_reply::{GuardReply, PREFIX};
+use crate::evidence::reader::{self, CallInfo, RawResponse, ResponseKind};
+use crate::import::task::CallOutcome;
+
+pub(in crate::import) struct GuardedEnding<'a> {
+    pub outcome: CallOutcome,
+    /// The tool's own result, without the guard's note. Empty unless the reply is a replay.
+    pub result: &'a str,
+}
+
+impl<'a> GuardedEnding<'a> {
+    /// `None` if the guard did not write the reply, or if the tool may only have echoed its `arguments`.
+    pub(in crate::import) fn of(text: &'a str, is_error: bool, arguments: Option<&Arguments>) -> Option<Self> {
+        let reply = GuardReply::parse(text)?;
+        let arguments = Value::from(arguments.map(Arguments::to_shown_map));
+        if reply != GuardReply::NoResponse && arguments.to_string().contains(PREFIX) {
+            return None;
+        }
+
+        Some(match reply {
+            GuardReply::NotSent => Self { outcome: CallOutcome::NotSent, result: "" },
+            GuardReply::NoResponse => Self { outcome: CallOutcome::AmbiguousError, result: "" },
+            GuardReply::ConfirmedByPerson => Self { outcome: CallOutcome::SUCCESS, result: "" },
+            GuardReply::Replay { result } => {
+                let call = CallInfo { tool: None, arguments: Some(&arguments) };
+                let kind = reader::classify(RawResponse::Logged { text: result, is_error }, call).kind;
+                let outcome = if kind == ResponseKind::Success { CallOutcome::SUCCESS } else { CallOutcome::NotSent };
+                Self { outcome, result }
+            }
+        })
+    }
+}

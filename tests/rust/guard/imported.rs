@@ -1,0 +1,214 @@
+//! Generated conversations go through the guard, and are then imported. The server keeps its own count of effects.
+
+use proptest::prelude::*;
+use proptest::sample::select;
+use serde_json::{Value, json};
+
+use super::harness::{Guard, Setup, failure, mail, success};
+use crate::import::harness::retryscope;
+use crate::support::effort;
+
+/// Every call of a conversation is an attempt at the same task.
+const WORDINGS: [&str; 3] = ["Here is the report.", "Here is the report.", "The report is attached."];
+/// The tool's name in the log. Only the first tells the importer that it creates something.
+const TOOLS: [&str; 2] = ["send", "frobnicate"];
+
+/// What the server does if a call reaches it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Handling {
+    Succeeds,
+    SucceedsAfterTimeout,
+    /// The client times out, and sends the same call while the first still runs.
+    SucceedsDuringRetry,
+    FailsAfterTimeout,
+    AmbiguousErrorAfterEffect(&'static str),
+    AmbiguousErrorWithoutEffect,
+    OrdinaryErrorAfterEffect,
+    Rejects,
+}
+
+const HANDLINGS: &[Handling] = &[
+    Handling::Succeeds,
+    Handling::SucceedsAfterTimeout,
+    Handling::SucceedsDuringRetry,
+    Handling::FailsAfterTimeout,
+    Handling::AmbiguousErrorAfterEffect("API error: socket hang up"),
+    Handling::AmbiguousErrorAfterEffect("Error: Unexpected end of JSON input"),
+    Handling::AmbiguousErrorAfterEffect("Error: An invalid response was received from the upstream server"),
+    Handling::AmbiguousErrorWithoutEffect,
+    Handling::OrdinaryErrorAfterEffect,
+    Handling::Rejects,
+];
+
+/// How a client logs a result.
+#[derive(Clone, Copy, Debug)]
+enum LogStyle {
+    WholeResult,
+    BlocksInString,
+    TextWithoutFlag,
+}
+
+const LOG_STYLES: &[LogStyle] = &[LogStyle::WholeResult, LogStyle::BlocksInString, LogStyle::TextWithoutFlag];
+
+struct Conversation {
+    guard: Guard,
+    /// The arguments and the result of each call, as the client saw them.
+    seen: Vec<(Value, Value)>,
+    sent_calls: u64,
+    effects: u64,
+    /// Whether an effect ended ambiguously, and the client has received no success for it since.
+    has_unseen_effect: bool,
+    has_duplicate_after_ambiguous_result: bool,
+}
+
+impl Conversation {
+    fn record(setup: &Setup, steps: &[(&str, Handling)]) -> Self {
+        let mut conversation = Self {
+            guard: setup.start(&[]),
+            seen: Vec::new(),
+            sent_calls: 0,
+            effects: 0,
+            has_unseen_effect: false,
+            has_duplicate_after_ambiguous_result: false,
+        };
+        for (wording, handling) in steps {
+            conversation.call(&mail(wording), *handling);
+        }
+        conversation
+    }
+
+    fn call(&mut self, arguments: &Value, handling: Handling) {
+        let id = self.guard.call("send", arguments);
+        let Some(request) = self.request_at_server() else { return self.receive(id, arguments) };
+        let result = self.execute(handling);
+
+        match handling {
+            Handling::SucceedsAfterTimeout | Handling::FailsAfterTimeout => {
+                self.time_out(id, arguments);
+                self.guard.respond(&request, &result);
+                self.guard.assert_quiet();
+            }
+            Handling::SucceedsDuringRetry => {
+                self.time_out(id, arguments);
+                let retry = self.guard.call("send", arguments);
+                assert_eq!(self.request_at_server(), None);
+                self.guard.respond(&request, &result);
+                self.receive(retry, arguments);
+            }
+            _ => {
+                self.guard.respond(&request, &result);
+                self.receive(id, arguments);
+            }
+        }
+    }
+
+    /// The guard handles messages in order, so a call that it sends arrives before the marker.
+    fn request_at_server(&mut self) -> Option<Value> {
+        self.guard.client_sends(r#"{"method":"marker"}"#);
+        let messages = std::iter::repeat_with(|| self.guard.server_receives());
+        messages.take_while(|message| message["method"] != "marker").last()
+    }
+
+    fn execute(&mut self, handling: Handling) -> Value {
+        self.sent_calls += 1;
+        if !matches!(handling, Handling::Rejects | Handling::AmbiguousErrorWithoutEffect) {
+            self.effects += 1;
+            self.has_duplicate_after_ambiguous_result |= self.has_unseen_effect;
+            self.has_unseen_effect |= !matches!(handling, Handling::Succeeds | Handling::OrdinaryErrorAfterEffect);
+        }
+
+        match handling {
+            Handling::Succeeds | Handling::SucceedsAfterTimeout | Handling::SucceedsDuringRetry => {
+                success(&json!({ "id": self.effects }).to_string())
+            }
+            Handling::FailsAfterTimeout | Handling::OrdinaryErrorAfterEffect => failure("Error: disk full"),
+            Handling::AmbiguousErrorAfterEffect(error) => failure(error),
+            Handling::AmbiguousErrorWithoutEffect => failure("Error: HTTP 503"),
+            Handling::Rejects => failure("Input validation error: text is too long"),
+        }
+    }
+
+    fn time_out(&mut self, id: u64, arguments: &Value) {
+        self.guard.cancel(id);
+        self.guard.assert_quiet();
+        self.seen.push((arguments.clone(), failure("MCP error -32001: Request timed out")));
+    }
+
+    fn receive(&mut self, id: u64, arguments: &Value) {
+        let result = self.guard.result_of(id);
+        self.has_unseen_effect &= result["isError"] == true;
+        self.seen.push((arguments.clone(), result));
+    }
+
+    /// The exit status and the report of `import --check --strict`.
+    fn import(&self, tool: &str, style: LogStyle) -> (i32, Value) {
+        let mut log = Vec::new();
+        for (id, (arguments, result)) in self.seen.iter().enumerate() {
+            let texts = result["content"].as_array().unwrap().iter().map(|block| block["text"].as_str().unwrap());
+            let content = match style {
+                LogStyle::WholeResult => result.to_string(),
+                LogStyle::BlocksInString => result["content"].to_string(),
+                LogStyle::TextWithoutFlag => texts.collect::<Vec<_>>().join("\n"),
+            };
+            let function = json!({"name": tool, "arguments": arguments.to_string()});
+            log.push(json!({"role": "assistant", "tool_calls": [{"id": id, "function": function}]}));
+            log.push(json!({"role": "tool", "tool_call_id": id, "content": content}));
+        }
+
+        let output = retryscope(&["import", "-", "--check", "--strict", "--format", "json"], json!(log).to_string());
+        (output.status, serde_json::from_str(&output.stdout).unwrap())
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(effort::count(400)) })]
+
+    #[test]
+    fn the_import_agrees_with_the_count_of_the_server(
+        tool in select(&TOOLS[..]),
+        style in select(LOG_STYLES),
+        steps in prop::collection::vec((select(&WORDINGS[..]), select(HANDLINGS)), 2..6),
+    ) {
+        let setup = Setup::new();
+        let conversation = Conversation::record(&setup, &steps);
+
+        let (status, report) = conversation.import(tool, style);
+
+        let is_unsafe = conversation.has_duplicate_after_ambiguous_result;
+        println!("exit {status}, {} effects, unsafe retry: {is_unsafe}, {tool} {steps:?}", conversation.effects);
+        let count = |value: &Value| value.as_u64().unwrap();
+        let in_findings: u64 = report["findings"].as_array().unwrap().iter().map(|it| count(&it["effectsMax"])).sum();
+        let possible_effects = in_findings + count(&report["summary"]["openCalls"]);
+        prop_assert!(status != 0 || !is_unsafe, "a false pass");
+        prop_assert!(possible_effects <= conversation.sent_calls, "an unsent call was counted");
+        prop_assert!(count(&report["summary"]["doubts"]) < conversation.sent_calls, "an unsent call was doubted");
+    }
+}
+
+#[test]
+fn a_replayed_or_joined_retry_passes_a_strict_check() {
+    for steps in
+        [&[(WORDINGS[0], Handling::SucceedsAfterTimeout); 2][..], &[(WORDINGS[0], Handling::SucceedsDuringRetry)]]
+    {
+        let setup = Setup::new();
+
+        let conversation = Conversation::record(&setup, steps);
+
+        assert_eq!(conversation.effects, 1);
+        for style in LOG_STYLES {
+            assert_eq!(conversation.import("send", *style).0, 0, "{steps:?} {style:?}");
+        }
+    }
+}
+
+#[test]
+fn an_unusable_response_costs_one_warning() {
+    let setup = Setup::new();
+    let first = (WORDINGS[0], Handling::AmbiguousErrorAfterEffect("Unexpected end of JSON input"));
+    let reworded = (WORDINGS[2], Handling::Succeeds);
+
+    let conversation = Conversation::record(&setup, &[first, reworded, reworded]);
+
+    assert_eq!(conversation.sent_calls, 2);
+    assert_eq!(setup.unresolved(), [] as [Value; 0]);
+}
