@@ -241,6 +241,7 @@ fn without_a_count_a_later_route_does_not_test_an_earlier_one() {
     let summary = finish_expecting(&lab);
     assert_eq!(json!(summary)["untested"], true);
     assert_advice(&summary, "fix", ADVISES_MATCH);
+    assert!(json!(summary)["advice"]["fix"].to_string().contains("leave out --every"));
 }
 
 #[test]

@@ -37,6 +37,8 @@ pub(in crate::lab::report) struct AdviceContext<'a> {
     pub(super) is_counted: bool,
     /// Whether `--every` or `--probability` chooses the requests that get the fault.
     pub(super) has_custom_fault_schedule: bool,
+    /// Whether the scenario plans a fault for a call after the first.
+    pub(super) has_fault_for_later_call: bool,
     /// How the client experiences a lost message (`--lost`).
     pub(super) loss_mode: LossMode,
     /// Whether the contract is a vendor's, which says where the key belongs.
@@ -84,6 +86,7 @@ impl<'a> AdviceContext<'a> {
             service,
             is_counted: judgement.assessment.effects == Source::Observed,
             has_custom_fault_schedule: setup.when != FaultSchedule::AsPlanned,
+            has_fault_for_later_call: setup.scenario.fault.plan.calls.iter().any(|fault| fault.call.get() > 1),
             loss_mode: setup.lost,
             has_vendor_contract: VendorRule::for_contract(&setup.scenario.contract).is_some(),
             has_fault_free_run: engine.has_baseline(),

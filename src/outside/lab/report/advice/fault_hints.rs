@@ -32,6 +32,7 @@ impl AdviceContext<'_> {
     pub(super) fn side_request_hint(&self) -> String {
         paragraph(&[
             &self.narrow_match_hint(),
+            self.renumbering_hint(),
             if self.is_counted { "" } else { self.missing_count_option_hint() },
             self.fault_free_run_hint(),
         ])
@@ -41,6 +42,17 @@ impl AdviceContext<'_> {
     pub(super) fn fault_free_run_hint(&self) -> &'static str {
         let is_needed = self.service == ServiceKind::Upstream && self.has_fault && !self.has_fault_free_run;
         if is_needed { INCLUDE_NONE } else { "" }
+    }
+
+    /// With `--match`, the write may become request 1, which a fault for a later request would miss.
+    const fn renumbering_hint(&self) -> &'static str {
+        if self.has_custom_fault_schedule {
+            "If the client makes only one such write, leave out --every and --probability."
+        } else if self.has_fault_for_later_call {
+            "In the scenario, number only the calls that --match selects."
+        } else {
+            ""
+        }
     }
 
     fn narrow_match_hint(&self) -> String {
