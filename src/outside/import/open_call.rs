@@ -126,8 +126,8 @@ pub(super) fn note_writes_after_unseen_effects(tasks: &mut [Task]) {
     }
 }
 
-/// Two identical calls that both succeeded, if neither a key nor their responses show that they had one effect. A search
-/// by `POST` looks the same, so they give no finding.
+/// Two identical calls that both succeeded, if neither a key nor their responses show that they had one effect.
+/// A search by `POST` looks the same, so they give no finding.
 fn repeated_success(task: &Task) -> Option<[&Call; 2]> {
     // A transcript shows what happened between the calls, and has a rule of its own.
     let has_only_calls = matches!(

@@ -27,8 +27,8 @@ const MASKING_NOTE: &str = "Secrets are masked on a best-effort basis. Read this
 const KEY_NOTE: &str = "This result assumes that the service honoured each repeated idempotency key.";
 const OPEN_CALL_ADVICE: &str = "To settle an unknown outcome, import the service's spans too, or make the client retry \
     under one idempotency key. If a call is safe to repeat, pass --read-tool.";
-const UNSEEN_EFFECT_ADVICE: &str = "To settle an unknown outcome, make the client retry under one idempotency key until \
-    it receives the result.";
+const UNSEEN_EFFECT_ADVICE: &str = "To settle an unknown outcome, make the client retry under one idempotency key \
+    until it receives the result.";
 
 /// One labelled line of a finding's description. Safe to print.
 #[derive(Clone, Debug, PartialEq, Eq)]

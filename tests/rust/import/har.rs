@@ -262,3 +262,17 @@ fn a_graphql_request_that_was_never_executed_had_no_effect() {
         assert_eq!(strict_status(&log, &[]), expected, "{received}");
     }
 }
+
+#[test]
+fn a_double_submit_needs_no_body_but_an_omitted_body_may_have_differed() {
+    for (body_size, expected) in [(0, 2), (900, 0), (-1, 0)] {
+        let entries = [0, 1].map(|second| {
+            let mut entry = entry(second, 60, json!({"status": 200}));
+            entry["request"] =
+                json!({"method": "POST", "url": "https://shop.test/orders/7/refund", "bodySize": body_size});
+            entry
+        });
+
+        assert_eq!(strict_status(&har(&entries), &[]), expected, "{body_size}");
+    }
+}

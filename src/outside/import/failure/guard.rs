@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | A warning or a refusal | Was not sent | Keeps its outcome |
 //! | The replay of a success, or a person's confirmation | Succeeded without an effect | Is settled |
-//! | The replay of an error or of unfinished work | Was not sent | Keeps its outcome, as an error may follow an effect |
+//! | The replay of an error or of unfinished work | Was not sent | Keeps its outcome: an error may follow an effect |
 
 use serde_json::Value;
 

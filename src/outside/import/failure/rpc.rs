@@ -1,7 +1,7 @@
 //! Decides how a call ended from the status code of JSON-RPC, gRPC or Connect in its span.
 //!
-//! A client library makes up a refusal's code if it cannot read the response. Python's MCP client reports broken JSON as
-//! -32700, Connect for Node.js reports a reset as `aborted`, and gRPC an oversized response as `RESOURCE_EXHAUSTED`.
+//! A client library makes up a refusal's code if it cannot read the response. Python's MCP client reports broken JSON
+//! as -32700, Connect for Node.js reports a reset as `aborted`, and gRPC an oversized response as `RESOURCE_EXHAUSTED`.
 
 use serde_json::json;
 

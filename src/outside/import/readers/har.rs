@@ -36,6 +36,7 @@ pub(in crate::import) fn parse_entry(members: Map<String, Value>, number: usize)
     let url = request.take_text("url").map_err(prefix_error_path("request"))?;
     let body = body(request.take_object("postData").map_err(prefix_error_path("request"))?)
         .map_err(prefix_error_path("request.postData"))?;
+    let body = body.or_else(|| was_sent_without_body(&request, &attributes).then(Map::new));
     let path = Value::from(path_and_query(&url));
     let supplied = SuppliedIds::of(body.iter().flat_map(Map::values).chain([&path]));
     attributes.push(("url.full".to_owned(), url.into()));
@@ -130,6 +131,15 @@ fn body(mut post_data: JsonObject) -> Result<Option<Map<String, Value>>, Error> 
     }
     let looks_like_form = text.split('&').all(|pair| pair.contains('=')) && !text.contains('\n');
     Ok(Some(if looks_like_form { payload_from_form(&text) } else { single_field(text.into()) }))
+}
+
+/// A tool may leave a body out, as for an upload. The request's size or its headers then show that it had one.
+fn was_sent_without_body(request: &JsonObject, headers: &Attributes) -> bool {
+    let header = |wanted| headers.iter().find(|(name, _)| name.strip_prefix("http.request.header.") == Some(wanted));
+    match header("content-length") {
+        Some((_, length)) => length == "0",
+        None => header("content-type").is_none() && request.0.get("bodySize").is_none_or(|size| size == 0),
+    }
 }
 
 fn single_field(body: Value) -> Map<String, Value> {

@@ -10,6 +10,8 @@ mod route;
 
 use std::sync::Arc;
 
+use serde_json::Map;
+
 pub(in crate::import) use self::form::{payload_from_form, payload_from_pairs};
 use super::record::{SpanKind, SpanRecord};
 use super::span::Interner;
@@ -274,11 +276,18 @@ impl CallDetails {
             query::collect_sql(method, body, &mut sql);
         }
 
+        let access = access::guess(record, protocol, &operation, options);
+        let mut payload = body.map(|body| Payload::new(&operation, body, options)).unwrap_or_default();
+        // Two writes that are known to be empty are identical, unlike two whose bodies were not logged.
+        if access.may_duplicate() && record.body.as_ref().is_some_and(Map::is_empty) {
+            payload.arguments = Some(Arc::new(Arguments::from_payload(Map::new())));
+        }
+
         Self {
             sql,
             tool_kind: if protocol == Protocol::Http { ToolKind::Http } else { ToolKind::Other },
-            access: access::guess(record, protocol, &operation, options),
-            payload: body.map(|body| Payload::new(&operation, body, options)).unwrap_or_default(),
+            access,
+            payload,
             operation: operation.into(),
             is_shell_or_code: false,
             limits_reached: Vec::new(),

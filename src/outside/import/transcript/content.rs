@@ -96,8 +96,8 @@ fn remove_wrappers(raw: &Value, metadata: &mut WrapperMetadata, wrappers_left: u
         return remove_wrappers(content, metadata, wrappers_left - 1);
     }
 
-    // The text normally comes from `raw`, so that it keeps its original spelling. But the guard's note must become a line
-    // of its own, even if the blocks were logged as a string.
+    // The text normally comes from `raw`, so that it keeps its original spelling. But the guard's note must become
+    // a line of its own, even if the blocks were logged as a string.
     let last_block = value.as_array().and_then(|blocks| blocks.last()).and_then(block_text);
     let is_guard_replay = last_block.and_then(Value::as_str).is_some_and(guard_reply::is_replay_note);
     let text = text_of_innermost(if is_guard_replay { value } else { raw });

@@ -17,8 +17,8 @@ fn blames_arguments(message: &ErrorMessage<'_>) -> bool {
         return false;
     }
 
-    // "Cannot parse 'options'" and "options is not valid JSON" name an argument. "Failed to send message" does not, even
-    // if the call has a `message`.
+    // "Cannot parse 'options'" and "options is not valid JSON" name an argument. "Failed to send message" does not,
+    // even if the call has a `message`.
     let quotations = message.text.split(['\'', '`']).skip(1).step_by(2);
     let subject = message.text.split_once(" is not valid").and_then(|(before, _)| before.rsplit(' ').next());
     phrases.has(PhraseList::OwnInput) || quotations.chain(subject).any(|name| message.arguments.has_argument(name))

@@ -58,8 +58,8 @@ impl Durability {
         );
 
         // One server can have several addresses, and one transaction can cover several of its databases. So a boundary
-        // that seems to be elsewhere may have been on this write's connection. A later rollback then proves nothing: the
-        // write may have been committed, or the rollback may belong to a later transaction or savepoint.
+        // that seems to be elsewhere may have been on this write's connection. A later rollback then proves nothing:
+        // the write may have been committed, or the rollback may belong to a later transaction or savepoint.
         let after_rollback_at = |index: usize| {
             let mut skipped = after[..index].iter().filter(|other| !other.database.matches(database));
             let may_have_survived = skipped.any(|other| {

@@ -232,7 +232,7 @@ fn repeated_successes<'a>(writes: &[GroupedWrite<'a>], changes: &Changes) -> Vec
             requests_with_lost_result.insert(request);
             continue;
         }
-        // The guard's replay counts as the success of the call that lost this result. Without such a call, it is no news.
+        // The guard's replay counts as the success of the call that lost this result, if there is one.
         let follows_lost_result = requests_with_lost_result.remove(&request);
         if call.is_guard_replay() && !follows_lost_result {
             continue;
