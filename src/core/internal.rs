@@ -98,9 +98,8 @@ pub mod outcome {
 
 pub mod recipe {
     pub use crate::lesson::outline::code_outline;
-    pub use crate::recipe::{
-        COMMAND, GUARD_HINT, PINNING_SUMMARY, REPORT_UNKNOWN, STARTER_HELP_HINT, STARTER_HINT, STEPS, fix,
-    };
+    pub use crate::recipe::vendor::mark_retention_as_guessed;
+    pub use crate::recipe::{COMMAND, GUARD_HINT, PINNING_SUMMARY, REPORT_UNKNOWN, STARTER_HINT, STEPS, fix};
 }
 
 pub mod spec {

@@ -85,7 +85,8 @@ fn preset_guesses_retention(contract: &Contract) -> bool {
     Vendor::of(contract).is_some_and(|vendor| vendor.is_retention_assumed)
 }
 
-pub(crate) fn mark_retention_as_guessed(contract: &mut Contract) {
+/// Advice then sends once, until the user states the retention.
+pub fn mark_retention_as_guessed(contract: &mut Contract) {
     set_marker(contract, GUESSED_MARKER);
 }
 

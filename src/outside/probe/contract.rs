@@ -10,6 +10,7 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use retryscope_core::internal::recipe::mark_retention_as_guessed;
 use retryscope_core::model::contract::{
     InProgress, KeyRecording, Keys, Mismatch, Repeat, Retention, Source, StoredOutcomes, UnfinishedKey,
 };
@@ -26,7 +27,12 @@ impl Report {
         let measured_on = Text::new(&today());
         let assumptions = self.assumptions(&measured);
         let source = Source { address: Text::new(&self.target), read: measured_on, unsaid: assumptions };
-        let contract = Contract { name: Text::new("probed"), source: Some(source), ..measured };
+        let mut contract = Contract { name: Text::new("probed"), source: Some(source), ..measured };
+        // One wait shows only that the retention is longer or shorter than that wait.
+        if contract.keys != Keys::Ignored {
+            mark_retention_as_guessed(&mut contract);
+        }
+
         // This request supplies the scenario's task.
         let very_first_request = self.observations.trials_of(Check::Replay)[0].first();
         Scenario { contract, ..record::scenario("probed service", very_first_request) }

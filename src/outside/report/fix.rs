@@ -101,8 +101,8 @@ pub(super) fn add_footer(report: &mut Outline, client_fix: ClientFix, shown_only
     let details_hint = format!("--details adds {shown_only_with_details}.");
     match client_fix {
         ClientFix::Needed => {
-            report.add_to_full_report_only([recipe::STARTER_HELP_HINT, recipe::GUARD_HINT].map(str::to_owned));
-            report.add_to_short_report_only(format!("{} {details_hint}", recipe::STARTER_HELP_HINT));
+            report.add_to_full_report_only([recipe::STARTER_HINT, recipe::GUARD_HINT].map(str::to_owned));
+            report.add_to_short_report_only(format!("{} {details_hint}", recipe::STARTER_HINT));
         }
         ClientFix::NotNeeded => report.add_to_short_report_only(details_hint),
     }
@@ -145,9 +145,5 @@ fn member(name: &str, value: &Value) -> String {
 /// The recipe for a recorded run, which cannot be simulated again.
 pub(super) fn general_recipe() -> String {
     let [summary, report_unknown_step] = [recipe::PINNING_SUMMARY, recipe::REPORT_UNKNOWN];
-    format!(
-        "The usual fix:\n- {summary}\n- {report_unknown_step}\n{}\n{}",
-        recipe::STARTER_HELP_HINT,
-        recipe::GUARD_HINT
-    )
+    format!("The usual fix:\n- {summary}\n- {report_unknown_step}\n{}\n{}", recipe::STARTER_HINT, recipe::GUARD_HINT)
 }

@@ -161,6 +161,9 @@ fn explore_judges_a_policy_against_the_measured_contract() {
         );
         let scenario: Value = serde_json::from_slice(&fs::read(service.dir.join("contract.json")).unwrap()).unwrap();
         assert_eq!(scenario["contract"][field], value, "{scenario}");
+        let is_guess =
+            scenario["contract"]["source"]["unsaid"].as_array().unwrap().contains(&"key retention (a guess)".into());
+        assert_eq!(is_guess, scenario["contract"]["keys"] != "ignored", "{scenario}");
         let run = retryscope(&service, &["explore", "contract.json", "--faults=1", "--outcomes=all"]);
         assert_eq!(run.code, code, "{quirk:?} {run:?}");
     });

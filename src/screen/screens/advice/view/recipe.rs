@@ -60,7 +60,7 @@ fn wrapped_code(columns: u16) -> (CodeView, Vec<Step>) {
 
 /// Draws the listing with its steps, and below it where to find runnable code.
 fn draw_listing(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, listing: &Listing<'_>) {
-    let starter_hint = wrap_prose(appearance, StyleRole::Text, recipe::STARTER_HELP_HINT, width_inside_margins(area));
+    let starter_hint = wrap_prose(appearance, StyleRole::Text, recipe::STARTER_HINT, width_inside_margins(area));
     let rows_above_hint_max = area.height.saturating_sub(capped_u16(starter_hint.len()));
     let rows_above_hint = rows_above_hint_max.min(listing.boxed_rows() + SPARE_ROWS_MAX);
     let has_spare_row = rows_above_hint > listing.boxed_rows();
