@@ -35,10 +35,7 @@ pub const REPORT_UNKNOWN: &str = "If no response settles the outcome, report unk
 pub const COMMAND: &str = "retryscope starter";
 
 /// The sentence that ends a piece of advice.
-pub const STARTER_HINT: &str = "`retryscope starter` writes tested code for this recipe.";
-
-/// The same for a report, whose reader may run the command as it is written.
-pub const STARTER_HELP_HINT: &str = "For tested code, see `retryscope starter --help`.";
+pub const STARTER_HINT: &str = "For tested code, see `retryscope starter --help`.";
 
 /// The alternative to [`STARTER_HINT`] for a reader who does not own the client's code.
 pub const GUARD_HINT: &str =

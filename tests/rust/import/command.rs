@@ -58,8 +58,8 @@ fn a_directory_is_listed_worst_first() {
        Checked   no read in between
        Reported  not in the log
        Next      Check the service for a second effect, or import its spans too.
-       Fix       Pin the key: save it and the first arguments, and resend those. `retryscope starter`
-                 writes tested code for this recipe.
+       Fix       Pin the key: save it and the first arguments, and resend those. For tested code, see
+                 `retryscope starter --help`.
 
     Secrets are masked on a best-effort basis. Read this output before you share it.
     ");

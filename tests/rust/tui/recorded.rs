@@ -124,7 +124,7 @@ fn esc_restores_the_previous_run() {
         "o Enter e Enter Esc Esc Esc Esc",
         "j Enter o Enter Esc Esc Esc Esc",
         // The lesson has runs of its own.
-        "l ] ] Esc Esc",
+        "l } } Esc Esc",
         "o Enter l Esc Esc Esc",
     ];
     for keys in sampled(routes, 4) {
