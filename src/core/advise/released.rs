@@ -33,7 +33,7 @@ pub(super) fn service_remedy(
     changes: &[ServiceChange],
     new_policy: CheckedPolicy,
 ) -> Remedy {
-    let answers = changes.iter().map(|change| as_answer(*change, before, after)).collect();
+    let answers = changes.iter().map(|change| as_answer(*change, after)).collect();
 
     // `Remedy::Answers` promises the user's scenario with only the answers applied, so the client stays as it was.
     let contract = after.settings().contract.clone();
@@ -43,10 +43,10 @@ pub(super) fn service_remedy(
 
 /// A change to the service, as an answer that patches one field of the contract. For example, support for keys sets
 /// `{"contract": {"keys": "stored"}}`.
-fn as_answer(change: ServiceChange, before: &RunSpec, after: &RunSpec) -> Answer {
+fn as_answer(change: ServiceChange, after: &RunSpec) -> Answer {
     let field = change.contract_field();
     let value = json!(after.settings().contract)[field].take();
-    let sentence = Text::new(&change.sentence(&before.settings().contract));
+    let sentence = Text::new(&change.sentence());
     Answer {
         id: field.to_owned(),
         // One sentence serves as both the answer's label (`say`) and the instruction to the user (`todo`).

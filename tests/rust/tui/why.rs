@@ -104,7 +104,7 @@ fn the_fix_is_the_part_of_the_recipe_that_this_run_lacks() {
             r#""pinned-intent-key""#,
             r#"[{"call": 1, "request": {"copies": 2, "apart": "20s"}}]"#,
             r#"{"retention": "10s"}"#,
-            "keep its keys for longer than 10 s",
+            "keep its keys long enough for the last retry and the slowest request",
         ),
         (r#"{"key": "per-intent"}"#, lost, "{}", "After the last attempt, report unknown"),
     ] {

@@ -92,8 +92,8 @@ impl ServiceChange {
         }
     }
 
-    pub(crate) fn sentence(self, contract: &Contract) -> String {
-        format!("The service must {}.", self.duty(contract))
+    pub(crate) fn sentence(self) -> String {
+        format!("The service must {}.", self.duty())
     }
 
     /// The change as a step for the owner of the client in `run`.
@@ -108,22 +108,19 @@ impl ServiceChange {
                 ),
                 None => "keep keys until the last retry and the slowest request have arrived".to_owned(),
             },
-            _ => self.duty(&run.settings().contract),
+            _ => self.duty().to_owned(),
         };
         format!("Ask the service's owner to {request}.")
     }
 
-    fn duty(self, contract: &Contract) -> String {
+    const fn duty(self) -> &'static str {
         match self {
-            Self::HonourKeys => "honour idempotency keys".to_owned(),
-            Self::KeepKeysForever => {
-                let kept = contract.retention.limit().unwrap_or_default();
-                format!("keep its keys for longer than {}", kept.readable())
-            }
-            Self::LockKey => "lock the key while its request runs".to_owned(),
-            Self::HoldLock => "hold its lock on the key until the request ends".to_owned(),
-            Self::SaveAtomically => "save each key atomically with its effect".to_owned(),
-            Self::ReplayResponse => "replay the first response for a repeated key".to_owned(),
+            Self::HonourKeys => "honour idempotency keys",
+            Self::KeepKeysForever => "keep its keys long enough for the last retry and the slowest request",
+            Self::LockKey => "lock the key while its request runs",
+            Self::HoldLock => "hold its lock on the key until the request ends",
+            Self::SaveAtomically => "save each key atomically with its effect",
+            Self::ReplayResponse => "replay the first response for a repeated key",
         }
     }
 

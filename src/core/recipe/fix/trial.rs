@@ -23,7 +23,7 @@ impl FixChange {
     pub(super) fn sentence(self, run: &RunSpec) -> String {
         match self {
             Self::Client(change) => change.sentence(run),
-            Self::Service(change) => change.sentence(&run.settings().contract),
+            Self::Service(change) => change.sentence(),
         }
     }
 }

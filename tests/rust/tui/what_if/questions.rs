@@ -215,13 +215,13 @@ fn a_rewording_shows_the_same_pinned_key_in_both_runs() {
 
 #[test]
 fn why_plays_the_recipe_if_keys_are_ignored_or_expire() {
-    for (number, fix) in [(2, "State the key lifetime: it is 0 s"), (5, "State the key lifetime: it is 0 s")] {
+    for number in [2, 5] {
         for fault in ["lost-ack", "late-commit"] {
             let mut app = app("pinned-intent-key", fault, Appearance::default());
             ask(&mut app, number);
             let contract = app.trace().scenario().contract.clone();
             press(&mut app, "w");
-            assert!(words(&screen(&app)).contains(fix), "{}", screen(&app));
+            assert!(words(&screen(&app)).contains("Fix Send once:"), "{}", screen(&app));
             press(&mut app, "Enter");
             assert_eq!((&*outcome(app.trace()), &app.trace().scenario().contract), ("1U", &contract));
             assert!(row(&paint(&app, SIZE), 2).contains("What if"), "{}", screen(&app));

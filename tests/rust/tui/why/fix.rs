@@ -34,7 +34,7 @@ fn duration(text: &str) -> SimDuration {
 fn follow_in_client(fix: &str, strategy: &mut Value) {
     let says = |words: &str| fix.contains(words);
     let mut removed = Vec::new();
-    let sends_once = says("send it once") || says("it is 0 s here");
+    let sends_once = says("send it once") || says("Send once:");
     if (says("Pin the key") || says("Pin your key") || sends_once) && strategy["key"] != "pinned" {
         strategy["key"] = json!("pinned");
         if strategy["drift"]["args"] == json!({}) {

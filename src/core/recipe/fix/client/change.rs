@@ -82,7 +82,7 @@ impl ClientChange {
                 "Pin your key and the first arguments to the operation ID.".into()
             }
             Self::PinKey => recipe::PINNING_SUMMARY.into(),
-            Self::SendOnce if has_record => "State the key lifetime: it is 0 s here, so the harness sends once.".into(),
+            Self::SendOnce if has_record => "Send once: tell the harness never to resend.".into(),
             Self::SendOnce => {
                 let [.., ask_step] = recipe::STEPS;
                 let key = if run.settings().contract.stores_keys() { ", with a key" } else { "" };
