@@ -152,7 +152,9 @@ fn numbers_in_the_text_match_the_run() {
                 let shown_screens = words(&narrative)
                     .zip(words(&narrative).skip(1))
                     .any(|two| two.0 == word && (next != "s" || two.1 == "s"));
-                assert!(shown_screens, "at {at}: {word} in {text:?}");
+                let mut keys = trace.ledger().iter().filter_map(|charge| charge.key);
+                let is_suffix_of_key = word.starts_with('-') && keys.any(|key| trace.key_text(key).ends_with(word));
+                assert!(shown_screens || is_suffix_of_key, "at {at}: {word} in {text:?}");
                 quotes += 1;
             }
         };

@@ -535,7 +535,7 @@ fn a_saved_call_that_is_sent_once_is_the_fix_for_a_service_without_keys() {
     assert_contains(&words(&text(&paint(&app, (120, 40)))), "run retryscope starter.");
     for size in [(60, 18), (80, 24)] {
         let shown = words(&text(&paint(&app, size)));
-        for part in ["send it once", "Solved!", "Not tested: redelivery", "BLOCKS"] {
+        for part in ["send it once", "Solved!", "Not tested: redelivery", "harness blocks"] {
             assert_contains(&shown, part);
         }
     }

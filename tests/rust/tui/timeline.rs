@@ -51,20 +51,27 @@ fn colour(role: StyleRole) -> Color {
     Appearance::default().style(role).fg.expect("a colour")
 }
 
-/// Checks that one row has the clock and the band until the run ends, and returns its index.
+/// Checks that there is one clock and one band until the run ends, and returns the index of the band's row. The clock is
+/// in that row, or directly below it if the row has an earlier event.
 fn assert_marks_the_present(app: &App, buffer: &Buffer, stage: &Stage) -> Option<usize> {
     let screen = &stage.screen;
     let marked: Vec<usize> = (0..stage.rows.len()).filter(|index| stage.rows[*index].is_now).collect();
     assert_eq!(marked.len(), usize::from(app.at() < app.trace().end()), "{screen}");
 
-    for (row, y) in stage.rows.iter().zip(stage.top + 1..) {
-        // The default theme paints no background, so its band is an underline.
-        let has_band =
-            (stage.borders[0]..=stage.borders[3]).all(|x| buffer[(x, y)].modifier.contains(Modifier::UNDERLINED));
-        assert_eq!((has_band, row.axis == "●"), (row.is_now, row.is_now), "row {y}\n{screen}");
-    }
-    let present = *marked.first()?;
-    assert_eq!(stage.rows[present].at().map(|at| at.as_ms() / 1_000), Some(app.at().as_ms() / 1_000), "{screen}");
+    assert!(stage.rows.iter().all(|row| (row.axis == "●") == row.is_now), "{screen}");
+
+    // The default theme paints no background, so its band is an underline.
+    let has_band = |y: &u16| {
+        (stage.borders[0]..=stage.borders[3]).all(|x| buffer[(x, *y)].modifier.contains(Modifier::UNDERLINED))
+    };
+    let bands: Vec<u16> = (stage.top + 1..stage.bottom).filter(has_band).collect();
+    assert_eq!(bands.len(), marked.len(), "{screen}");
+
+    let clock = *marked.first()?;
+    let present = usize::from(bands[0] - stage.top - 1);
+    let has_earlier_event = stage.rows[present].axis == "┃" && stage.rows[present].at().is_none_or(|at| at < app.at());
+    assert_eq!(clock, present + usize::from(has_earlier_event), "{screen}");
+    assert_eq!(stage.rows[clock].at().map(|at| at.as_ms() / 1_000), Some(app.at().as_ms() / 1_000), "{screen}");
     Some(present)
 }
 
@@ -346,4 +353,31 @@ fn large_type_leaves_neither_banner_empty() {
             assert!(!letters.trim().is_empty(), "{}", text(&buffer));
         }
     }
+}
+
+#[test]
+fn an_attempt_keeps_its_own_time_while_its_request_travels() {
+    for (attempt, now, sent_at) in [(1, 1, "00:00"), (2, 32, "00:31"), (2, 33, "00:31")] {
+        let app = open_at("naive-retry", "lost-ack", now);
+
+        for size in [SIZE, LARGE] {
+            let stage = Stage::of(&app, size);
+            let row = stage.rows.iter().find(|row| row.agent.starts_with(&format!("attempt {attempt}")));
+            assert_eq!(row.expect(&stage.screen).time, sent_at, "{}", stage.screen);
+        }
+    }
+}
+
+#[test]
+fn the_bar_of_a_wait_passes_the_events_of_the_run_beside_it() {
+    let mut app = open_at("new-key-per-attempt", "late-commit", 92);
+
+    press(&mut app, "x");
+
+    let buffer = paint(&app, LARGE);
+    let shown = text(&buffer);
+    let start = find(&shown, "●━┓");
+    let timeout = find(&shown, "◷");
+    assert!((start.y..timeout.y).contains(&find(&shown, "crashes").y), "{shown}");
+    assert!((start.y + 1..timeout.y).all(|y| buffer[(start.x, y)].symbol() == "┃"), "{shown}");
 }

@@ -133,9 +133,9 @@ impl Vocabulary for Scene<'_> {
 
     /// The stage's short name for a key, such as `25D8`. If this returns `None`, the key is quoted in full.
     fn key(&self, key: Key) -> Option<String> {
-        // Short names are used only once a lesson has introduced keys. A `Given` key, which comes from a real client or
-        // is a hash of the arguments, is always quoted in full.
-        let has_short_name = self.mentions_keys && !matches!(key, Key::Given(_));
+        // Short names are used only once a lesson has introduced keys. A real client's key is always quoted in full.
+        let is_from_real_client = self.is_real_client() && matches!(key, Key::Given(_));
+        let has_short_name = self.mentions_keys && !is_from_real_client;
         if has_short_name { Some(key_name(self.trace, key)) } else { None }
     }
 

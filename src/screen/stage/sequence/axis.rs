@@ -85,6 +85,23 @@ impl Stage<'_> {
         self.present_row.max(last_revealed_row)
     }
 
+    /// The row with the clock. That is the present row, unless the clock would cover the earlier time of an event:
+    ///
+    /// ```text
+    ///  00:00   ┃ attempt 1 ├── request 1 ──▶   the present row, while its request travels
+    ///  00:01   ●
+    /// ```
+    pub(super) fn clock_row(&self) -> usize {
+        let now = self.scene.clock_time();
+        let would_cover_time = self.diagram.rows.get(self.present_row).is_some_and(|row| {
+            row.is_event() && row.at < now && self.axis_time_text(row.at) != self.axis_time_text(now)
+        });
+        let below = self.present_row + 1;
+        let is_free_below = self.row_indices_in_view().contains(&below)
+            && self.diagram.rows.get(below).is_none_or(|row| !row.is_event() || row.at > self.scene.revealed_until());
+        if would_cover_time && is_free_below { below } else { self.present_row }
+    }
+
     fn draw_axis_title(&self, frame: &mut Frame<'_>) {
         let appearance = self.scene.appearance;
         let gutter = self.columns.gutter();
@@ -136,7 +153,7 @@ impl Stage<'_> {
 
     fn draw_clock(&self, frame: &mut Frame<'_>, x: u16) {
         let appearance = self.scene.appearance;
-        let line = self.row_area(self.columns.gutter(), self.present_row);
+        let line = self.row_area(self.columns.gutter(), self.clock_row());
         // The clock's row may have scrolled out of view.
         if line.is_empty() {
             return;
@@ -150,7 +167,7 @@ impl Stage<'_> {
     }
 
     pub(super) fn draw_time(&self, frame: &mut Frame<'_>, index: usize, at: Time, style: Style) {
-        if index == self.present_row && !self.scene.is_finished() {
+        if !self.scene.is_finished() && index == self.clock_row() {
             // The clock takes this place.
             return;
         }

@@ -31,7 +31,7 @@ const WIDE_STAGE_FROM: u16 = 100;
 const AGENT_WIDTH_FOR_MODEL_TEXT: u16 = 33;
 /// The width of an In flight column that holds a key in large type, with both ends of its arrow.
 pub(super) const LARGE_KEY_IN_FLIGHT_WIDTH: u16 = 31;
-/// The width of a Ledger column that holds `ch_2 $49 DUPLICATE 00:33`.
+/// The width of a Ledger column that holds `ch_1 acme $49.00 00:02` and `ch_2 $49.00 DUPLICATE`, with cells to spare.
 const DUPLICATE_WIDTH: u16 = 28;
 
 /// The cells that a title takes on a top border.
@@ -244,7 +244,7 @@ impl ColumnAreas {
 
 /// Agent starts with half of the width, and takes cells from Ledger to show the model's words. Of 60 cells, it gets 33.
 fn agent_width_on_wide_stage(agent_and_ledger: u16) -> u16 {
-    /// At this width, a duplicate still fits if its time moves to a second line.
+    /// At this width, an effect and its duplicate just fit.
     const LEDGER_SHRINKS_TO: u16 = DUPLICATE_WIDTH - 2;
 
     let agent_half = agent_and_ledger / 2;

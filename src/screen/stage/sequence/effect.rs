@@ -2,9 +2,9 @@
 //!
 //! ```text
 //! wide                                       narrow
-//! │▌ ch_1 acme $49, key 25D8    00:02 │      │▌ ch_1 acme $49.00   00:02│
-//! │▌                                  │      │▌ with key 6E9C           │
-//! │▌▌ch_2 acme $49.00 DUPLICATE 00:33 │      │▌▌ch_2 $49 DUPLICATE 00:33│
+//! │▌ ch_1 acme $49.00, key 25D8 00:02 │      │▌ch_1 acme $49 00:02│
+//! │▌                                  │      │▌with key 6E9C      │
+//! │▌▌ch_2 acme $49.00 DUPLICATE 00:33 │      │▌▌ch_2 $49 DUPLICATE│
 //! ```
 //!
 //! Each entry starts with a *summary*: the effect's ID, and the [`values`] of as many arguments as fit. That module
@@ -23,6 +23,7 @@ use retryscope_core::trace::{EventKind, Key};
 use super::diagram::LedgerEntry;
 use super::label::{FieldRank, Label, argument_forms};
 use super::ledger::{LedgerEntryText, TimePosition};
+use super::numbers::CAUSE_NUMBER_COLUMNS;
 use super::{Stage, row_options};
 use crate::explain::wording::key_name;
 use crate::theme::{Glyph, StyleRole};
@@ -144,7 +145,27 @@ impl Stage<'_> {
     /// would otherwise look like different calls.
     fn effect_values(&self, agent: AgentId, args: &Args) -> EffectValues {
         let values = EffectValues::new(self.scene.appearance, self.scene.trace.task_of(agent).effect(), args);
+        let values = if self.shows_zero_cents() { values } else { values.without_zero_cents() };
         if row_options(self.scene).draws_record_box { values.with_main_value_first() } else { values }
+    }
+
+    /// All entries write their amounts alike: as `$49.00` if both an effect and a duplicate have room for that, and
+    /// otherwise as `$49`. The first effect stands for all of them.
+    fn shows_zero_cents(&self) -> bool {
+        const BARS_BESIDE_DUPLICATE: usize = 2;
+
+        let trace = self.scene.trace;
+        let Some(first) = trace.ledger().first() else { return true };
+        let values =
+            EffectValues::new(self.scene.appearance, trace.task_of(first.agent).effect(), trace.args_of(first));
+        let Some(amount) = values.amount() else { return true };
+
+        let number_columns = if self.scene.causes.is_empty() { 0 } else { CAUSE_NUMBER_COLUMNS + 1 };
+        let line_columns = self.columns.ledger_text(BARS_BESIDE_DUPLICATE).width.saturating_sub(number_columns);
+        let beside_id_and =
+            |text| columns_beside(&format!("{} {text}", trace.effect_id(first.id)), line_columns).unwrap_or(0);
+        width(amount.longest_form()) <= beside_id_and(FLAG).into()
+            && values.fits_with_whole_main_value(beside_id_and("00:00"))
     }
 
     /// The arguments of a call, starting with the main value of its effect.
@@ -221,7 +242,7 @@ impl Stage<'_> {
         Some(format!("{summary} {flag}"))
     }
 
-    /// The first that fits of `ch_2 acme $49.00`, `ch_2 $49.00` and `ch_2 $49`.
+    /// The first that fits of `ch_2 acme $49.00` and `ch_2 $49.00`.
     fn summary_keeping_amount(&self, charge: &Charge, amount: &EffectValue, columns: u16) -> Option<String> {
         let usual = self.effect_summary(charge, columns);
         let has_whole_amount = usual.ends_with(amount.longest_form());
@@ -231,7 +252,7 @@ impl Stage<'_> {
         }
 
         let id = self.scene.trace.effect_id(charge.id);
-        first_fitting(amount.forms.iter().map(|amount| format!("{id} {amount}")), columns.into())
+        first_fitting([format!("{id} {}", amount.longest_form())], columns.into())
     }
 
     /// `sm_2 Your parcel…`, if that fits. As for every summary, the operation's first call decides what fits.
@@ -298,7 +319,7 @@ impl Stage<'_> {
         let is_known_to_honour_keys = trace.knows_contract() && trace.scenario().contract.stores_keys();
         let is_caused_by_new_key = is_duplicate && !is_key_reused && is_known_to_honour_keys;
 
-        let prefix: &[&str] = if is_caused_by_new_key { &["with new", "with"] } else { &["with"] };
+        let prefix: &[&str] = if is_caused_by_new_key { &["with new", "new"] } else { &["with"] };
         let label = self.empty_label().with_optional(FieldRank::Medium, StyleRole::Text, prefix.iter().copied());
         let label = self.with_stored_key_chip(label, row_index, key);
         Some(label.with_optional(FieldRank::Low, StyleRole::Text, is_key_reused.then_some("again")))

@@ -15,7 +15,6 @@ use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::{Modifier, Style};
 use retryscope_core::internal::names;
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::lesson::Pane;
 use retryscope_core::model::text::width;
 use retryscope_core::trace::{Key, Message, Payload};
@@ -85,21 +84,6 @@ impl Stage<'_> {
         let is_still_playing = playback_time_left.is_some_and(|time_left| time_left >= FRAME_INTERVAL);
         let is_leaving_now = message.sent_at == self.scene.revealed_until();
         !is_still_playing && is_leaving_now && self.compared_key(message).is_some()
-    }
-
-    /// How the harness makes an attempt's key. The Agent column says this, because the key itself is on the arrow.
-    pub(super) fn key_source_forms(&self, attempt: u32, key: Option<Key>) -> Option<&'static [&'static str]> {
-        if !self.compares_calls() {
-            return None;
-        }
-        let is_hashed = self.scene.trace.spec().key_source().is_hashed();
-        match key? {
-            Key::Attempt(..) if attempt == 1 => Some(&["makes a key", "new key"]),
-            Key::Attempt(..) => Some(&["makes a new key", "new key"]),
-            Key::Intent(_) | Key::Given(_) if is_hashed => Some(&["hashes the call", "hashed key"]),
-            // Any other key is reused between attempts, or comes from a real client.
-            _ => None,
-        }
     }
 
     /// Whether cards suit this page, judged on a stage that is laid out with them.
@@ -256,7 +240,11 @@ impl Stage<'_> {
         if let Some(index) = rows_between.clone().rfind(compares_arguments) {
             rows_between = index..index + 1;
         }
-        let free_lines: Vec<Rect> = rows_between.filter_map(|index| self.free_in_flight_line(index)).collect();
+        // Beside words that were never sent, `= the same key` would seem to be about those words.
+        let free_lines: Vec<Rect> = rows_between
+            .filter(|index| !self.has_ignored_words(*index))
+            .filter_map(|index| self.free_in_flight_line(index))
+            .collect();
 
         if self.has_key_cards() {
             let places_for_sign = free_lines.windows(SIGN_ROWS).filter(|lines| are_adjacent(lines));

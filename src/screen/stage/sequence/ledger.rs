@@ -203,7 +203,7 @@ impl Stage<'_> {
 
     /// In the row that playback has reached, the axis shows the running clock in place of the row's time.
     fn axis_shows_clock_in(&self, row_index: usize) -> bool {
-        row_index == self.present_row && !self.scene.is_finished()
+        !self.scene.is_finished() && row_index == self.clock_row()
     }
 
     fn axis_shows_entry_minute(&self, row_index: usize) -> bool {

@@ -21,7 +21,7 @@ use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::world::Activity;
 
 use super::Stage;
-use super::diagram::{AgentEntry, Row, WaitRow};
+use super::diagram::{AgentEntry, AttemptText, Row, WaitRow};
 use super::label::Label;
 use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
@@ -33,9 +33,22 @@ const WAIT_ROLE: StyleRole = StyleRole::Unknown;
 /// Each agent has a bar of its own, up to this many. Further agents share the last.
 const BARS_MAX: usize = 3;
 const GAUGE_CELLS_MIN: usize = 3;
+/// The width of ` ▰ 30 s`.
+pub(super) const SHORTEST_COUNTDOWN_COLUMNS: usize = 7;
 const GAUGE_CELLS_MAX: usize = 30;
 /// The word "left" is added only if the gauge keeps this many cells.
 const GAUGE_CELLS_BESIDE_WORD: usize = 8;
+
+/// What stands before a countdown in its row.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RowText {
+    /// `attempt 2`, or an agent's name
+    Name,
+    /// `attempt 2 makes a new key`, whose remark gives way to the gauge.
+    NameAndRemark,
+    /// Words that a bare time would seem to continue, as in `resends "March invoice" 29 s`.
+    Sentence,
+}
 
 /// An attempt that waits for its response.
 #[derive(Clone, Copy)]
@@ -58,10 +71,10 @@ impl Stage<'_> {
         }
 
         // An agent without a status leaves its row to the next agent.
-        let mut free_rows = (self.present_row..self.row_indices_in_view().end)
+        let mut free_rows = (self.clock_row()..self.row_indices_in_view().end)
             .filter(|row_index| !self.has_agent_text(*row_index))
             .peekable();
-        let mut row_below_statuses = self.present_row + 1;
+        let mut row_below_statuses = self.clock_row() + 1;
         for agent in self.scene.trace.agents() {
             let Some(&row_index) = free_rows.peek() else { break };
             let area = self.beside_wait_bars(row_index);
@@ -167,9 +180,20 @@ impl Stage<'_> {
             && !self.hides_timers()
             && self.attempt_row_in_view(cell.agent, attempt) == Some(row_index)
         {
-            self.countdown(label, attempt, columns)
+            self.countdown(label, self.row_text(row_index, cell.entry), attempt, columns)
         } else {
             label.fit_to_width(columns)
+        }
+    }
+
+    fn row_text(&self, row_index: usize, attempt: AgentEntry) -> RowText {
+        let is_numbered = matches!(attempt, AgentEntry::Attempt { text: AttemptText::NumberOnly, .. });
+        if !is_numbered || self.introduces_operation(attempt) {
+            RowText::Sentence
+        } else if self.key_source_forms(row_index).is_some() {
+            RowText::NameAndRemark
+        } else {
+            RowText::Name
         }
     }
 
@@ -182,7 +206,7 @@ impl Stage<'_> {
         if self.attempt_row_in_view(agent, attempt).is_some() {
             return None;
         }
-        Some(self.countdown(self.label_with_agent_name(agent), attempt, columns))
+        Some(self.countdown(self.label_with_agent_name(agent), RowText::Name, attempt, columns))
     }
 
     fn attempt_row_in_view(&self, agent: AgentId, attempt: PendingAttempt) -> Option<usize> {
@@ -193,36 +217,42 @@ impl Stage<'_> {
         Some(row_index)
     }
 
-    /// As room shrinks, a countdown loses the word "left", then the gauge, and then the time.
-    fn countdown(&self, label: Label, attempt: PendingAttempt, columns: u16) -> LineBuilder {
+    /// As room shrinks, a countdown loses the word "left", then the gauge, and then the time. After a sentence, the
+    /// gauge shrinks to one cell instead, and goes only with the time.
+    fn countdown(&self, label: Label, text: RowText, attempt: PendingAttempt, columns: u16) -> LineBuilder {
         // The time is padded to the width of the full timeout, so that nothing moves when `10 s` becomes `9 s`.
         let time_columns = precise_duration(attempt.timeout()).len();
         let time = format!(" {:>time_columns$}", precise_duration(attempt.deadline.since(self.scene.snapshot.at)));
-        if label.required_columns() + width(&time) > usize::from(columns) {
+        let (shortest_gauge, reserved_for_gauge) = match text {
+            RowText::Name => (0, 0),
+            RowText::NameAndRemark => (0, " ".len() + GAUGE_CELLS_MIN),
+            RowText::Sentence => (" ".len() + 1, " ".len() + GAUGE_CELLS_MIN),
+        };
+        if label.required_columns() + shortest_gauge + width(&time) > usize::from(columns) {
             return label.fit_to_width(columns);
         }
-
-        // On a page that compares calls, the label and the time would read as one phrase without a gauge between them:
-        // `makes a new key 18 s`.
-        let reserved_for_gauge = if self.compares_calls() { " ".len() + GAUGE_CELLS_MIN } else { 0 };
 
         // attempt 1 ▰▰▰▰▱▱ 18 s
         // └──────────────┘        `before_time`, of which the label may take up to `label_columns`
         //           └────┘        `spare_columns`
         let before_time = usize::from(columns) - width(&time);
-        let label_columns = before_time.saturating_sub(reserved_for_gauge).max(label.required_columns());
-        let line = label.fit_to_width(capped_u16(label_columns));
+        let [narrower, wider] = [reserved_for_gauge, shortest_gauge]
+            .map(|gauge| capped_u16(before_time.saturating_sub(gauge).max(label.required_columns())));
+        // A longer gauge may shorten the parts of a sentence, but may not drop any of them.
+        let would_drop_part = text == RowText::Sentence && label.shown_in(narrower) != label.shown_in(wider);
+        let line = label.fit_to_width(if would_drop_part { wider } else { narrower });
 
         let spare_columns = before_time.saturating_sub(line.width() + " ".len());
         let style = self.scene.appearance.line_style(WAIT_ROLE);
-        line.styled_text(self.gauge_and_time(attempt, &time, spare_columns), style)
+        line.styled_text(self.gauge_and_time(attempt, text, &time, spare_columns), style)
     }
 
     /// Puts a gauge before `time` and the word "left" after it, as far as they fit in `spare_columns`.
-    fn gauge_and_time(&self, attempt: PendingAttempt, time: &str, spare_columns: usize) -> String {
+    fn gauge_and_time(&self, attempt: PendingAttempt, text: RowText, time: &str, spare_columns: usize) -> String {
         let word = if spare_columns >= GAUGE_CELLS_BESIDE_WORD + " left".len() { " left" } else { "" };
         let cells = (spare_columns - word.len()).min(GAUGE_CELLS_MAX);
-        let gauge = if cells >= GAUGE_CELLS_MIN { self.gauge(attempt, cells) } else { String::new() };
+        let has_gauge = cells >= GAUGE_CELLS_MIN || text == RowText::Sentence;
+        let gauge = if has_gauge { self.gauge(attempt, cells) } else { String::new() };
         gauge + time + word
     }
 

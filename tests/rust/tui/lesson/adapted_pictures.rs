@@ -67,7 +67,8 @@ fn the_record_and_the_ledger_begin_with_the_same_value() {
         for size in SIZES {
             let stage = Stage::of(&app, size);
             let agent = stage.agent();
-            let record = agent.iter().find_map(|row| row.strip_prefix("┃ ")).expect("a record");
+            let mut saved = agent.iter().filter_map(|row| row.strip_prefix("┃ "));
+            let record = saved.find(|row| !row.starts_with("key ")).expect("a record").trim_start_matches("args ");
             let ledger = stage.ledger();
             let (_id, entry) = ledger[0].split_once(' ').expect("an entry with values");
             assert!(record.trim_start_matches('"').starts_with(first_letters), "{}", stage.screen);

@@ -63,12 +63,12 @@ fn the_three_pages_end_the_talk() {
 
 #[test]
 fn without_keys_the_harness_blocks_the_models_repeat() {
-    assert_shows("No key at all", &["asks again", "BLOCKS", "unknown"]);
+    assert_shows("No key at all", &["asks again", "harness blocks", "unknown"]);
 }
 
 #[test]
 fn the_recipe_shows_its_steps_and_decisions() {
-    let decisions = ["A success", "The first attempt was rejected", "No clear answer", "Anything else", "ask a person"];
+    let decisions = ["A success", "rejected as invalid", "5xx, key not expired", "Anything else", "ask a person"];
     let steps =
         recipe::STEPS.map(|step| step.split_once(' ').map(|(verb, rest)| format!("{} {rest}", verb.to_uppercase())));
     let steps: Vec<&str> = steps[1..].iter().flatten().map(String::as_str).collect();
@@ -94,7 +94,7 @@ fn the_recipe_shows_its_code_on_request() {
 fn a_detail_that_is_too_long_does_not_hide_the_condition_for_resending() {
     let app = turn_to("The recipe", lesson());
 
-    assert_contains(&screen(&app), "key not expired, attempts left");
+    assert_contains(&screen(&app), "key not expired, retries left");
 }
 
 #[test]

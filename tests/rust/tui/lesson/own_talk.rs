@@ -267,7 +267,7 @@ fn an_sms_is_whole_on_the_first_page_and_is_saved_with_its_recipient() {
     for size in [SIZE, (120, 40)] {
         let shown = text(&paint(&app, size));
         let record = shown.split(['┏', '┗']).nth(1).expect("a box");
-        for part in ["┃ +15550100", "\"Reminder:", "cancel.\""] {
+        for part in [" +15550100", "\"Reminder:", "cancel.\""] {
             assert!(record.contains(part), "{part}\n{shown}");
         }
     }

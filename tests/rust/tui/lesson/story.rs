@@ -289,7 +289,7 @@ fn the_key_is_saved_on_one_page_and_resent_on_the_next_in_large_type() {
             let calls = agent.iter().filter(|entry| !entry.contains("Error"));
             let words: Vec<&str> = calls.filter_map(|entry| entry.split('"').nth(1)).collect();
             assert_eq!(words, wordings, "{}", stage.screen);
-            let rows = ["harness saves", "under invoice-7", "then sends"]
+            let rows = ["your database: invoice-7", "key 25D8", "args acme $49", "then sends"]
                 .map(|part| agent.iter().position(|entry| entry.contains(part)));
             assert!(rows[0].is_some() && rows.is_sorted(), "{}", stage.screen);
             assert_eq!(stage.screen.contains("ignored"), is_fixed, "{}", stage.screen);

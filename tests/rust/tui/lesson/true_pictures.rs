@@ -1,5 +1,7 @@
 //! A page's picture agrees with its words, in the built-in lesson and in a speaker's own.
 
+use ratatui::style::Modifier;
+use regex_lite::Regex;
 use retryscope::lesson::full_text;
 use retryscope::tui::app::Medium;
 use retryscope::tui::theme::Appearance;
@@ -7,7 +9,7 @@ use retryscope_screen::internal::{page_schedule, show_position};
 use serde_json::{Value, json};
 
 use super::{each_page, forward, lesson, page_named, present};
-use crate::tui::paint::{SIZE, press, screen};
+use crate::tui::paint::{SIZE, find, paint, press, screen};
 use crate::tui::stage::Stage;
 
 const SIZES: [(u16, u16); 5] = [(60, 18), SIZE, (100, 30), (120, 40), (200, 55)];
@@ -140,5 +142,74 @@ fn no_frame_of_redelivery_speaks_of_one_charge_above_two() {
     assert!(!with_duplicate.is_empty());
     for shown in with_duplicate {
         assert!(!shown.contains("one charge"), "{shown}");
+    }
+}
+
+#[test]
+fn long_wordings_without_a_record_take_the_spare_rows() {
+    let [first, retry] =
+        ["Ring the bell at the loading bay and wait", "Wait at the loading bay after ringing the bell"];
+    let task = json!({ "id": "o-1", "tool": "ship", "args": { "depot": "Leeds", "note": first } });
+    let rewording = json!({ "model-rewords": { "retry": { "note": retry } } });
+    let run = json!({ "task": task, "strategy": "hashed-key", "fault": "lost-ack", "whatIf": [rewording] });
+    for page in [own_page(&run), json!({ "run": run, "at": "end", "headline": "Look." })] {
+        let app = present(&json!([page]), Appearance::default());
+
+        for size in &SIZES[1..] {
+            let stage = Stage::of(&app, *size);
+            let agent = stage.agent().join(" ");
+            assert!(agent.contains(first) && agent.contains(retry), "{}", stage.screen);
+        }
+    }
+}
+
+#[test]
+fn unsent_words_are_struck_out_and_called_ignored_and_have_no_key_beside_them() {
+    let mut app = page_named("Pin the key");
+    forward(&mut app);
+
+    for size in SIZES {
+        let buffer = paint(&app, size);
+        let stage = Stage::on(&buffer);
+        let row = stage.rows.iter().find(|row| row.agent.contains("Bill for")).expect(&stage.screen);
+        assert_eq!(buffer[find(&stage.screen, "Bill for")].modifier, Modifier::CROSSED_OUT);
+        assert!(row.agent.ends_with("ignored"), "{}", stage.screen);
+        assert!(!row.in_flight.contains("same key"), "{}", stage.screen);
+    }
+}
+
+#[test]
+fn no_caption_spells_out_a_key_that_the_arrows_show_by_its_short_name() {
+    for name in ["A new key per attempt", "A hashed key", "A retry or a new operation?"] {
+        let mut app = page_named(name);
+        let key = app.trace().key_text(app.trace().ledger()[0].key.unwrap());
+
+        while app.at().as_ms() > 0 {
+            press(&mut app, "[");
+
+            assert!(!screen(&app).contains(&key), "{}", screen(&app));
+        }
+    }
+}
+
+#[test]
+fn a_gauge_separates_every_countdown_from_a_sentence() {
+    let bare_time = Regex::new(r"(harness|sends|key|invoice)[^▰▱]* \d+ s( left)?$").unwrap();
+    for (chapter, turns) in [("Pin the key", 1), ("No key at all", 0), ("A hashed key", 0)] {
+        let mut app = page_named(chapter);
+        for _ in 0..turns {
+            forward(&mut app);
+        }
+
+        let mut gauges = 0;
+        while app.at().as_ms() > 0 {
+            press(&mut app, "[");
+
+            for entry in SIZES.into_iter().flat_map(|size| Stage::of(&app, size).agent()) {
+                assert!(!bare_time.is_match(&entry), "{entry}");
+                gauges += usize::from(entry.contains('▰'));
+            }
+        }
+        assert!(gauges > 0);
     }
 }

@@ -8,7 +8,7 @@ use retryscope::model::Scenario;
 use retryscope::tui::app::App;
 
 use super::Stage;
-use crate::tui::paint::{SIZE, at_end, case, paint, press, screen, text, words};
+use crate::tui::paint::{SIZE, at_end, case, open_file, paint, press, screen, text, words};
 
 fn finished(file: &str) -> App {
     at_end(&Scenario::from_json(file).expect("a scenario"))
@@ -34,11 +34,13 @@ fn the_ledger_shows_each_decision_and_what_became_of_each_key() {
     ch_1 acme $49.00 00:02
     ch_2 acme $49.00 DUPLICATE 00:33
 
-    ch_1 acme $49, key 3A56 00:02
+    ch_1 acme $49.00 00:02
+    with key 3A56
     ch_2 acme $49.00 DUPLICATE 00:33
     with new key CBA0
 
-    ch_1 acme $49, key 8DAA 00:02
+    ch_1 acme $49.00 00:02
+    with key 8DAA
     key 8DAA seen before 00:33
     no new charge
 
@@ -47,12 +49,14 @@ fn the_ledger_shows_each_decision_and_what_became_of_each_key() {
     ch_2 acme $49.00 DUPLICATE 00:33
     with key 8DAA ignored
 
-    ch_1 acme $49, key 8DAA 00:02
+    ch_1 acme $49.00 00:02
+    with key 8DAA
     key 8DAA expires
     ch_2 acme $49.00 DUPLICATE 00:33
     with key 8DAA again
 
-    ch_1 acme $49, key 8DAA 00:02
+    ch_1 acme $49.00 00:02
+    with key 8DAA
     ! refused: other args 00:33
     ! refused: other args 00:38
     ");
@@ -256,7 +260,7 @@ fn long_values_are_shortened_visibly() {
         assert!(shown(&two, size).contains(expected), "{}", shown(&two, size));
     }
     let large = Stage::of(&own(serde_json::json!([]), 125_000_000, "lost-ack".into()), SIZE);
-    assert_eq!(large.ledger()[0], "ch_1 $1,250,000.00 00:02", "{}", large.screen);
+    assert_eq!(large.ledger()[0], "ch_1 $1,250,000 00:02", "{}", large.screen);
 }
 
 #[test]
@@ -281,4 +285,38 @@ fn a_time_with_hours_gives_way_to_the_words_of_a_ledger_entry() {
     app.set_clock(retryscope::model::Time::from_ms(3_600_003));
     let stage = Stage::of(&app, (70, 18));
     assert!(stage.ledger().contains(&"refused …:00.003".to_owned()), "{}", stage.screen);
+}
+
+#[test]
+fn each_attempt_says_where_its_key_comes_from() {
+    let forgetful =
+        r#"{"key": "per-run", "crash": {"at": "10s", "resumeAfter": "5s", "key": "lost", "progress": "kept"}}"#;
+    for (strategy, expected) in [
+        (r#""naive-retry""#, ["attempt 1", "attempt 2"]),
+        (r#""new-key-per-attempt""#, ["attempt 1 makes a key", "attempt 2 makes a new key"]),
+        (r#""pinned-key""#, ["attempt 1 makes a key", "attempt 2 reuses the key"]),
+        (r#""hashed-key""#, ["attempt 1 hashes the call", "attempt 2 hashes the call"]),
+        (forgetful, ["attempt 1 makes a key", "attempt 2 makes a new key"]),
+    ] {
+        let mut app = open_file(&format!(r#"{{"strategy": {strategy}, "fault": "lost-ack"}}"#));
+        press(&mut app, "End");
+
+        let mut attempts = Stage::of(&app, (100, 28)).agent();
+
+        attempts.retain(|entry| entry.starts_with("attempt"));
+        assert_eq!(attempts, expected);
+    }
+}
+
+#[test]
+fn a_ledger_writes_all_its_amounts_alike() {
+    for (strategy, fault) in [("naive-retry", "lost-ack"), ("new-key-per-attempt", "late-commit")] {
+        let app = finished(&format!(r#"{{"strategy": "{strategy}", "fault": "{fault}"}}"#));
+
+        for columns in 60..140 {
+            let ledger = Stage::of(&app, (columns, 30)).ledger().join("\n");
+            assert_eq!(ledger.matches("$49").count(), 2, "{columns}\n{ledger}");
+            assert_ne!(ledger.matches("$49.00").count(), 1, "{columns}\n{ledger}");
+        }
+    }
 }

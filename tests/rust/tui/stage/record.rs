@@ -39,9 +39,10 @@ fn any_strategy_that_pins_its_key_saves_once_and_resends_the_first_words_under_a
         let stage = Stage::of(&app, (160, 70));
         let agent = stage.agent();
         let screen = &stage.screen;
-        assert_eq!([count(&agent, "harness saves"), count(&agent, "harness resends")], [1, retries], "{screen}");
-        assert_eq!(count(&agent, "quantity 40 \"Chairs for Berlin\""), 1 + retries, "{screen}");
-        assert_eq!(count(&agent, "under po-31"), 1, "{screen}");
+        assert_eq!([count(&agent, "harness saves"), count(&agent, "harness loads po-31")], [1, retries], "{screen}");
+        assert_eq!(count(&agent, "quantity 40 \"Chairs for Berlin\""), 1, "{screen}");
+        assert_eq!(count(&agent, "resends \"Chairs for Berlin\""), retries, "{screen}");
+        assert_eq!(count(&agent, "your database: po-31"), 1, "{screen}");
         let unsent: Vec<_> = stage.rows.iter().filter(|row| row.agent.contains("ignored")).collect();
         assert_eq!(unsent.len(), retries, "{screen}");
         assert!(unsent.iter().all(|row| row.agent.contains("Berlin: chairs")), "{screen}");

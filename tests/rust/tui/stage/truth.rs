@@ -52,9 +52,10 @@ fn assert_dated_truly(trace: &Trace, stage: &Stage) {
         let says = |words: &[&str]| words.iter().any(|word| entry.contains(word));
         let time_at_end = |entry: &str| second_at_end(entry, row_time);
         let is_second_line = |below: &&Row| {
-            let starts = ["at ", "$", "with", "no new", "× no new", "nothing new", "not new", "same"];
+            let starts = ["at ", "$", "with", "new ", "no new", "× no new", "nothing new", "not new", "same"];
             below.ledger.split_whitespace().count() <= 2 && !below.ledger.contains(char::is_lowercase)
                 || starts.iter().any(|start| below.ledger.starts_with(start))
+                || below.ledger.contains(" ignored")
                 || key_and_time.is_match(&below.ledger)
         };
         let second_line = stage.rows.get(index + 1).filter(is_second_line);

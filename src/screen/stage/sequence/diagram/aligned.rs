@@ -207,7 +207,12 @@ fn events_to_lay_out(trace: &Trace, height: usize, now: Time) -> Range<usize> {
 
 /// `shown` has the indices of the rows to move, and `period` is the time that the axis covers.
 fn move_onto_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period: &RangeInclusive<Time>) -> Diagram {
+    // The axis does not say whether this run's agents are waiting. In its top margin, nothing has happened yet.
     let mut rows = axis.rows.clone();
+    for row in rows.iter_mut().skip(axis.spacing.margin) {
+        row.activities_before = activities_at(&diagram, row.at);
+    }
+
     // For each old row, its index on the axis, or `None` if it is not shown.
     let mut new_indices: Vec<Option<usize>> = vec![None; diagram.rows.len()];
 
@@ -221,12 +226,6 @@ fn move_onto_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period:
         rows[axis_index] = row;
         new_indices[index] = Some(axis_index);
         axis_index += 1;
-    }
-
-    // The rows that were copied from the axis do not say whether this run's agents are waiting. Every row without an
-    // entry in the Agent column gets that information from the run's own diagram.
-    for row in rows.iter_mut().filter(|row| row.agent_cell.is_none()) {
-        row.activities_before = activities_at(&diagram, row.at);
     }
 
     move_lanes(&mut diagram, &new_indices, rows.len(), period);

@@ -28,7 +28,7 @@ pub(super) struct EffectValues {
 #[derive(Clone)]
 pub(super) struct EffectValue {
     rank: FieldRank,
-    /// Alternative texts, longest first, such as `$49.00` and `$49`.
+    /// Alternative texts, longest first, such as `order 5521` and `5521`.
     pub(super) forms: Vec<String>,
 }
 
@@ -57,6 +57,15 @@ impl EffectValues {
             list.push(EffectValue::of_amount(amount.value));
         }
         Self { appearance, list }
+    }
+
+    /// Turns `$49.00` into `$49`.
+    pub(super) fn without_zero_cents(mut self) -> Self {
+        if let Some(index) = self.amount_index() {
+            self.list[index] =
+                EffectValue::of_amount(self.list[index].longest_form().trim_end_matches(".00").to_owned());
+        }
+        self
     }
 
     /// Moves the main value to the front, where it is at every width.
@@ -172,8 +181,7 @@ impl EffectValues {
 
     /// `None` if there is no main value, or too little of it would remain beside the amount.
     fn main_value_stub(&self, columns: u16) -> Option<EffectValue> {
-        let shortest_amount = self.amount().and_then(|amount| amount.forms.last());
-        let amount_columns = shortest_amount.map_or(0, |text| width(text) + " ".len());
+        let amount_columns = self.amount().map_or(0, |amount| width(amount.longest_form()) + " ".len());
 
         let main_value = self.main_value()?;
         let whole = main_value.longest_form();
@@ -184,10 +192,9 @@ impl EffectValues {
 }
 
 impl EffectValue {
-    /// An amount can lose its zero cents. It is never cut, because it would then be misread.
+    /// An amount is never cut, because it would then be misread.
     fn of_amount(text: String) -> Self {
-        let without_zero_cents = text.trim_end_matches(".00").to_owned();
-        Self { rank: AMOUNT_RANK, forms: vec![text, without_zero_cents] }
+        Self { rank: AMOUNT_RANK, forms: vec![text] }
     }
 
     fn of_argument(appearance: Appearance, argument: &DisplayedArgument) -> Self {

@@ -91,7 +91,9 @@ impl Stage<'_> {
             if is_row_free {
                 self.draw_name_of_late_copy(frame, &areas, &lanes_in_row);
             }
-            self.draw_awaiting_response_bar(frame, &areas);
+            if is_row_free || past_event.is_some_and(|row| self.is_on_ledger_side(row)) {
+                self.draw_awaiting_response_bar(frame, &areas);
+            }
             self.draw_narrow_lanes(frame, &areas, past_event.is_some(), &lanes_in_row);
         }
         self.draw_ended_at_note(frame, &visible_lanes);
@@ -113,11 +115,20 @@ impl Stage<'_> {
         }
     }
 
+    /// Whether an event leaves the column of the agent's symbol free.
+    fn is_on_ledger_side(&self, row: &Row) -> bool {
+        let message = self.diagram.message_in(row).map(|id| self.scene.trace.message(id));
+        matches!(
+            EventPicture::of(row, message, &self.diagram.lanes),
+            EventPicture::ReachesService(..) | EventPicture::LeavesService(_) | EventPicture::LedgerOnly
+        )
+    }
+
     /// While an agent waits for a response, draws a vertical bar below its latest symbol.
     fn draw_awaiting_response_bar(&self, frame: &mut Frame<'_>, areas: &RowAreas) {
         let appearance = self.scene.appearance;
         let Some(row) = self.diagram.rows.get(areas.row_index) else { return };
-        if !row.only_shows_time_passing() || areas.row_index > self.last_reached_row() {
+        if areas.row_index > self.last_reached_row() {
             return;
         }
 

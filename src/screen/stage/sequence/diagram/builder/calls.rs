@@ -57,6 +57,14 @@ impl DiagramBuilder<'_> {
         entries
     }
 
+    /// The rows below a call's heading: only one, unless the wording is wrapped.
+    pub(super) fn wording_entries(&self, call: ModelCall) -> Vec<AgentEntry> {
+        match self.input.options.wording_lines.of_call(call) {
+            0 => vec![AgentEntry::CallWording(call)],
+            lines => (0..lines).map(|index| AgentEntry::WordingLine(call, index)).collect(),
+        }
+    }
+
     /// Whether a call without a quote may get a row, such as `model asks again`. A crowded picture leaves it out.
     pub(super) fn has_room_for_unquoted_calls(&self) -> bool {
         !self.input.is_side_by_side && self.trace.agents().len() == 1
@@ -147,7 +155,7 @@ impl DiagramBuilder<'_> {
             PendingCall::Quoted { call, .. } if self.input.options.draws_record_box => &self.call_beside_record(call),
             // `model retries in other words`, and below it `description: "Bill for March"`
             PendingCall::Quoted { call, previous } => {
-                &[AgentEntry::CallHeading { call, previous }, AgentEntry::CallWording(call)]
+                &[vec![AgentEntry::CallHeading { call, previous }], self.wording_entries(call)].concat()
             }
             // `model asks again`
             PendingCall::Unquoted if self.has_room_for_unquoted_calls() => {
