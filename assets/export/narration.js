@@ -1,15 +1,15 @@
 // What a lesson page says while it plays. Its conclusion keeps its room but is invisible, so that nothing moves at the end.
 
 /**
- * Shows the page's setup sentence, or from its stop on that stop's sentence, until a later effect may make that false.
- * @type {(section: HTMLElement, state: {isUnfinished: boolean, hasReachedStop: boolean, stepAfterStop?: Step}) => void}
+ * Shows the page's setup sentence, then that of its stop, and then the caption, once an effect may have made that false.
+ * @type {(section: HTMLElement, state: {isUnfinished: boolean, hasReachedStop: boolean, captionAfterStop: string}) => void}
  */
-function showNarration(section, { isUnfinished, hasReachedStop, stepAfterStop }) {
-  const due = isUnfinished ? section.querySelector(hasReachedStop ? ".cue.stop" : ".cue.setup") : null;
-  const hasExpired = stepAfterStop && stepAfterStop.atMs >= Number(due?.getAttribute("data-until-ms") ?? Infinity);
-  const shown = hasExpired ? section.querySelector(".cue.setup") : due;
+function showNarration(section, { isUnfinished, hasReachedStop, captionAfterStop }) {
+  const fromStop = captionAfterStop ? ".cue.after-stop" : ".cue.stop";
+  const shown = isUnfinished ? section.querySelector(hasReachedStop ? fromStop : ".cue.setup") : null;
+  for (const cue of all(section, ".cue.after-stop")) setText(cue, captionAfterStop);
   section.classList.toggle("unfinished", isUnfinished);
-  section.classList.toggle("cued", due !== null);
+  section.classList.toggle("cued", shown !== null);
   for (const cue of all(section, ".cue")) cue.classList.toggle("current", cue === shown);
 }
 

@@ -11,8 +11,6 @@ const answers = new Answers();
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 const SPEEDS = [0.25, 0.5, 1, 1.5, 2, 4];
-/** A forward press this soon after a page turn turns the page again. */
-const SKIMMING_MS = 500;
 /** The variation selectors keep phones from drawing emoji. */
 const HURRIED = "▶\ufe0e▶\ufe0e";
 
@@ -27,16 +25,17 @@ let timer = 0;
 let speed = SPEEDS.indexOf(1);
 /** Whether the page has yet to reach its end, even if it is paused. Its conclusion is hidden until then. */
 let isUnfinished = false;
-/** Whether the page has waited at its stop, to which going back then returns. */
-let hasStopped = false;
-/** When a forward press turned to this page. */
-let turnedAtMs = -Infinity;
+/** The pages that have been open. A jump to any other page plays it. */
+const seenPages = new Set(pages.slice(0, 1));
 
 /** @type {() => boolean} Whether a page of a lesson is open. Otherwise a run is, and the controls move its clock. */
 const isOnPage = () => pages.includes(current);
 
 /** @type {(section?: HTMLElement) => Step[]} */
 const stepsOf = (section = current) => film.clips[Number(section.dataset.clip ?? section.dataset.summary)] ?? [];
+
+/** @type {() => number} The step from which the page plays. The steps before it repeat the page that it continues. */
+const startIndex = () => Math.max(0, stepsOf().findIndex(({ startMs }) => startMs >= 0));
 
 /** @type {() => number} The step at which the page waits for the speaker, or -1. */
 const stopIndex = () => stepsOf().findIndex(({ isStop }) => isStop);
@@ -65,8 +64,8 @@ const isolateNames = (text) => text.replace(rightToLeftNames, "\u2068$&\u2069");
 /** @type {(shown: HTMLElement) => void} */
 function narrate(shown) {
   const hasReachedStop = stopIndex() >= 0 && position >= stopIndex();
-  const stepAfterStop = hasReachedStop && position > stopIndex() ? stepsOf()[position] : undefined;
-  showNarration(shown, { isUnfinished: isUnfinished && shown === current, hasReachedStop, stepAfterStop });
+  const captionAfterStop = isolateNames(stepsOf()[position]?.captionAfterStop ?? "");
+  showNarration(shown, { isUnfinished: isUnfinished && shown === current, hasReachedStop, captionAfterStop });
 }
 
 function showSection() {
@@ -115,7 +114,7 @@ function showProgress(shown) {
   }));
   const questions = part.filter((section) => section.classList.contains("question"));
   for (const score of all(shown, ".score")) setText(score, answers.score(questions));
-  setEnabled({ canGoBack: current !== sections[0] || (hasStopped && !isUnfinished), canGoForward: isUnfinished || index < part.length - 1 });
+  setEnabled({ canGoBack: current !== sections[0], canGoForward: isUnfinished || index < part.length - 1 });
 }
 
 /** Adds an estimate for the main lesson to its first page: the time to read its words, and to watch its runs. */
@@ -184,7 +183,6 @@ function seek(to) {
   timer = 0;
   position = Math.max(0, Math.min(to, stepsOf().length - 1));
   if (position >= stepsOf().length - 1) isUnfinished = false;
-  hasStopped ||= isAtStop();
   showSection();
   showStep();
 }
@@ -212,11 +210,15 @@ function play() {
   showSection();
 }
 
-function replay() {
-  position = 0;
+/** @type {(index: number) => void} */
+function playFrom(index) {
+  position = index;
   isUnfinished = isOnPage();
   play();
 }
+
+/** A page that has no motion of its own plays its run from 00:00. */
+const replay = () => playFrom(startIndex() < stepsOf().length - 1 ? startIndex() : 0);
 
 function playOrPause() {
   if (timer) seek(position);
@@ -231,16 +233,22 @@ function changeSpeed(by) {
   else showStep();
 }
 
-/** @type {(by: number, isWanted: (step: Step) => unknown) => void} */
-function seekNext(by, isWanted) {
+/** @type {(by: number, isWanted: (step: Step) => unknown) => void} Pauses at the nearest wanted step with another time. */
+function stepClock(by, isWanted) {
   const steps = stepsOf();
   let to = position + by;
-  while (steps[to] && !isWanted(steps[to])) to += by;
-  seek(to);
+  while (steps[to] && (!isWanted(steps[to]) || steps[to].atMs === steps[position].atMs)) to += by;
+
+  // Several steps can have the same time, but only one of them is the end, or has the stop's sentence.
+  const sameTime = [steps.length - 1, stopIndex()].find((index) => index > to && steps[to] && steps[index].atMs === steps[to].atMs);
+  seek(sameTime ?? to);
 }
 
 /** @type {(by: number) => void} */
-const stepTick = (by) => seekNext(by, ({ atMs, isBetweenTicks }) => !isBetweenTicks && atMs !== stepsOf()[position].atMs);
+const stepTick = (by) => stepClock(by, ({ isBetweenTicks }) => !isBetweenTicks);
+
+/** @type {(by: number) => void} */
+const stepEvent = (by) => stepClock(by, ({ isEvent, isPageEvent }) => (isOnPage() ? isPageEvent : isEvent));
 
 function seekToSlider() {
   const steps = stepsOf();
@@ -262,9 +270,8 @@ function openSection(section, { isAnimated = false } = {}) {
   const previous = current;
   current = section;
   isUnfinished = false;
-  hasStopped = false;
-  turnedAtMs = -Infinity;
-  if (isAnimated && !reducedMotion.matches) replay();
+  seenPages.add(section);
+  if (isAnimated && !reducedMotion.matches) playFrom(startIndex());
   // A run of the summary opens at its start, so that the reader can predict it.
   else seek(section.classList.contains("cell-run") ? 0 : Infinity);
   if (pages.length > 0) scrollTo(0, 0);
@@ -297,35 +304,28 @@ const sectionAt = (address) => sections.find((section) => `#${section.id}` === a
 
 /** @type {(by: number) => void} One press of a clicker in a lesson, or one event of a run. */
 function advance(by) {
-  if (!isOnPage()) seekNext(by, ({ isEvent }) => isEvent);
+  if (!isOnPage()) stepEvent(by);
   else if (by > 0) goForward();
   else goBack();
 }
 
 function goForward() {
-  const isSkimming = performance.now() - turnedAtMs < SKIMMING_MS;
-  if (isUnfinished && !isSkimming && !current.classList.contains("opening")) {
-    return isAtStop() ? play() : seek(nextPause());
-  }
-  // An answer that is skipped while it plays still counts.
-  if (isUnfinished) seek(Infinity);
+  if (isUnfinished && !timer) return play();
+  if (isUnfinished && !current.classList.contains("opening")) return seek(nextPause());
+
   const next = pages[pages.indexOf(current) + 1];
-  if (!currentPart().includes(next)) return;
-  openSection(next, { isAnimated: !(isSkimming && next.dataset.summary) });
-  turnedAtMs = performance.now();
+  if (currentPart().includes(next)) openSection(next, { isAnimated: true });
+  else seek(Infinity);
 }
 
-function goBack() {
-  if (isUnfinished || !hasStopped) return openSection(pages[pages.indexOf(current) - 1]);
-  isUnfinished = true;
-  seek(stopIndex());
-}
+const goBack = () => openSection(pages[pages.indexOf(current) - 1]);
 
 /** @type {(by: number) => void} Going back stops at the start of this chapter first. */
 function turnChapter(by) {
   const starts = pages.filter((section, n) => section.dataset.chapter !== pages[n - 1]?.dataset.chapter);
   const index = sections.indexOf(current);
-  openSection(by > 0 ? starts.find((start) => sections.indexOf(start) > index) : starts.findLast((start) => sections.indexOf(start) < index));
+  const target = by > 0 ? starts.find((start) => sections.indexOf(start) > index) : starts.findLast((start) => sections.indexOf(start) < index);
+  if (target) openSection(target, { isAnimated: !seenPages.has(target) && !target.dataset.summary });
 }
 
 /** @type {(option: number) => void} Choosing the same option again shows the answer. */
@@ -358,6 +358,8 @@ const COMMON_KEYS = {
   PageDown: () => advance(1),
   "<": () => stepTick(-1),
   ">": () => stepTick(1),
+  "[": () => stepEvent(-1),
+  "]": () => stepEvent(1),
   " ": playOrPause,
   r: replay,
   "+": () => changeSpeed(1),
@@ -376,8 +378,8 @@ const PAGE_KEYS = {
   ArrowDown: () => advance(1),
   Enter: () => advance(1),
   " ": () => (position < stepsOf().length - 1 ? playOrPause() : advance(1)),
-  "[": () => turnChapter(-1),
-  "]": () => turnChapter(1),
+  "{": () => turnChapter(-1),
+  "}": () => turnChapter(1),
   Home: () => openSection(pages[0]),
   End: () => openSection(currentPart().at(-1)),
   Escape: () => isAdvanced(current) && openSection(pages.findLast((page) => !isAdvanced(page))),
@@ -389,8 +391,6 @@ const RUN_KEYS = {
   ...digitKeys((strategy) => chooseRun(strategy, 0)),
   ArrowLeft: () => stepTick(-1),
   ArrowRight: () => stepTick(1),
-  "[": () => advance(-1),
-  "]": () => advance(1),
   Home: () => seek(0),
   End: () => seek(Infinity),
   f: () => chooseRun(null, 1),
@@ -398,20 +398,38 @@ const RUN_KEYS = {
   Escape: () => all(current, ".return")[0]?.click(),
 };
 
+/** The keys that can turn a page forward. A digit does so if it repeats the reader's choice. */
+const FORWARD_KEYS = ["ArrowRight", "ArrowDown", "PageDown", "Enter", " ", "}", "1", "2", "3", "4"];
+
+/**
+ * Many layouts type brackets with AltGr, which Windows can report as Ctrl and Alt, and macOS as Alt.
+ * @type {(press: KeyboardEvent) => boolean}
+ */
+function isBrowserShortcut({ key, ctrlKey, altKey, metaKey }) {
+  const isTypedWithAltGr = altKey && /^[[\]{}<>]$/.test(key);
+  return metaKey || ((ctrlKey || altKey) && !isTypedWithAltGr);
+}
+
 /** @type {(press: KeyboardEvent) => void} */
 function onKey(press) {
   const { key, target } = press;
-  if (press.ctrlKey || press.altKey || press.metaKey || keysDialog.open) return;
+  if (isBrowserShortcut(press) || keysDialog.open) return;
   // Dictation can trigger single-key shortcuts, so they can be turned off (WCAG 2.1.4).
   if (key.length === 1 && !(/** @type {HTMLInputElement} */ (byId("shortcuts")).checked)) return;
   const isActivation = target instanceof Element && target.matches(key === "Enter" ? "a, button, summary" : "button, summary");
-  if (isActivation && [" ", "Enter"].includes(key)) return;
+  if (isActivation && [" ", "Enter"].includes(key)) {
+    // A held Enter would click the focused button again and again.
+    if (press.repeat && isOnPage()) press.preventDefault();
+    return;
+  }
   // Some clickers send these keys, but a page that is taller than its window needs them for scrolling.
   if (["ArrowUp", "ArrowDown"].includes(key) && (root.scrollHeight > innerHeight || target === slider)) return;
-  const action = (isOnPage() ? PAGE_KEYS : RUN_KEYS)[(target === slider && { ArrowLeft: "<", ArrowRight: ">" }[key]) || key];
+  const name = (target === slider && { ArrowLeft: "<", ArrowRight: ">" }[key]) || key;
+  const action = (isOnPage() ? PAGE_KEYS : RUN_KEYS)[name];
   if (!action) return;
   press.preventDefault();
-  action();
+  const isHeldForward = press.repeat && isOnPage() && FORWARD_KEYS.includes(name);
+  if (!isHeldForward) action();
 }
 
 function listenForSwipes() {

@@ -6,7 +6,7 @@
  * @typedef {{tone: string, count: number, noun: string, status: string}} CellProgress
  * @typedef {{pictures: number[][], atMs: number, clock: string, startMs: number, caption: string, captionAtMs?: number,
  *   tone: string, isEvent?: boolean, isStop?: boolean, isHurried?: boolean, isBetweenTicks?: boolean, line?: number,
- *   cells?: (CellProgress | null)[]}} Step
+ *   isPageEvent?: boolean, captionAfterStop?: string, cells?: (CellProgress | null)[]}} Step
  * @typedef {{formats: Format[], shapes: Shape[], clips: Step[][]}} Film
  */
 

@@ -14,7 +14,9 @@ mod text;
 
 use figures::Figures;
 pub(super) use palette::{Palette, css_variables};
+use retryscope_screen::internal::is_struck_out;
 pub(super) use text::Label;
+use text::TextStyle;
 
 use crate::tui::picture::Picture;
 use crate::tui::theme::rgb::Rgb;
@@ -26,7 +28,7 @@ pub(super) const CELL_WIDTH: i32 = 12;
 ///
 /// | Class | Used for |
 /// |---|---|
-/// | `b`, `u`, `m` | Bold, underlined and centred text |
+/// | `b`, `u`, `x`, `m` | Bold, underlined, struck-out and centred text |
 /// | `g` | A background with round corners |
 /// | `k` | A fill with crisp edges: `█`, or a background that touches another |
 /// | `f` | A fill with smooth edges: `▶` |
@@ -34,7 +36,7 @@ pub(super) const CELL_WIDTH: i32 = 12;
 /// | `l`, `h`, `d` | Light, heavy and dashed lines: `─`, `━`, `┊` |
 pub(super) const STYLE: &str = "\
 text{fill:currentColor;font-family:ui-monospace,Menlo,'DejaVu Sans Mono','Cascadia Mono',Consolas,monospace;white-space:pre}
-.b{font-weight:700}.u{text-decoration:underline}.m{text-anchor:middle}
+.b{font-weight:700}.u{text-decoration:underline}.x{text-decoration:line-through}.m{text-anchor:middle}
 .g,.k,.f,.s{fill:currentColor}.k{shape-rendering:crispEdges}.s{opacity:.4}
 .l,.h,.d{fill:none;stroke:currentColor;stroke-width:1.6}.l{stroke-linecap:square}.h{stroke-width:4}.d{stroke-dasharray:4}
 ";
@@ -107,7 +109,7 @@ enum Corners {
 impl Shape {
     pub(super) const fn colour(&self) -> Rgb {
         match self {
-            Self::Path { colour, .. } | Self::Text(Label { colour, .. }) => *colour,
+            Self::Path { colour, .. } | Self::Text(Label { style: TextStyle { colour, .. }, .. }) => *colour,
         }
     }
 
@@ -145,8 +147,9 @@ fn shapes(picture: &Picture, grid: GridSize, background: Rgb, corners: Corners) 
     let mut labels = text::Labels::default();
     for row in 0..grid.rows {
         let top = i32::from(row) * grid.row_height;
-        let mut left = 0;
+        let mut column = 0;
         for (symbol, columns, style) in picture.row(row) {
+            let left = i32::from(column) * CELL_WIDTH;
             let width = i32::from(columns) * CELL_WIDTH;
             let cell_background = style.ground;
             let foreground = style.text;
@@ -157,9 +160,10 @@ fn shapes(picture: &Picture, grid: GridSize, background: Rgb, corners: Corners) 
             if is_figure {
                 labels.end_label();
             } else if symbol != " " {
+                let style = TextStyle::new(style, is_struck_out(picture, column, row));
                 labels.add(symbol, left, top + grid.row_height / 2, width, style);
             }
-            left += width;
+            column += columns;
         }
     }
 

@@ -14,7 +14,7 @@ use std::ops::Not;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
-use retryscope_core::model::Time;
+use retryscope_core::model::{Text, Time};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -144,8 +144,8 @@ pub(super) struct Step {
     at_ms: u64,
     /// The simulated time as text.
     clock: String,
-    /// The real time from the start of playback until this step appears.
-    start_ms: u32,
+    /// The real time from the start of playback until this step appears. It is negative before a page's start.
+    start_ms: i64,
     /// The `at_ms` of the step whose caption is shown during playback. That may be an earlier step, because a caption
     /// stays until there has been time to read it.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -157,14 +157,19 @@ pub(super) struct Step {
     /// Whether an event happens in this step, which gives it a mark on the timeline.
     #[serde(skip_serializing_if = "Not::not")]
     pub(super) is_event: bool,
+    /// Whether a lesson page's step by event lands here.
+    #[serde(skip_serializing_if = "Not::not")]
+    is_page_event: bool,
+    /// The caption that has replaced the sentence of the page's stop.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) caption_after_stop: Option<Text>,
     /// Whether a lesson page waits here for the speaker.
     #[serde(skip_serializing_if = "Not::not")]
     pub(super) is_stop: bool,
     /// Whether the frame is part of a wait, which plays faster.
     #[serde(skip_serializing_if = "Not::not", rename = "isHurried")]
     is_fast_forwarding: bool,
-    /// Whether the clock shows the same time as in the previous frame. Stepping by one tick (a simulated second)
-    /// skips such a frame.
+    /// Whether stepping by one tick (a simulated second) skips this step.
     #[serde(skip_serializing_if = "Not::not")]
     is_between_ticks: bool,
     /// The index of the line of code that is executing.
@@ -177,11 +182,16 @@ pub(super) struct Step {
 
 impl Step {
     pub(super) fn without_picture(frame: Frame) -> Self {
-        let Frame { position, is_between_ticks, waits_for_speaker } = frame;
+        let Frame { position, is_between_ticks, waits_for_speaker, is_page_event, before_start } = frame;
+        let start_ms = match before_start {
+            Some(remaining) => -i64::try_from(remaining.as_millis().max(1)).unwrap_or(i64::MAX),
+            None => frame.start_ms().into(),
+        };
         Self {
             at_ms: position.clock_time.as_ms(),
             clock: position.clock_time.to_string(),
-            start_ms: frame.start_ms(),
+            start_ms,
+            is_page_event,
             caption_at_ms: position.caption_event_time.map(Time::as_ms),
             is_stop: waits_for_speaker,
             is_fast_forwarding: position.is_fast_forwarding,

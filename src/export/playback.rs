@@ -10,9 +10,11 @@ use std::time::Duration;
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
-use retryscope_screen::internal::{Pace, PlaybackPosition, PlaybackRange, PlaybackSchedule, show_position};
+use retryscope_screen::internal::{
+    Pace, PlaybackPosition, PlaybackRange, PlaybackSchedule, page_event_times, show_position,
+};
 
-use super::stops::{STOPS_MAX as REQUIRED_FRAMES_MAX, stops as event_and_tick_times};
+use super::stops::{STOPS_MAX as REQUIRED_FRAMES_MAX, stops as event_and_tick_times, with_ticks};
 use crate::tui::app::App;
 use crate::tui::theme::StyleRole;
 use crate::tui::view::caption_text;
@@ -21,15 +23,21 @@ use crate::tui::view::caption_text;
 const INTERVAL: Duration = Duration::from_millis(75);
 /// The longest time between two frames during a wait, in which little moves.
 const FAST_FORWARD_INTERVAL: Duration = Duration::from_millis(170);
+/// A lesson page has a frame for each tick of a wait of up to two minutes. A longer wait is sampled evenly.
+const PAGE_TICKS_PER_WAIT_MAX: usize = 120;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Frame {
     pub(super) position: PlaybackPosition,
-    /// Whether the clock shows the same time as in the previous frame. It advances only at an event or a
+    /// Whether stepping skips the frame. A step lands on the first frame that shows all that happens at an event or a
     /// [tick](super::stops).
     pub(super) is_between_ticks: bool,
     /// Whether a lesson page waits here for the speaker.
     pub(super) waits_for_speaker: bool,
+    /// Whether a step by event lands here, on a lesson page.
+    pub(super) is_page_event: bool,
+    /// Only for a frame before its page's start: the playing time that remains until that start.
+    pub(super) before_start: Option<Duration>,
 }
 
 impl Frame {
@@ -81,10 +89,36 @@ pub(super) fn run_frames(trace: &Trace, ticks: Ticks) -> Result<Vec<Frame>, Stri
     Ok(sample(&schedule, required))
 }
 
-/// The frames of a lesson page. If its run has too many events, the frames are evenly spaced.
-pub(super) fn page_frames(schedule: &PlaybackSchedule) -> Vec<Frame> {
-    let boundaries: Vec<Duration> = schedule.boundaries().collect();
-    sample(schedule, if boundaries.len() <= REQUIRED_FRAMES_MAX { boundaries } else { Vec::new() })
+/// The frames that a lesson page plays, which include its ticks. If its runs have too many events, the frames are
+/// evenly spaced.
+pub(super) fn page_frames(runs: &[&Trace], schedule: &PlaybackSchedule) -> Vec<Frame> {
+    let range = schedule.range();
+    let event_times = page_event_times(runs, PlaybackRange { start: Time::ZERO, ..range });
+    let mut required: Vec<Duration> = schedule.boundaries().collect();
+    if required.len().max(event_times.len()) > REQUIRED_FRAMES_MAX {
+        required.clear();
+    } else {
+        let clock_times = with_ticks(&event_times, PAGE_TICKS_PER_WAIT_MAX);
+        required.extend(clock_times.into_iter().filter(|at| *at > range.start).map(|at| schedule.playing_time(at)));
+    }
+
+    let mut frames = sample(schedule, required);
+    let mut passed_events = event_times.partition_point(|at| *at < range.start);
+    for frame in frames.iter_mut().filter(|frame| !frame.is_between_ticks) {
+        let reached_events = event_times.partition_point(|at| *at <= frame.position.clock_time);
+        frame.is_page_event = reached_events > passed_events;
+        passed_events = reached_events;
+    }
+    frames
+}
+
+/// The frames from 00:00 up to the start of a page that continues an earlier one. A reader reaches them only by going
+/// back in time, so there are none between the ticks.
+pub(super) fn frames_before_page(runs: &[&Trace], page: PlaybackRange) -> Vec<Frame> {
+    let range = PlaybackRange { start: Time::ZERO, end: page.start, stop: None, ..page };
+    let frames = page_frames(runs, &PlaybackSchedule::new(runs, Pace::PAGE, range));
+    let ticks = frames.into_iter().filter(|frame| !frame.is_between_ticks && frame.position.clock_time < page.start);
+    ticks.map(|frame| Frame { before_start: Some(frame.position.remaining), ..frame }).collect()
 }
 
 /// The frames at the `required` playing times, and enough between them for smooth motion.
@@ -100,10 +134,15 @@ fn sample(schedule: &PlaybackSchedule, mut required: Vec<Duration>) -> Vec<Frame
     for played in times.chain([schedule.duration()]) {
         let position = schedule.position(played);
         let previous = frames.last().map(|frame| frame.position);
+        // A stop between two events of one instant shows only a part of that instant.
+        let repeats_time = previous
+            .is_some_and(|previous| previous.clock_time == position.clock_time && previous.event_limit.is_none());
         let frame = Frame {
             position,
-            is_between_ticks: previous.is_some_and(|previous| previous.clock_time == position.clock_time),
+            is_between_ticks: repeats_time || position.event_limit.is_some(),
             waits_for_speaker: speaker_pause_at == Some(played),
+            is_page_event: false,
+            before_start: None,
         };
         let is_repeat = previous.is_some_and(|previous| schedule.looks_the_same(previous, position));
         if !is_repeat || frame.waits_for_speaker || frame.is_last() {

@@ -19,15 +19,20 @@ pub fn stops(trace: &Trace) -> Result<Vec<Time>, String> {
         return Err(format!("the run has events at {found} instants; an animated export allows at most {STOPS_MAX}"));
     }
 
+    Ok(with_ticks(&instants, TICKS_PER_WAIT_MAX))
+}
+
+/// Adds the ticks between `instants`, which are in order and start at zero.
+pub(super) fn with_ticks(instants: &[Time], ticks_per_wait_max: usize) -> Vec<Time> {
     // Each instant takes one stop. The remaining stops are shared equally among the waits between the instants.
-    let spare_stops = STOPS_MAX - instants.len();
-    let ticks_per_wait = (spare_stops / instants.len()).min(TICKS_PER_WAIT_MAX);
+    let spare_stops = STOPS_MAX.saturating_sub(instants.len());
+    let ticks_per_wait = (spare_stops / instants.len()).min(ticks_per_wait_max);
     let mut stops = vec![Time::ZERO];
     for (&from, &to) in instants.iter().zip(&instants[1..]) {
         stops.extend(ticks_between(from, to, ticks_per_wait));
         stops.push(to);
     }
-    Ok(stops)
+    stops
 }
 
 /// At most `limit` evenly spaced ticks that lie strictly between two instants. From 0 s to 9 s, a limit of 3 gives 2, 5

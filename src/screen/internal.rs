@@ -182,9 +182,22 @@ pub fn page_schedule(lesson: &LessonState, runs: &[&retryscope_core::trace::Trac
     lesson.playback_schedule(runs, lesson.page_start())
 }
 
-/// The simulated time from which the open page no longer shows the sentence of its stop.
-pub fn stop_sentence_expiry(app: &App) -> Option<retryscope_core::model::Time> {
-    app.lesson_state().stop_sentence_expiry(app.trace())
+/// The times at which a step by event pauses, on a page that plays this part of these runs.
+pub fn page_event_times(
+    runs: &[&retryscope_core::trace::Trace],
+    range: PlaybackRange,
+) -> Vec<retryscope_core::model::Time> {
+    crate::runs::schedule::event_times(runs, range)
+}
+
+/// The caption that has replaced the sentence of the open page's stop, if any.
+pub fn caption_after_stop(app: &App) -> Option<retryscope_core::model::Text> {
+    app.with_page_input(crate::lesson::page::caption_after_stop)
+}
+
+/// Whether a cell is struck out. `ResolvedStyle` is released, so it cannot say that.
+pub fn is_struck_out(picture: &crate::widgets::picture::Picture, column: u16, row: u16) -> bool {
+    picture.is_struck_out(column, row)
 }
 
 /// Makes the app draw the current screen as if playback had reached `position`. `None` means that it has finished.

@@ -1,8 +1,6 @@
 // A speaker gives the exported lesson with two buttons. The page's clock is fake, so that a slow machine sees the same.
 import { DESKTOP, PHONE, check, isPlaying, openWithFakeClock, same, shownId, stageText } from './browser.mjs';
 
-/** Longer than the half second in which another press skims. */
-const PAUSE_MS = 550;
 /** Longer than any page plays. */
 const WHOLE_PAGE_MS = 15_000;
 
@@ -49,17 +47,20 @@ async function oneStop(address) {
   const page = await openWithFakeClock(address);
   const [id] = await stoppingPages(page);
   const state = async () => `${await shownId(page) - id} ${await sentence(page)} ${await isPlaying(page) ? 'plays' : 'waits'}`;
-  for (let n = 1; n < id; n++) await press(page, 'PageDown');
-  same('skimming takes one press for each page', await state(), '0 setup plays');
+  for (let n = 2; n < id; n++) await press(page, 'PageDown', WHOLE_PAGE_MS);
+  await press(page, 'PageDown');
+  same('a page plays when it is turned to', await state(), '0 setup plays');
 
   for (const [name, key, thenMs, right] of [
     ['a pause reveals nothing', ' ', WHOLE_PAGE_MS, '0 setup waits'],
+    ['forward plays on after a pause', 'PageDown', 0, '0 setup plays'],
     ['forward jumps to the stop', 'PageDown', 0, '0 stop waits'],
     ['forward plays on', 'PageDown', 0, '0 stop plays'],
     ['forward jumps to the end', 'PageDown', 0, '0 headline waits'],
-    ['back returns to the stop', 'PageUp', 0, '0 stop waits'],
+    ['back leaves a finished page', 'PageUp', 0, '-1 headline waits'],
+    ['the page stops again', 'PageDown', WHOLE_PAGE_MS, '0 stop waits'],
     ['space plays on', ' ', WHOLE_PAGE_MS, '0 headline waits'],
-    ['a replay starts with the setup', 'r', PAUSE_MS, '0 setup plays'],
+    ['a replay starts with the setup', 'r', 0, '0 setup plays'],
     ['back opens the previous page, finished', 'PageUp', 0, '-1 headline waits'],
     ['space turns a finished page', ' ', WHOLE_PAGE_MS, '0 stop waits'],
   ]) {
@@ -73,7 +74,7 @@ async function oneStop(address) {
     sentences.add(await sentence(page));
     await page.clock.runFor(200);
   }
-  same("the stop's sentence ends with the next charge", [...sentences].join(), 'stop,setup');
+  same("the caption replaces the stop's sentence at the next charge", [...sentences].join(), 'stop,after-stop');
   await page.close();
 }
 
@@ -86,10 +87,9 @@ async function openingAndSummary(address) {
   same('it turns at the first press', await shownId(page), '2');
 
   const count = await page.locator('#progress a').count();
-  for (let n = 2; n < count; n++) await press(page, 'PageDown');
+  for (let n = 2; n < count && await shownId(page) !== String(count); n++) await press(page, '}');
   const state = async () => `${await page.textContent('#clock')} ${await page.locator('.shown .outcomes .bad:visible').count()} red`;
-  same('a summary that is reached by skimming is finished', await state(), '01:32 7 red');
-  await page.clock.fastForward(PAUSE_MS);
+  same('a summary that is reached by a jump is finished', await state(), '01:32 7 red');
   await press(page, 'r');
   same('it plays again from the start', await state(), '00:00 0 red');
   await page.clock.fastForward(WHOLE_PAGE_MS);

@@ -1,14 +1,12 @@
 // The voting page offers the lesson as a file, and 200 downloads do not disturb a vote.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { BYTES_MAX, DESKTOP, PHONE, audit, check, open, phone, same, stageText } from './browser.mjs';
-import { END, HOME, NEXT_PAGE, RIGHT, present, turnToQuestion, voter } from './presenter.mjs';
+import { END, HOME, NEXT_PAGE, RIGHT, pauseBeforeKey, present, turnToQuestion, voter } from './presenter.mjs';
 
 const DOWNLOADS = 200;
 const VOTERS = 100;
-const RELEASED_AFTER_MS = 1500;
 
 export async function handout() {
   await quiz();
@@ -21,7 +19,7 @@ export async function handout() {
     same('or served', await statusOfFile(talk.address), 404);
     // Leaving an open question takes a second press, after the key has been released.
     talk.press(END);
-    await sleep(RELEASED_AFTER_MS);
+    await pauseBeforeKey();
     talk.press(END);
     for (const page of pages) await openAndSave(page);
     talk.press(HOME);
@@ -92,6 +90,7 @@ async function crowd({ address, press }, question) {
   const slowest = (all) => Math.round(Math.max(...all.map(({ ms }) => ms)));
   console.log(`${DOWNLOADS} downloads of ${file.length} bytes in ${slowest(downloads)} ms, and ${VOTERS} votes in ${slowest(votes)} ms`);
   const page = await phone(address);
+  await pauseBeforeKey();
   press(RIGHT);
   await page.waitForSelector('#options .right');
   check('the talk goes on, and the offer returns below the answer', await page.isVisible('#links'));
@@ -104,8 +103,11 @@ async function quiz() {
   const page = await phone(address);
   try {
     // More than the quiz has pages, so this ends on its last answer.
-    press(NEXT_PAGE.repeat(40));
-    await page.waitForSelector('#options .right');
+    for (let turns = 0; turns < 20; turns += 1) {
+      press(NEXT_PAGE);
+      await pauseBeforeKey();
+    }
+    await page.getByText('Answer 6 of 6').waitFor();
     check('a quiz offers nothing', !(await page.isVisible('#lesson')));
     same('and serves nothing', await statusOfFile(address), 404);
   } finally {

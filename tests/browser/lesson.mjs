@@ -1,6 +1,7 @@
 // The whole lesson: every page, every answer, the links and the score.
 import { BYTES_MAX, DESKTOP, PHONE, SIZES, audit, check, isPlaying, make, open, openWithFakeClock, same, shownId, stageText, swipe, textWithoutScript, walk } from './browser.mjs';
 import { clicker } from './clicker.mjs';
+import { stepping } from './stepping.mjs';
 import { summaryRuns } from './summary.mjs';
 import { CODE, LINK, NOT_A_WEB_LINK, TITLE, ownLesson } from './talk.mjs';
 
@@ -13,6 +14,8 @@ export async function lessonPage() {
   await answerOne(address, pages);
   await playback(address, pages);
   await clicker(address);
+  await stepping(address);
+  for (const size of SIZES) await ignoredWords(address, pages, size);
   await navigation(address, pages);
   await summaryRuns(address);
   for (const size of SIZES) await everyPage(address, size);
@@ -37,7 +40,7 @@ async function outline(address) {
       chapter: section.dataset.chapter,
       kind: section.className.split(' ')[0],
       words: section.querySelector('[dir]').textContent,
-      ticks: (clips[section.dataset.clip] ?? []).filter(({ isBetweenTicks }) => !isBetweenTicks).map(({ clock }) => clock),
+      ticks: (clips[section.dataset.clip] ?? []).filter(({ isBetweenTicks, startMs }) => !isBetweenTicks && startMs >= 0).map(({ clock }) => clock),
     }));
   });
   await page.close();
@@ -101,7 +104,7 @@ async function answerOne(address, pages) {
 /** @type {(address: string, pages: Outline[]) => Promise<void>} The page's clock is fake, so that a slow machine sees the same. */
 async function playback(address, pages) {
   const first = pages.findIndex(({ kind }, n) => kind === 'question' && pages[n + 1].ticks.length > 1 && pages[n + 2]?.ticks.length > 1);
-  const [asked, answer, , afterNext] = pages.slice(first).map(({ id }) => id);
+  const [asked, answer, next] = pages.slice(first).map(({ id }) => id);
   const page = await openWithFakeClock(`${address}#${asked}`);
   const question = await stageText(page);
   for (const key of ['>', '>', 'r']) await page.keyboard.press(key);
@@ -120,7 +123,7 @@ async function playback(address, pages) {
   await forward(page);
   check('the next page plays', await isPlaying(page));
   await forward(page);
-  same('a quick second press moves on', await shownId(page), afterNext);
+  check('a quick second press stays on that page', await shownId(page) === next && !(await isPlaying(page)));
   await page.close();
 }
 
@@ -138,8 +141,8 @@ async function navigation(address, pages) {
   };
   await step('a link opens its page', () => {}, pages[start].id);
   await step('a swipe', () => swipe(page, -120), pages[start + 1].id);
-  await step('the next chapter', () => page.keyboard.press(']'), nextChapter);
-  await step('the previous chapter', () => page.keyboard.press('['), chapterStart);
+  await step('the next chapter', () => page.keyboard.press('}'), nextChapter);
+  await step('the previous chapter', () => page.keyboard.press('{'), chapterStart);
   await step('the progress bar', () => page.locator('#progress a').nth(pages.length - 2).click(), pages.at(-2).id);
   await step("the browser's back button", () => page.goBack(), chapterStart);
   await page.keyboard.press('End');
@@ -151,6 +154,18 @@ async function navigation(address, pages) {
   await step('their next page', () => forward(page), 'advanced-2');
   await step('one key leads back from any of them', () => page.keyboard.press('Escape'), last);
   await step('the first page', () => page.keyboard.press('Home'), '1');
+  await page.close();
+}
+
+/** @type {(address: string, pages: Outline[], size: object) => Promise<void>} */
+async function ignoredWords(address, pages, size) {
+  const { id } = pages.find(({ words }) => words.startsWith('The model rewords. The harness resends'));
+  const page = await open(`${address}#${id}`, { ...size, reducedMotion: true });
+  const struckOut = await page.$$eval('#picture text', (labels) => labels
+    .filter((label) => getComputedStyle(label).textDecorationLine === 'line-through').map((label) => label.textContent));
+  const text = await stageText(page);
+  same(`the new words are struck out at ${size.width}x${size.height}`, struckOut.join(), '"Bill for March"');
+  check('a word says so too, and the saved words follow', /ignored.*resends.*"March invoice"/.test(text), text);
   await page.close();
 }
 

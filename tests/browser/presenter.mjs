@@ -8,12 +8,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { TIMEOUT_MS } from './browser.mjs';
 
 export const RIGHT = '\u001b[C';
-/** Turns the page, and shows it finished by F5. The key in between also keeps a room from taking two presses for skimming. */
+/** Turns the page, and shows it finished by F5. The key in between also keeps two quick presses from counting as a held key. */
 export const NEXT_PAGE = `${RIGHT}\u001b[15~`;
 export const DOWN = '\u001b[B';
 export const LEFT = '\u001b[D';
 export const HOME = '\u001b[H';
 export const END = '\u001b[F';
+
+/** @type {() => Promise<void>} Outlasts the 700 ms in which a new question refuses forward keys, and a key may be held. */
+export const pauseBeforeKey = () => sleep(1_500);
 
 /** The state folder of each port. A port that is free again gets a new one, so that no earlier workshop resumes. */
 const stateFolders = new Map();

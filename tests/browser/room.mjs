@@ -1,6 +1,6 @@
 // Phone voting end to end: two phones, and the lesson in a pseudo-terminal.
 import { audit, check, phone, results, same } from './browser.mjs';
-import { HOME, LEFT, NEXT_PAGE, RIGHT, present, turnToQuestion } from './presenter.mjs';
+import { HOME, LEFT, NEXT_PAGE, RIGHT, pauseBeforeKey, present, turnToQuestion } from './presenter.mjs';
 import { CODE, LINK, NOT_A_WEB_LINK, TITLE, ownLesson } from './talk.mjs';
 
 /** Clearing the answers resets a phone's vote, even if the same question stays open. */
@@ -45,6 +45,7 @@ async function numbered(form) {
   const upright = await phone(address, { width: 360, height: 640, theme: form === 'a' ? 'light' : 'dark' });
   const sideways = await phone(address, { width: 844, height: 390 });
   const turnTo = async (number) => {
+    await pauseBeforeKey();
     press(NEXT_PAGE);
     for (const page of [upright, sideways]) await page.getByText(number, { exact: true }).waitFor();
   };
@@ -61,6 +62,7 @@ async function numbered(form) {
     }
     same('every situation is different', situations.size, 6);
     await audit('a numbered question', upright);
+    await pauseBeforeKey();
     press(RIGHT);
     await upright.waitForSelector('#number', { state: 'hidden' });
     await turnTo('Answer 1 of 6');
@@ -171,6 +173,7 @@ export async function room() {
     press('\t');
     await one.waitForSelector('#count:not([hidden])');
     same('the second round starts empty', await pressed(one), -1);
+    await pauseBeforeKey();
     press(RIGHT);
     await one.waitForFunction(() => document.querySelectorAll('#options button').length === 0);
     for (const [page, verdict] of [[one, 'Not quite.'], [other, 'You did not vote.']]) {

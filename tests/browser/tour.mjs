@@ -2,7 +2,7 @@
 // It checks that each screen is legible. Chromium has the tests of behaviour.
 import { check, make, same } from './browser.mjs';
 import { inspectText } from './legibility.mjs';
-import { NEXT_PAGE, present, turnToQuestion } from './presenter.mjs';
+import { NEXT_PAGE, pauseBeforeKey, present, turnToQuestion } from './presenter.mjs';
 import { SOLUTIONS } from './seats.mjs';
 import { KEYS, firefox, webkit } from './webdriver.mjs';
 
@@ -118,6 +118,7 @@ async function vote(visit) {
     await session.click('#options button');
     await session.find('#options [aria-pressed="true"]');
     await checkLegible(visit, 'a vote');
+    await pauseBeforeKey();
     host.press(NEXT_PAGE);
     await session.find('#options .mine', 'your answer');
     await session.find('#page section');

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TIMEOUT_MS, audit, check, phone, run, same, stageText } from './browser.mjs';
-import { DOWN, END, HOME, LEFT, NEXT_PAGE, RIGHT, present, turnToQuestion, voter } from './presenter.mjs';
+import { DOWN, END, HOME, LEFT, NEXT_PAGE, RIGHT, pauseBeforeKey, present, turnToQuestion, voter } from './presenter.mjs';
 import { says, settled, tap, winLevels } from './seats.mjs';
 import { twoSummaries } from './talk.mjs';
 
@@ -56,8 +56,7 @@ async function takeQuiz({ host, player, listener }, form, scores) {
       await vote(page, index < scores[n] ? right : (right + 1) % 4);
     }
     same('the lesson is not served during a quiz', await statusOf(`${host.address}lesson.html`), 404);
-    // A quicker press would count as a held key.
-    await sleep(800);
+    await pauseBeforeKey();
     host.press(RIGHT);
   }
 }
@@ -88,7 +87,7 @@ async function giveTalk({ host, player, listener }) {
     text += await listener.innerText('main');
     pictures += Number(await listener.isVisible('#picture'));
     const state = await ask();
-    if (state.question !== null) await vote(player, 0);
+    if (state.question !== null) await Promise.all([vote(player, 0), pauseBeforeKey()]);
     if (number % 5 === 1) await audit(`page ${number} on a phone`, listener);
     if (state.lesson) break;
     host.press(NEXT_PAGE);
@@ -115,6 +114,7 @@ async function playLevels({ host, player, listener, agenda }) {
   same('a slide does not interrupt a player', await player.textContent('#goal'), goal);
   await turnToQuestion(host);
   await vote(player, 1);
+  await pauseBeforeKey();
   host.press(NEXT_PAGE);
   await player.getByText('Back to your game').waitFor();
   host.press(END);
@@ -184,7 +184,7 @@ async function finish({ host, player, listener }) {
   await listener.getByText('You got 3 of 6 right.', { exact: true }).waitFor();
   check('the lesson is offered again', await player.isVisible('#links'));
   await audit('the scores', player);
-  await sleep(800);
+  await pauseBeforeKey();
   host.press(RIGHT);
   await player.getByText('Answer 1 of 6').waitFor();
   host.press(`${END}q${CTRL_S}`);

@@ -19,10 +19,22 @@ pub(in crate::export) struct Label {
     /// The number of cells that are not blank.
     cells: usize,
     pub(in crate::export) text: String,
+    pub(super) style: TextStyle,
+    letter_kind: LetterKind,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct TextStyle {
     pub(super) colour: Rgb,
     is_bold: bool,
     is_underlined: bool,
-    letter_kind: LetterKind,
+    is_struck_out: bool,
+}
+
+impl TextStyle {
+    pub(super) const fn new(style: ResolvedStyle, is_struck_out: bool) -> Self {
+        Self { colour: style.text, is_bold: style.bold, is_underlined: style.underlined, is_struck_out }
+    }
 }
 
 /// Letters of different kinds never share a label, because they come from fonts with different widths.
@@ -70,15 +82,11 @@ impl Label {
         self.letter_kind != LetterKind::Monospace && !self.is_single_symbol()
     }
 
-    /// The CSS classes, each with a leading space: `b` for bold, `u` for underlined, and `m` for anchored in the
-    /// middle.
+    /// Its classes in [`STYLE`](super::STYLE), each with a leading space.
     pub(super) fn classes(&self) -> String {
-        let classes = [(self.is_bold, " b"), (self.is_underlined, " u"), (self.is_single_symbol(), " m")];
+        let TextStyle { is_bold, is_underlined, is_struck_out, .. } = self.style;
+        let classes = [(is_bold, " b"), (is_underlined, " u"), (is_struck_out, " x"), (self.is_single_symbol(), " m")];
         classes.into_iter().filter(|(applies, _)| *applies).map(|(_, class)| class).collect()
-    }
-
-    fn has_style(&self, style: ResolvedStyle) -> bool {
-        self.colour == style.text && self.is_bold == style.bold && self.is_underlined == style.underlined
     }
 
     /// Whether a cell that starts at `left` may follow. Words may have one space between them, but symbols must be
@@ -105,14 +113,14 @@ pub(super) struct Labels {
 
 impl Labels {
     /// Adds a cell that is not blank. Cells must come in reading order.
-    pub(super) fn add(&mut self, cell_text: &str, left: i32, middle_y: i32, width: i32, style: ResolvedStyle) {
+    pub(super) fn add(&mut self, cell_text: &str, left: i32, middle_y: i32, width: i32, style: TextStyle) {
         let letter_kind = LetterKind::of(cell_text, width);
         let baseline = middle_y + BASELINE_OFFSET;
         if self.is_open
             && let Some(label) = self.labels.last_mut()
             && label.baseline == baseline
             && label.letter_kind == letter_kind
-            && label.has_style(style)
+            && label.style == style
             && label.may_continue_with(cell_text, left)
         {
             let gap = left - label.right();
@@ -126,17 +134,7 @@ impl Labels {
         }
 
         self.is_open = true;
-        self.labels.push(Label {
-            baseline,
-            left,
-            width,
-            cells: 1,
-            text: cell_text.to_owned(),
-            colour: style.text,
-            is_bold: style.bold,
-            is_underlined: style.underlined,
-            letter_kind,
-        });
+        self.labels.push(Label { baseline, left, width, cells: 1, text: cell_text.to_owned(), style, letter_kind });
     }
 
     /// Ends the last label, because something else is drawn after it.

@@ -1,11 +1,12 @@
 //! The animation of each page of a lesson. Pages that differ only in their words share one [clip](crate::export::film).
 
+use retryscope_core::internal::lesson::hides_picture;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::lesson::Staging;
-use retryscope_screen::internal::{PlaybackRange, page_schedule};
+use retryscope_screen::internal::{PlaybackRange, caption_after_stop, page_schedule};
 
 use crate::export::film::{Film, Step};
-use crate::export::playback::{Frame, page_frames};
+use crate::export::playback::{Frame, frames_before_page, page_frames};
 use crate::tui::app::{App, Screen};
 use crate::tui::code::CodeView;
 use crate::tui::lesson::PageKind;
@@ -35,8 +36,11 @@ impl Clips {
     pub(super) fn record(&mut self, app: &mut App, film: &mut Film) -> usize {
         // The code is exported as HTML, so the picture must not contain it.
         app.hide_code();
-        let schedule = page_schedule(app.lesson_state(), &app.visible_runs());
-        let frames = page_frames(&schedule);
+        let runs = app.visible_runs();
+        let schedule = page_schedule(app.lesson_state(), &runs);
+        let has_picture = !hides_picture(app.lesson_state().staging());
+        let mut frames = if has_picture { frames_before_page(&runs, schedule.range()) } else { Vec::new() };
+        frames.extend(page_frames(&runs, &schedule));
 
         let mut staging = app.lesson_state().staging().clone();
         staging.headline = None;
@@ -67,6 +71,7 @@ impl Clips {
 /// anything that would reveal what the page hides.
 pub(super) fn capture_step(app: &mut App, film: &mut Film, frame: Frame) -> Step {
     let mut step = film.capture(app, frame);
+    step.caption_after_stop = caption_after_stop(app);
     step.line = discussed_code(app).and_then(|code| code.lines.iter().position(|line| line.is_current));
 
     let lesson = app.lesson_state();

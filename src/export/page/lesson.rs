@@ -16,10 +16,8 @@
 use retryscope_core::internal::lesson::{bars, headline_while_playing, stop_of};
 use retryscope_core::internal::recipe;
 use retryscope_core::lesson::{Choice, Lesson, ResolvedQuestion, Slide};
-use retryscope_core::model::{Text, Time};
-use retryscope_screen::internal::{
-    advanced_heading, offers_next_steps, stop_sentence_expiry, summary_sentences, tried_fixes, turn_page,
-};
+use retryscope_core::model::Text;
+use retryscope_screen::internal::{advanced_heading, offers_next_steps, summary_sentences, tried_fixes, turn_page};
 
 use super::clips::Clips;
 use super::summary::Summaries;
@@ -34,14 +32,15 @@ use crate::tui::theme::Appearance;
 
 const KEYS: KeyboardHelp = &[
     ("→ PageDown", "Skip to the stop or the end, play on, or turn the page"),
-    ("← PageUp", "Back to the stop, or the previous page"),
-    ("[ ]", "Previous or next chapter"),
+    ("← PageUp", "Previous page"),
+    ("< >", "One tick (1 s) back or forward"),
+    ("[ ]", "Previous or next event"),
+    ("{ }", "Previous or next chapter"),
     ("Home End", "First or last page"),
     ("1 2 3 4", "Answer a question"),
     ("Space", "Pause, play on, or turn a finished page"),
     ("r", "Play the page again"),
     ("+ -", "Faster or slower"),
-    ("< >", "Step the clock"),
     ("← →", "In a run of the summary: one tick back or forward"),
     ("Esc", "Back to the summary"),
 ];
@@ -180,8 +179,9 @@ fn cues(app: &App) -> Option<Element> {
         parts.push(element("p").class("cue setup").prose(sentence));
     }
     if let Some(stop) = stop_of(app.lesson_state().staging()) {
-        let until_ms = stop_sentence_expiry(app).map(Time::as_ms);
-        parts.push(element("p").class("cue stop").optional_attribute("data-until-ms", until_ms).prose(&stop.headline));
+        parts.push(element("p").class("cue stop").prose(&stop.headline));
+        // The script fills this in with the captions that follow.
+        parts.push(element("p").class("cue after-stop"));
     }
     if is_summary(app) {
         parts.push(element("p").class("totals").attribute("aria-live", "off"));

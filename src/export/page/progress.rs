@@ -20,7 +20,7 @@ pub(super) fn steps(app: &App) -> Vec<Step> {
     let runs: Vec<&Trace> = cell_runs.iter().copied().flatten().collect();
 
     let mut steps = Vec::new();
-    for frame in page_frames(&page_schedule(app.lesson_state(), &runs)) {
+    for frame in page_frames(&runs, &page_schedule(app.lesson_state(), &runs)) {
         let states: Vec<Option<RunState<'_>>> = cell_runs
             .iter()
             .map(|run| run.map(|run| RunState { run, snapshot: Snapshot::at(run, frame.position.clock_time) }))

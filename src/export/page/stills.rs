@@ -65,7 +65,8 @@ fn seek_and_capture_stage(app: &mut App, moment: PageMoment) -> Option<Film> {
         return None;
     }
     app.hide_code();
-    let frames = page_frames(&page_schedule(app.lesson_state(), &app.visible_runs()));
+    let runs = app.visible_runs();
+    let frames = page_frames(&runs, &page_schedule(app.lesson_state(), &runs));
     let frame = match moment {
         PageMoment::Start => frames.first(),
         PageMoment::Stop => frames.iter().find(|frame| frame.waits_for_speaker),

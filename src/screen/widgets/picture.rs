@@ -51,6 +51,10 @@ impl Picture {
         })
     }
 
+    pub(crate) fn is_struck_out(&self, x: u16, y: u16) -> bool {
+        self.0[(x, y)].modifier.contains(Modifier::CROSSED_OUT)
+    }
+
     /// The width and the content of each cell in a row, skipping those covered by a wide character.
     fn cells(&self, y: u16) -> impl Iterator<Item = (u16, &Cell)> {
         let row_width = usize::from(self.0.area.width);

@@ -157,7 +157,7 @@ impl LessonState {
     }
 
     /// The time of the first effect after the stop. From then on, a sentence such as "One request, one charge" may be
-    /// false, so the setup sentence returns.
+    /// false, so the caption replaces it.
     pub(crate) fn stop_sentence_expiry(&self, run: &Trace) -> Option<Time> {
         let StopPoint::InRun { at, event_limit } = lesson::stop_of(self.staging())?.point else { return None };
         let events_at_stop = event_limit.unwrap_or_else(|| run.events().partition_point(|event| event.at <= at));

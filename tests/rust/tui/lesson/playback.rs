@@ -98,7 +98,7 @@ fn the_sentence_of_a_stop_turns_grey_when_the_run_plays_on() {
 }
 
 #[test]
-fn the_sentence_of_a_stop_ends_in_the_frame_of_the_next_effect() {
+fn the_sentence_of_a_stop_gives_way_to_the_caption_in_the_frame_of_the_next_effect() {
     let mut app = playing_page();
     app.advance(MINUTE);
     press(&mut app, "space");
@@ -108,7 +108,10 @@ fn the_sentence_of_a_stop_ends_in_the_frame_of_the_next_effect() {
         let shown = screen(&app);
         let has_duplicate = shown.contains("ch_2");
         assert_eq!(shown.contains("The stop."), !has_duplicate, "{shown}");
-        assert_eq!(shown.contains("The setup."), has_duplicate, "{shown}");
+        assert!(!shown.contains("The setup."), "{shown}");
+        let sentence = if has_duplicate { "The service charges acme $49.00 for request 2: ch_2." } else { "The stop." };
+        assert!(shown.contains(sentence), "{shown}");
+        assert_eq!(&*app.presenter_notes().say[0], sentence);
         frames_with_duplicate += usize::from(has_duplicate);
         app.advance(SECOND / 10);
     }
