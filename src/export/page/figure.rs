@@ -5,7 +5,9 @@
 //!
 //! Code can have *steps*, which each explain one line, and *decisions*, which each say what follows a kind of response.
 
-use retryscope_core::internal::lesson::{Bar, NextStep, RecipeDecision, Step, bars, code_steps, recipe_decisions};
+use retryscope_core::internal::lesson::{
+    Bar, NextStep, RecipeDecision, Step, bars, code_steps, list_item, recipe_decisions,
+};
 use retryscope_core::lesson::{Roles, Slide};
 use retryscope_core::model::Text;
 
@@ -54,9 +56,21 @@ fn source_qr_code(app: &App) -> Option<Element> {
 fn text_slide(title: Option<&str>, sentences: &[Text], link: Option<&str>) -> Element {
     let words = element("div")
         .children(title.map(|title| element("h2").prose(title)))
-        .children(sentences.iter().map(|sentence| element("p").prose(sentence)))
+        .children(sentences.chunk_by(are_list_items).map(list_or_paragraph))
         .children(link.map(link::paragraph));
     element("div").class("slide").child(words).children(link.and_then(link::qr_code))
+}
+
+fn are_list_items(first: &Text, second: &Text) -> bool {
+    list_item(first).is_some() && list_item(second).is_some()
+}
+
+/// `paragraphs` are either the items of one list, or a single paragraph.
+fn list_or_paragraph(paragraphs: &[Text]) -> Element {
+    if list_item(&paragraphs[0]).is_none() {
+        return element("p").prose(&paragraphs[0]);
+    }
+    element("ul").children(paragraphs.iter().filter_map(list_item).map(|item| element("li").prose(item)))
 }
 
 fn chart(title: Option<&str>, bars: &[Bar], sentences: &[Text], link: Option<&str>) -> Element {

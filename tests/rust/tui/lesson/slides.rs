@@ -203,3 +203,15 @@ fn the_items_of_a_list_and_their_later_lines_share_a_left_edge() {
     let edges: Vec<_> = shown.lines().filter_map(|line| line.find('S').or_else(|| line.find("again"))).collect();
     assert_eq!(edges, [edges[0]; 3], "{shown}");
 }
+
+#[test]
+fn a_list_stays_a_list_above_long_code_and_in_the_export() {
+    let items = ["- Save it", "- Send it"];
+    let code = json!({ "screen": "code", "say": items, "code": { "lines": vec!["send()"; 40] } });
+    let app = present(&json!([code, { "screen": "text", "say": items }]), Appearance::default());
+
+    let html = retryscope::export::page::lesson(app.lesson_state(), false).unwrap();
+
+    assert!(screen(&app).contains("\n - Save it\n - Send it\n"), "{}", screen(&app));
+    assert!(html.replace(" dir=\"auto\"", "").contains("<ul><li>Save it</li><li>Send it</li></ul>"));
+}
