@@ -6,10 +6,11 @@
 //! network.latency = 20 ms (inferred: half the shortest round trip)
 //! ```
 //!
-//! The faults come last, because a fault is whatever the normal latency and processing time do not explain.
+//! The faults come after the normal latency and processing time, because a fault is whatever those do not explain.
 
 mod contract;
 mod faults;
+mod rewording;
 mod strategy;
 
 use std::fmt::Display;
@@ -61,6 +62,7 @@ pub(super) fn propose(task: &Task, recorded: Option<&Scenario>) -> Proposal {
 
     proposal.name_task(task, recorded);
     proposal.infer_strategy(task);
+    proposal.infer_rewording(task);
     if let Some(recorded) = recorded
         && !is_placeholder(&recorded.contract)
     {
@@ -70,6 +72,7 @@ pub(super) fn propose(task: &Task, recorded: Option<&Scenario>) -> Proposal {
         proposal.infer_latency(task);
     }
     proposal.infer_faults(task, was_redelivered);
+    proposal.infer_mismatch(task);
     proposal
 }
 

@@ -2,7 +2,7 @@
 
 use retryscope::sim::simulate;
 use retryscope::trace::divergence;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::import::harness::{
     Scratch, analyze, assert_contains, call, calls, fixture, keyed_calls, lost_responses, retryscope, stdout, text,
@@ -225,4 +225,75 @@ fn refusals_reveal_the_contract() {
         &text(conflict),
         &["contract.repeat = conflict (observed", "reproduces the log: 1 effect in 2 attempts."],
     );
+}
+
+/// The first response is lost, and the retry succeeds with other arguments.
+fn changed_retry(first: &Value, retry: &Value) -> String {
+    call("a", &json!({"task": "t", "args": first}), "0 sent, 20 effect, 1000 timed-out")
+        + &call("b", &json!({"task": "t", "args": retry}), "2000 sent, 2020 effect, 2040 answered 200")
+}
+
+/// The scenario of a log, after pasting the fix that `check` prints.
+fn fixed_scenario(scratch: &Scratch, log: &str) -> Value {
+    let mut scenario = json!(analyze(log).run(0).unwrap().proposal.scenario);
+    let advice = retryscope(&["check", &scratch.write("seen.json", scenario.to_string())], "").stderr;
+    let (_, fix) = advice.split_once("\"strategy\": ").expect(&advice);
+    scenario["strategy"] = serde_json::Deserializer::from_str(fix).into_iter().next().unwrap().unwrap();
+    scenario
+}
+
+#[test]
+fn the_fix_for_the_refund_log_completes_its_reworded_retry() {
+    let scratch = Scratch::new("refund");
+    let fixed = fixed_scenario(&scratch, &fixture("claude-code.jsonl"));
+
+    let checked = retryscope(&["check", &scratch.write("fixed.json", fixed.to_string())], "");
+
+    assert_eq!(fixed["strategy"]["drift"]["args"], json!({"reason": "arrived broken"}));
+    assert_contains(&checked.stdout, &["exactly-once, charges=1, agent reported: completed"]);
+}
+
+#[test]
+fn no_reworded_argument_is_material() {
+    let first = json!({"order": 7, "reason": "damaged", "title": "Refund", "body": "It arrived broken."});
+    let retry = json!({"order": 7, "reason": "broken", "title": "Refund order 7", "body": "It was damaged."});
+
+    let fixed = fixed_scenario(&Scratch::new("reworded"), &changed_retry(&first, &retry));
+
+    assert_eq!(fixed["strategy"]["material"], json!(["order"]));
+}
+
+#[test]
+fn a_changed_argument_without_free_text_stays_material() {
+    let first = json!({"amount": "49.00", "reason": 1, "to": "Sales team"});
+    let retry = json!({"amount": "99.00", "reason": 2, "to": "Support team"});
+
+    let fixed = fixed_scenario(&Scratch::new("changed"), &changed_retry(&first, &retry));
+
+    assert_eq!(fixed["strategy"]["material"], json!(["amount", "reason", "to"]));
+}
+
+#[test]
+fn a_reworded_retry_under_one_key_shows_whether_the_service_compares_arguments() {
+    let fields = |reason: &str| json!({"task": "t", "key": "k", "args": {"order": 7, "reason": reason}});
+    let applied = "0 sent, 20 effect, 1000 timed-out";
+    for (first, retry, accepts_other_words) in [
+        (applied, "2000 sent, 2020 replied 200 replayed, 2040 answered 200", true),
+        (applied, "2000 sent, 2020 replied 422, 2040 answered 422", false),
+        ("0 sent, 1000 timed-out", "2000 sent, 2020 effect, 2040 answered 200", false),
+    ] {
+        let text = text(call("a", &fields("damaged"), first) + &call("b", &fields("broken"), retry));
+
+        assert_contains(&text, &["new reason from attempt 2", "reproduces the log: 1 effect in 2 attempts."]);
+        assert_eq!(text.contains("contract.mismatch = answer"), accepts_other_words, "{text}");
+    }
+}
+
+#[test]
+fn a_secret_in_a_reworded_retry_is_not_saved() {
+    let log = changed_retry(&json!({"note": "Log in"}), &json!({"note": "Use https://ann:hunter2-example@host/"}));
+
+    let scenario = json!(analyze(&log).run(0).unwrap().proposal.scenario);
+
+    assert_eq!(scenario["strategy"]["drift"]["args"]["note"], "Use https://[secret-1]@host/");
 }

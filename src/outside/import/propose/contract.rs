@@ -63,7 +63,7 @@ impl Proposal {
     }
 
     /// A contract that differs from the default preset must not keep the preset's name.
-    fn mark_contract_inferred(&mut self) {
+    pub(super) fn mark_contract_inferred(&mut self) {
         self.scenario.contract.name = Text::new(INFERRED_NAME);
     }
 }
