@@ -128,7 +128,9 @@ other means failed.
 
 Exit status: 0 if every run passes; 1 if one fails, or is unknown or untested; 2 for invalid \
 input, a client that cannot start or an unreachable upstream; 128+n after signal n. Without a client command, a \
-failed run gives 1 only with --expect, --strict or --at-most-once.";
+failed run gives 1 only with --expect, --strict or --at-most-once.
+
+The man page explains each option in full: retryscope man | man -l -";
 
 pub(super) const SUMMARY: &str = "\
 Examples:

@@ -110,7 +110,7 @@ pub(super) enum Command {
         #[command(flatten)]
         display: LookOptions,
     },
-    /// Test a retry policy against every fault plan within bounds
+    /// Search for faults that break a simulated retry policy
     #[command(after_help = examples::EXPLORE)]
     Explore(Box<explore::ExploreArgs>),
     /// Compute the probability of each outcome
@@ -129,7 +129,7 @@ pub(super) enum Command {
     /// Write an agent and a service to fix, with solutions
     #[command(after_help = starter::EXAMPLES)]
     Starter(starter::StarterArgs),
-    /// Compare the model with a published study of agent retries
+    /// Compare the simulator with a study of agent retries
     Study {
         /// Output format
         #[arg(long, value_name = "FORMAT", default_value = "text")]

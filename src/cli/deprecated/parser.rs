@@ -144,7 +144,7 @@ pub enum Command {
         #[command(flatten)]
         look: LookOptions,
     },
-    /// Test a retry policy against every fault plan within bounds
+    /// Search for faults that break a simulated retry policy
     Explore(Box<evidence::Explore>),
     /// Compute the probability of each outcome
     Odds(Box<evidence::OddsOf>),
@@ -152,7 +152,7 @@ pub enum Command {
     Lab(Box<lab::LabOptions>),
     /// Find duplicates in agent transcripts, traces and logs
     Import(Box<import::Import>),
-    /// Compare the model with a published study of agent retries
+    /// Compare the simulator with a study of agent retries
     Study {
         /// Output format
         #[arg(long, value_name = "FORMAT", default_value = "text")]
