@@ -1,5 +1,7 @@
 //! Images and recordings.
 
+mod named_parts;
+
 use std::time::Duration;
 
 use clap::ValueEnum as _;
@@ -15,6 +17,7 @@ use retryscope::tui::theme::{Appearance, Theme};
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::Value;
 
+use self::named_parts::Part;
 use super::{SIZE, run, scenario, screen};
 
 fn rows(terminal: &vt100::Parser) -> Vec<String> {
@@ -136,6 +139,41 @@ fn held_request() -> App {
     app
 }
 
+/// The page that the guide to the talk describes, at its stop.
+fn parts_of_a_page() -> String {
+    let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
+    for _ in 0..100 {
+        if !app.lesson_state().title().contains("Naive retry") {
+            app.key(KeyCode::PageDown.into());
+        }
+    }
+    app.advance(Duration::from_secs(600));
+    let parts = [
+        Part { name: "Title row", row_with: "5/27" },
+        Part { name: "Caption", row_with: "the agent does not know" },
+        Part { name: "Stage", row_with: "In flight" },
+        Part { name: "Time axis", row_with: "00:15" },
+        Part { name: "Clock", row_with: "00:30" },
+        Part { name: "Status", row_with: "Reported:" },
+        Part { name: "Key bar", row_with: "→ play on" },
+    ];
+    named_parts::picture(app, "The parts of a lesson page", &parts)
+}
+
+fn parts_of_the_run_screen() -> String {
+    let parts = [
+        Part { name: "Selectors", row_with: "Strategy" },
+        Part { name: "Caption", row_with: "The lookup ran" },
+        Part { name: "Stage", row_with: "In flight" },
+        Part { name: "Time axis", row_with: "00:30" },
+        Part { name: "Status", row_with: "Reported:" },
+        Part { name: "Progress bar", row_with: "■ end" },
+        Part { name: "Key bar", row_with: "? help" },
+    ];
+    let app = screen(&scenario("verify-then-retry", "late-commit"), None);
+    named_parts::picture(app, "The parts of the run screen", &parts)
+}
+
 #[test]
 fn the_pictures_are_up_to_date() {
     let open =
@@ -152,6 +190,8 @@ fn the_pictures_are_up_to_date() {
         ("what-if", still(what_if_list(), (120, 24), "Twelve questions about one run")),
         ("keys", still(different_keys(), (120, 40), "A reworded retry has a different key")),
         ("question", still(question_with_votes(), (100, 30), "A question with votes")),
+        ("page-parts", parts_of_a_page()),
+        ("run-parts", parts_of_the_run_screen()),
     ];
     for (name, right) in &pictures {
         let file = format!("{}/assets/pictures/{name}.svg", env!("CARGO_MANIFEST_DIR"));
