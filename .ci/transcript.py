@@ -1,35 +1,57 @@
-"""Run the console blocks of a page in one shell, and compare the output: transcript.py PAGE DIRECTORY.
+"""Follow a page as its reader would, and compare the output of its commands: transcript.py PAGE DIRECTORY.
 
-A line that starts with "$ " is a command, and the lines below it are its standard output, in which "…" stands for any text.
-Every warning in the output must be shown. A command must exit with 0, unless it is the last of its block and the next
-paragraph says "exits with status N".
+In a console block, a line that starts with "$ " is a command. The lines below it are its standard output, in which "…" stands
+for any text. Every warning in the output must be shown, and the command must exit with 0. These phrases add to that:
+
+    "exits with status N"     after a console block: the status of its last command.
+    "Leave it running"        after a console block: its last command is a server, which prints one line when it is ready.
+    "Save this as `FILE`:"    before any block: the block is written to that file.
+    "in `FILE`:"              before a diff block: the diff is applied to that file.
+
+Each port that the page gives after 127.0.0.1 is replaced with a free one.
 """
 
 import re
+import shlex
+import socket
 import subprocess
 import sys
+import tempfile
+import threading
+from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
-# Ends each command's output with its status between two NUL bytes.
-SEPARATOR = r"printf '\0%s\0' $?"
+TIMEOUT_SECONDS = 300
 
 
 @dataclass
-class Step:
-    command: str
-    output: str
-    status: str = "0"
+class Block:
+    language: str
+    text: str
+    # The neighbouring paragraphs, each on one line.
+    before: str
+    after: str
 
 
-def read_steps(page: str) -> list[Step]:
-    steps: list[Step] = []
-    for block, paragraph in re.findall(r"^```console\n(.*?)^```\n(?=\n(.*?)(?:\n\n|\Z))", page, re.MULTILINE | re.DOTALL):
-        for part in re.split(r"^\$ ", block, flags=re.MULTILINE)[1:]:
-            steps.append(Step(*part.split("\n", 1)))
-        if status := re.search(r"exits\swith\sstatus\s(\d+)", paragraph):
-            steps[-1].status = status[1]
-    return steps
+def read_blocks(page: str) -> list[Block]:
+    parts = page.split("```")
+    blocks = []
+    for index in range(1, len(parts), 2):
+        language, text = parts[index].split("\n", 1)
+        before = parts[index - 1].strip().split("\n\n")[-1]
+        after = parts[index + 1].strip().split("\n\n")[0]
+        blocks.append(Block(language, text, " ".join(before.split()), " ".join(after.split())))
+    return blocks
+
+
+def with_free_ports(page: str) -> str:
+    # The sockets stay open until the end, so that the ports differ.
+    with ExitStack() as sockets:
+        for port in set(re.findall(r"127\.0\.0\.1:(\d+)", page)):
+            free = sockets.enter_context(socket.create_server(("127.0.0.1", 0)))
+            page = re.sub(rf"\b{port}\b", str(free.getsockname()[1]), page)
+    return page
 
 
 def matches(shown: str, actual: str) -> bool:
@@ -38,19 +60,85 @@ def matches(shown: str, actual: str) -> bool:
     return re.fullmatch(pattern, actual.strip("\n"), re.DOTALL) is not None and not hides_warning
 
 
+def apply_diff(file: Path, diff: str) -> None:
+    lines = diff.splitlines(keepends=True)
+    old = "".join(line[1:] for line in lines if not line.startswith("+"))
+    new = "".join(line[1:] for line in lines if not line.startswith("-"))
+    text = file.read_text(encoding="utf-8")
+    if text.count(old) != 1:
+        sys.exit(f"{file.name} must have these lines exactly once:\n{old}")
+    file.write_text(text.replace(old, new), encoding="utf-8")
+
+
+@dataclass
+class Reader:
+    page: Path
+    directory: Path
+    servers: ExitStack
+    command_count: int = 0
+
+    def follow(self, block: Block) -> None:
+        if block.language == "console":
+            self.run_block(block)
+        elif saved := re.search(r"Save this as `([^`]+)`:$", block.before):
+            (self.directory / saved[1]).write_text(block.text, encoding="utf-8")
+        elif block.language == "diff" and (edited := re.search(r"in `([^`]+)`:$", block.before)):
+            apply_diff(self.directory / edited[1], block.text)
+
+    def run_block(self, block: Block) -> None:
+        if not block.text.startswith("$ "):
+            sys.exit(f"{self.page}: a console block must start with a command, and not be indented:\n{block.text}")
+        steps = [part.split("\n", 1) for part in re.split(r"^\$ ", block.text, flags=re.MULTILINE)[1:]]
+        self.command_count += len(steps)
+        for command, shown in steps[:-1]:
+            self.run(command, shown, status=0)
+
+        command, shown = steps[-1]
+        if "Leave it running" in block.after:
+            self.start_server(command, shown)
+        else:
+            stated = re.search(r"exits with status (\d+)", block.after)
+            self.run(command, shown, status=int(stated[1]) if stated else 0)
+
+    def run(self, command: str, shown: str, status: int) -> None:
+        words = shlex.split(command)
+        if words[0] == "cd":
+            self.directory /= words[1]
+            return
+
+        result = subprocess.run(
+            words, cwd=self.directory, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", timeout=TIMEOUT_SECONDS
+        )
+        if not matches(shown, result.stdout) or result.returncode != status:
+            actual = f"{result.stderr}\n$ {command}\n{result.stdout}\nIt exited with {result.returncode}."
+            sys.exit(f"{actual} {self.page} shows status {status}, and:\n{shown}")
+
+    def start_server(self, command: str, shown: str) -> None:
+        log = self.servers.enter_context(tempfile.TemporaryFile("w+"))
+        server = subprocess.Popen(shlex.split(command), cwd=self.directory, stdout=subprocess.PIPE, stderr=log, encoding="utf-8")
+        self.servers.enter_context(server)
+        self.servers.callback(server.kill)
+
+        # Killing a silent server ends the wait for its first line.
+        deadline = threading.Timer(TIMEOUT_SECONDS, server.kill)
+        deadline.start()
+        self.servers.callback(deadline.cancel)
+        assert server.stdout
+        line = server.stdout.readline()
+        deadline.cancel()
+        if not matches(shown, line):
+            log.seek(0)
+            sys.exit(f"{log.read()}\n$ {command}\n{line}\n{self.page} shows:\n{shown}")
+
+
 def main(page: Path, directory: Path) -> None:
-    steps = read_steps(page.read_text(encoding="utf-8"))
-    if not steps:
+    with ExitStack() as servers:
+        reader = Reader(page, directory, servers)
+        for block in read_blocks(with_free_ports(page.read_text(encoding="utf-8"))):
+            reader.follow(block)
+    if not reader.command_count:
         sys.exit(f"{page} has no commands.")
-    script = "".join(f"{step.command}\n{SEPARATOR}\n" for step in steps)
-    shell = subprocess.run(
-        ["bash", "-c", script], cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", timeout=300
-    )
-    fields = shell.stdout.split("\0")[:-1]
-    for step, output, status in zip(steps, fields[::2], fields[1::2], strict=True):
-        if not matches(step.output, output) or status != step.status:
-            sys.exit(f"{shell.stderr}\n$ {step.command}\n{output}\nIt exited with {status}. {page} shows:\n{step.output}")
-    print(f"{page}: {len(steps)} commands match")
+    print(f"{page}: {reader.command_count} commands match")
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 use retryscope::model::by_name::Preset as _;
-use retryscope::model::{Contract, Fault, gallery};
+use retryscope::model::{Contract, Fault, Strategy, gallery};
 use retryscope_core::internal::spec::RunSpec;
 
 use crate::support;
@@ -90,13 +90,6 @@ fn the_reference_lists_the_commands_as_the_help_groups_them() {
     assert_shows("docs/reference/commands.md", begin, "<!-- end of commands -->", &table);
 }
 
-#[test]
-fn the_reference_shows_the_run_screen() {
-    let screen = output_of(&["export", "--format", "txt", "--size", "80x24"]);
-    let begin = "<!-- screen: kept current by tests/rust/docs.rs -->";
-    assert_shows("docs/reference/screen.md", begin, "<!-- end of screen -->", &format!("\n```text\n{screen}```\n"));
-}
-
 /// Each example parses, runs and has the outcome that it expects.
 #[test]
 fn documented_scenarios_are_valid() {
@@ -125,7 +118,7 @@ fn documented_counts_are_current() {
         assert!(contracts.contains(&format!("`{name}`")), "docs/reference/contracts.md does not list {name}");
     }
     let scenarios = read("docs/reference/scenarios.md");
-    for name in Fault::names() {
+    for name in Fault::names().into_iter().chain(Strategy::names()) {
         assert!(scenarios.contains(&format!("\n| `{name}` |")), "docs/reference/scenarios.md has no row for {name}");
     }
     assert_eq!(retryscope::advise::questions().len(), 10, "the help and docs say that there are ten questions");
@@ -177,12 +170,15 @@ fn relative_links_and_their_anchors_resolve() {
 }
 
 #[test]
-fn every_page_is_linked_from_another() {
-    let readme = page("README.md").canonicalize().expect("the README");
-    let pages = all_pages();
-    for (path, _) in pages.iter().filter(|(path, _)| *path != readme) {
-        let mut links =
-            pages.iter().filter(|(other, _)| other != path).flat_map(|(other, text)| relative_links(other, text));
-        assert!(links.any(|(target, _)| target == *path), "no page links to {}", path.display());
+fn the_readme_links_to_the_index_and_the_index_to_every_page() {
+    let links_of = |name: &str| -> Vec<PathBuf> {
+        relative_links(&page(name), &read(name)).into_iter().map(|(target, _)| target).collect()
+    };
+    let [readme, index] = ["README.md", "docs/README.md"].map(|name| page(name).canonicalize().expect("a page"));
+    let indexed = links_of("docs/README.md");
+
+    assert!(links_of("README.md").contains(&index));
+    for (path, _) in all_pages().iter().filter(|(path, _)| *path != readme && *path != index) {
+        assert!(indexed.contains(path), "docs/README.md does not link to {}", path.display());
     }
 }

@@ -17,7 +17,6 @@ APPLICATION = {
 import os, types
 URL = os.environ.get("URL") or os.environ["RETRYSCOPE_URL"] + "/charges"
 DATABASE_URL = os.environ.get("DATABASE_URL")
-DATABASE = "records.db"
 invoice = types.SimpleNamespace(id=1042, customer="acme", amount_cents=4900)
 text_from_the_model = "Invoice 1042"
 """,
@@ -46,39 +45,54 @@ def install_as_package(exercise):
     exercise.file("solution/once").rename(exercise.file("solution/retryscope_once/__init__"))
 
 
-def run(exercise, url, *parts, **variables):
+def execute(exercise, url, *parts, **variables):
     path = exercise.file("solution/snippet")
     path.write_text("\n".join([APPLICATION[exercise.language], *parts]))
-    result = exercise.execute_with_packages([exercise.runner, path], "solution", URL=url, **variables)
+    return exercise.execute_with_packages([exercise.runner, path], "solution", URL=url, RETRYSCOPE_URL=url, **variables)
+
+
+def run(exercise, url, *parts, **variables):
+    result = execute(exercise, url, *parts, **variables)
     assert result.returncode == 0, result.stderr
     return result.stdout.rstrip().rpartition("\n")[2]
 
 
+def run_pay(exercise, url):
+    """Returns the outcome of the guide's `pay.py`, which must stop if and only if that is unknown."""
+    result = execute(exercise, url, snippets(DOCS / "guides/use-once.md")[0], "print('went on')")
+    outcome, *rest = result.stdout.splitlines()
+    assert (result.returncode, rest) == ((1, []) if outcome == "unknown" else (0, ["went on"])), result.stderr
+    return outcome
+
+
 @pytest.mark.parametrize(("status", "outcome", "attempts"), [(201, "completed", 1), (301, "unknown", 4)])
-@pytest.mark.parametrize(
-    ("exercise", "page"), [("python", "readme"), ("typescript", "readme"), ("python", "guide")], indirect=["exercise"]
-)
-def test_a_call_of_once(exercise, page, status, outcome, attempts):
-    path = {"readme": exercise.folder / "solution/README.md", "guide": DOCS / "guides/use-once.md"}[page]
-    call = snippets(path)[0]
+def test_a_call_of_once(exercise, status, outcome, attempts):
+    call = snippets(exercise.folder / "solution/README.md")[0]
     assert "timeout" in call
-    if page == "guide":
-        install_as_package(exercise)
     with stub(status) as (url, requests):
         assert run(exercise, url, call, PRINT_OUTCOME[exercise.language]) == outcome
     assert requests[0].key and requests == requests[:1] * attempts
 
 
 @pytest.mark.parametrize("exercise", ["python"], indirect=True)
+@pytest.mark.parametrize(("status", "outcome", "attempts"), [(201, "completed", 1), (301, "unknown", 4)])
+def test_the_guide_keeps_its_key_in_a_second_run(exercise, status, outcome, attempts):
+    install_as_package(exercise)
+    with stub(status) as (url, requests):
+        assert (run_pay(exercise, url), len(requests)) == (outcome, attempts)
+        assert run_pay(exercise, url) == outcome
+    assert requests[0].key and all(request == requests[0] for request in requests)
+
+
+@pytest.mark.parametrize("exercise", ["python"], indirect=True)
 @pytest.mark.parametrize(("headers", "outcome"), [({"Idempotent-Replayed": "true"}, "failed"), ({}, "unknown")])
 def test_the_guide_needs_no_person_for_a_refused_connection_or_a_stored_decline(exercise, headers, outcome):
-    call = [snippets(DOCS / "guides/use-once.md")[0], PRINT_OUTCOME["python"]]
     install_as_package(exercise)
     with socket.socket() as not_listening:
         not_listening.bind(("127.0.0.1", 0))
-        assert run(exercise, f"http://127.0.0.1:{not_listening.getsockname()[1]}", *call) == "failed"
+        assert run_pay(exercise, f"http://127.0.0.1:{not_listening.getsockname()[1]}") == "failed"
     with stub(None, 402, headers=headers) as (url, requests):
-        assert (run(exercise, url, *call), len(requests)) == (outcome, 2)
+        assert (run_pay(exercise, url), len(requests)) == (outcome, 2)
 
 
 @pytest.mark.parametrize("exercise", ["python"], indirect=True)
@@ -94,7 +108,7 @@ def test_the_guide_needs_no_person_for_a_refused_connection_or_a_stored_decline(
     ],
 )
 def test_the_guide_reads_a_decline_that_comes_with_200(exercise, script, outcome):
-    first_call, call, _ = snippets(DOCS / "guides/use-once.md")
+    first_call, _, call = snippets(DOCS / "guides/use-once.md")
     install_as_package(exercise)
     with stub(*script) as (url, requests):
         assert run(exercise, url, set_up(first_call), call, PRINT_OUTCOME["python"]) == outcome
@@ -125,8 +139,8 @@ def test_a_call_with_a_pool_and_the_decision_of_a_person(exercise, cluster):
 
 @pytest.mark.parametrize("exercise", ["python"], indirect=True)
 def test_the_guide_to_operations(exercise, cluster):
-    alert, prune = snippets(DOCS / "guides/operate-once.md")
-    *_, test = snippets(DOCS / "guides/use-once.md")
+    _, alert, _, prune = snippets(DOCS / "guides/operate-once.md")
+    alert = "import sys; sys.argv.append('15')\n" + edit(alert, '"billing.db"', "DATABASE")
     install_as_package(exercise)
     history = """
 from retryscope_once import Response, once
@@ -140,9 +154,9 @@ for id, status in [("paid", 201), ("recent", 201), ("open", 500)]:
         cluster.query(re.search(r"```sql\n([^`]*GRANT [^`]*)```", page.read_text())[1])
     variables = {"DATABASE_URL": cluster.url.replace("test@", "app@")}
     assert run(exercise, "unused", history, alert, **variables) == ""
-    assert run(exercise, "unused", history, an_hour_later, alert, prune, **variables).startswith("open ")
+    assert execute(exercise, "unused", history, an_hour_later, alert, **variables).stdout.startswith("open ")
+    run(exercise, "unused", history, prune, **variables)
     assert cluster.query("SELECT id FROM once_operations ORDER BY id") == [("open",), ("recent",)]
-    assert run(exercise, "unused", test, "print(send.call_count)") == "2"
 
 
 def test_every_review_waits_before_it_looks(exercise):
@@ -167,7 +181,8 @@ def test_a_fixed_operation_id_in_the_lab(exercise):
 
 
 def test_no_snippet_is_left_out(exercise):
+    """`.ci/tutorial` runs the snippets that a guide tells its reader to save. The tests above run the others."""
     pages = [*sorted(exercise.folder.rglob("README.md")), *sorted(DOCS.glob("guides/*-once.md")), DOCS / "tutorial.md"]
-    assert [len(snippets(page)) for page in pages if snippets(page)] == [1, 4, 2, 2, 1]
+    assert [len(snippets(page)) for page in pages if snippets(page)] == [1, 4, 4, 3, 1]
     if exercise.language == "python":
-        assert snippets(DOCS / "tutorial.md")[0] in exercise.file("solution/agent").read_text()
+        assert snippets(DOCS / "tutorial.md")[0] in exercise.file("agent").read_text()

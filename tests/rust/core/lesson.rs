@@ -266,14 +266,14 @@ fn the_study_page_has_the_figures_of_its_source_and_the_guide_has_the_earlier_on
     let (version_1, repository): (Vec<f64>, Vec<f64>) = part.lines.iter().filter_map(|line| line.measured).unzip();
     let shown: Vec<String> = bars.iter().map(Bar::value_text).collect();
     assert_eq!(shown, repository.iter().map(|percent| format!("{percent}%")).collect::<Vec<_>>());
-    // The page and the guide both give the paper's first figures, and why they changed.
+    // The page and the reference both give the paper's first figures, and why they changed.
     let said = paragraph(&beat.say);
     assert!(
         said.contains("withdrew") && version_1.iter().all(|percent| said.contains(&format!(" {percent}%"))),
         "{said}"
     );
-    let guide = include_str!("../../../docs/guides/talk.md");
-    assert!(version_1.iter().all(|percent| guide.contains(&format!(" {percent}%"))), "{version_1:?}");
+    let reference = include_str!("../../../docs/reference/explore.md");
+    assert!(version_1.iter().all(|percent| reference.contains(&format!(" {percent}%"))), "{version_1:?}");
 }
 
 #[test]
