@@ -18,7 +18,10 @@ Examples:
   retryscope starter python exercise
   retryscope starter typescript exercise
 
-The exercise needs Python 3.9 or Node.js 22.18, and no packages. If any of its files exists already, nothing is written.";
+The directory also gets `once`, a tested library that pins the key, to copy into your project.
+
+The exercise needs at least Python 3.9 or Node.js 22.18, and no packages. If any of its files exists already, nothing \
+is written.";
 
 #[derive(Debug, Args)]
 pub(super) struct StarterArgs {
@@ -114,7 +117,7 @@ pub(super) fn run(args: &StarterArgs) -> Result<u8, Failure> {
     Ok(EXIT_OK)
 }
 
-/// Screens and reports suggest `retryscope starter` without arguments, which prints this text.
+/// The talk suggests `retryscope starter` without arguments, which prints this text.
 fn introduction() -> String {
     let steps: Vec<String> = (1..).zip(recipe::STEPS).map(|(number, step)| format!("{number}. {step}")).collect();
     format!(

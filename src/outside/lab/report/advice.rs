@@ -5,7 +5,7 @@
 //! ```text
 //! Usual cause: The service failed after the effect, and did not keep the key.
 //! Fix:         Commit the key and the effect in one transaction.
-//!              `retryscope starter` writes a correct service and client.
+//!              For a correct service and client, see `retryscope starter --help`.
 //! ```
 //!
 //! A fix is a list of sentences. The `*_hint` methods of [`AdviceContext`] supply those that depend on the user's
@@ -37,7 +37,7 @@ use crate::report::markdown::cell;
 const USE_GUARD: &str = "If you cannot change the agent, put `retryscope guard` in front of the server.";
 const NEVER_RESEND: &str = "Turn off retries for this call, also in the SDK.";
 const HOW_TO_REPORT: &str = "To report unknown, print that word as the last line of standard output.";
-const SEE_SERVICE_EXAMPLE: &str = "`retryscope starter` writes a correct service and client.";
+const SEE_SERVICE_EXAMPLE: &str = "For a correct service and client, see `retryscope starter --help`.";
 const READS_COUNT_AS_EFFECTS: &str =
     "Without a count, a login, a query or a log line that is sent by POST is taken for an effect too.";
 const USE_NEW_OPERATION_ID: &str =

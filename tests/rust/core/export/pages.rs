@@ -156,7 +156,7 @@ fn each_page_of_the_lesson_has_its_link_its_words_and_only_its_own_code() {
         }
         assert_eq!(section.contains("<figure class=\"code"), staging.code.is_some(), "{section}");
         let names_starter = offers_next_steps(&page) || &*page.beat().title == "The recipe";
-        assert_eq!(section.contains("<code>retryscope starter</code>"), names_starter, "{section}");
+        assert_eq!(section.contains("<code>retryscope starter"), names_starter, "{section}");
         assert!(page.beat().note.iter().all(|note| !shows(&LESSON.html, note)), "a presenter note is exported");
     }
 }

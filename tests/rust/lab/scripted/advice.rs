@@ -17,6 +17,8 @@ fn advised_options(run: &Run) -> BTreeMap<String, Option<String>> {
     let table: Value = serde_json::from_str(&run.text).expect("JSON");
     let mut options = BTreeMap::new();
     for fix in table["runs"].as_array().expect("runs").iter().filter_map(|run| run["advice"]["fix"].as_str()) {
+        // The hint names an option of another command.
+        let fix = fix.replace(recipe::STARTER_HINT, "");
         let mut words = fix.split(' ').map(|word| word.trim_end_matches([',', '.']).to_owned());
         while let Some(option) = words.find(|word| word.starts_with("--")) {
             let value = if option == "--at-most-once" { None } else { words.next() };
