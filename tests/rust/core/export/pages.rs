@@ -155,8 +155,9 @@ fn each_page_of_the_lesson_has_its_link_its_words_and_only_its_own_code() {
             assert!(shows(section, sentence), "{sentence}: {section}");
         }
         assert_eq!(section.contains("<figure class=\"code"), staging.code.is_some(), "{section}");
-        let names_starter = offers_next_steps(&page) || &*page.beat().title == "The recipe";
-        assert_eq!(section.contains("<code>retryscope starter"), names_starter, "{section}");
+        let is_recipe = &*page.beat().title == "The recipe";
+        assert_eq!(section.contains("<code>retryscope starter</code>"), is_recipe, "{section}");
+        assert_eq!(section.contains("<code>retryscope starter --help</code>"), offers_next_steps(&page), "{section}");
         assert!(page.beat().note.iter().all(|note| !shows(&LESSON.html, note)), "a presenter note is exported");
     }
 }
