@@ -227,9 +227,20 @@ impl Assumption {
             // This assumption is listed only if it is already false: the service rejects all of the client's requests.
             // Any witness shows that, although a rejected request does no harm.
             AssumptionKind::RequestsAccepted => runs.next(),
-            kind => runs.find(|run| run.outcomes.iter().any(|outcome| kind.can_cause(*outcome))),
+            _ => runs.find(|run| run.outcomes.iter().any(|outcome| self.is_cause_of(&run.trace, *outcome))),
         };
         Some(run?.trace.spec().clone())
+    }
+
+    /// Whether this assumption is among the causes of a witness's outcome. A witness can also go wrong for another
+    /// reason, as when a copy of its request makes the duplicate, and not its retry.
+    pub(super) fn is_cause_of(&self, witness: &Trace, outcome: OutcomeKind) -> bool {
+        if !self.kind.can_cause(outcome) {
+            return false;
+        }
+        let mut assumptions = of(witness.spec());
+        assumptions.push(self.clone());
+        cause::causes_of_harm(witness, outcome, &assumptions).iter().any(|cause| cause.assumption.kind == self.kind)
     }
 
     /// Whether to suggest `pinned-key`: the client has one key per operation, but does not save the first arguments.

@@ -199,8 +199,7 @@ fn a_retry_is_advised_exactly_if_it_can_complete_the_task() {
                 strategy[field] = json!("fail");
                 let file = json!({ "strategy": strategy, "contract": contract, "fault": fault });
 
-                let mut fixed =
-                    Changes::to_pass_safety_check(&read(&file)).spec_with_client_changes().to_expanded_json();
+                let mut fixed = Changes::for_run(&read(&file)).spec_with_client_changes().to_expanded_json();
                 let advised = std::mem::replace(&mut fixed["strategy"][field], json!("retry"));
                 let retry_completes = read(&fixed).simulate().unwrap().worst() == OutcomeKind::Right;
                 assert_eq!(advised != "escalate", retry_completes, "{file}");
@@ -256,4 +255,14 @@ fn a_pass_that_assumes_unchanged_arguments_points_to_the_pinned_key() {
             assert_eq!((status, text.contains("save the first ones and resend those")), (0, is_told), "{text}");
         }
     }
+}
+
+#[test]
+fn a_retry_after_only_a_503_is_not_blamed_for_a_copy() {
+    let file = json!({ "strategy": "escalate-at-once", "fault": "none", "contract": "github-create-issue" });
+
+    let (status, output) = run_on_file("explore", &file);
+
+    assert_eq!(status, 1, "{output}");
+    assert!(!output.to_lowercase().contains("a retry after a timeout"), "{output}");
 }

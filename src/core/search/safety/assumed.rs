@@ -163,17 +163,18 @@ impl ExtraRuns {
         causes.into_iter().find_map(|cause| self.failing_witness(cause.index, forbid))
     }
 
-    /// The first witness of the assumption with this index that fails the check.
+    /// The first witness of the assumption with this index that fails the check because of that assumption.
     fn failing_witness(&self, index: usize, forbid: &[Forbid]) -> Option<Failure> {
         let assumption = &self.assumptions[index];
         // A client whose requests are all rejected causes no duplicate or false report, so it needs its own test.
         if wrongly_assumes_acceptance(assumption) {
             return self.failure_if_always_rejected(forbid);
         }
-        let witnesses = self.runs.iter().filter(|extra| extra.assumption_index == Some(index));
-        let mut failures = witnesses.filter_map(|extra| failure_of(extra.trigger, &extra.run, forbid));
-        // A witness can also go wrong for an unrelated reason, which says nothing about this assumption.
-        failures.find(|failure| assumption.kind.can_cause(failure.counterexample.kind))
+        let mut witnesses = self.runs.iter().filter(|extra| extra.assumption_index == Some(index));
+        witnesses.find_map(|extra| {
+            let failure = failure_of(extra.trigger, &extra.run, forbid)?;
+            assumption.is_cause_of(&extra.run.trace, failure.counterexample.kind).then_some(failure)
+        })
     }
 
     /// A failure if the service rejects every request of this client. For example, a client that omits a required key
