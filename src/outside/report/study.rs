@@ -1,7 +1,7 @@
 //! The output of `retryscope study`, which compares the simulator's results with the measurements of a paper.
 //!
-//! A [`Part`] is one finding, printed as a table. Each of its [`Line`]s is one experimental condition. In the
-//! output, "this model" and the JSON field `model` mean the simulator, and not a language model.
+//! A [`Part`] is one finding, printed as a table. Each of its [`Line`]s is one experimental condition. The
+//! JSON field `model` means the simulator, and not a language model.
 
 use std::fmt::Write as _;
 
@@ -38,7 +38,7 @@ pub fn text(parts: &[Part]) -> String {
                 writeln!(out, "  {line}")?;
             }
             let verdicts_width = VERDICT_HEADINGS.len();
-            writeln!(out, "  {:<CONDITION_WIDTH$}{:>verdicts_width$}   the paper", "", "this model, in percent")?;
+            writeln!(out, "  {:<CONDITION_WIDTH$}{:>verdicts_width$}   the paper", "", "the simulator, in percent")?;
             let paper_column_heading = part.measured;
             writeln!(out, "  {:<CONDITION_WIDTH$}{VERDICT_HEADINGS}   {paper_column_heading}", "")?;
             for line in &part.lines {
@@ -67,7 +67,7 @@ fn write_line(out: &mut String, line: &Line) -> std::fmt::Result {
 pub fn json(parts: &[Part]) -> String {
     pretty(&json!({
         "paper": "arXiv 2609.29095",
-        "note": "The paper's figures were measured on language models, the others are this model's. Levels are not comparable.",
+        "note": "The paper's figures were measured on language models, the others are the simulator's. Levels are not comparable.",
         "parts": parts.iter().map(part_json).collect::<Vec<_>>(),
     }))
 }
