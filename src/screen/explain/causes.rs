@@ -1,6 +1,7 @@
 //! Why a run went as it did, in at most four causes. The Why screen and the run's closing sentences show them.
 //!
-//! An explanation uses only the events up to its snapshot, so it never reveals the future.
+//! An explanation uses only the events up to its snapshot, so it never reveals the future. A cause of a duplicate is on
+//! the way to it (`retry.rs`), or the run has fewer duplicates without it (`counterfactual.rs`).
 //!
 //! For example: response 1 was lost, so the agent timed out; it retried; and without a key, the service could not spot
 //! the repeat.
@@ -8,6 +9,7 @@
 //! Start at [`RunHistory::explain`]. Each child module adds the methods that answer one question, such as why a lookup
 //! missed an effect. They return *clauses*, which have no capital or full stop, so that they can be joined.
 
+mod counterfactual;
 pub(super) mod initiator;
 mod key;
 mod lookup;

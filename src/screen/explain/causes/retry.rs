@@ -16,8 +16,9 @@ use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, RecordState, StepKind};
 use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::world::Charge;
-use retryscope_core::trace::{Event, EventKind, Message, MessageId};
+use retryscope_core::trace::{Event, EventKind, Message, MessageId, Refusal};
 
+use super::counterfactual::InjectedFault;
 use super::initiator::{Interval, RetryInitiator};
 use super::lookup::LookupMiss;
 use super::wait::{ObstacleKind, RequestObstacle};
@@ -102,7 +103,20 @@ impl RunHistory<'_> {
             if self.request_as_sent(duplicate_delivery).id == first.id { duplicate } else { original };
         // If the service forgot a pinned key sooner than the harness assumed, the causes blame that assumption.
         let key_expired_early = self.has_key_expired_early(original, duplicate);
-        self.explain_retry(&FirstRequest { request: first, effect: effect_of_first_request, key_expired_early }, second)
+        let first_request = FirstRequest { request: first, effect: effect_of_first_request, key_expired_early };
+        let mut repeat = self.explain_retry(&first_request, second);
+
+        // The service may have recognised the request itself, and run only its late copy.
+        let sent = self.request_as_sent(duplicate_delivery);
+        if sent.id != duplicate_delivery && self.has_fewer_duplicates_without(sent, InjectedFault::Request) {
+            let copy = self.explain_redelivery(sent, duplicate_delivery);
+            if sent.id == second.id && self.was_recognised(sent) {
+                return copy;
+            }
+            repeat.causes.extend(copy.causes);
+            repeat.causes.sort_by_key(|cause| cause.at);
+        }
+        repeat
     }
 
     fn explain_redelivery(self, request: &Message, copy: MessageId) -> Repeat {
@@ -161,38 +175,95 @@ impl<'a> RunHistory<'a> {
     /// example, the agent sends request 1, times out because the response is lost, and sends request 2. The reason is
     /// then `response 1 was lost, so the agent retried`.
     fn explain_retry(self, first: &FirstRequest<'a>, retry: &Message) -> Repeat {
-        let mut intervals = self.intervals_after(first.request).take_while(|interval| interval.retry.id <= retry.id);
-        let Some(first_interval) = intervals.next() else { return Repeat::unexplained() };
-        let mut repeat = self.explain_interval(first, &first_interval);
+        let intervals = self.way_to(first.request, retry);
+        // A retry that the service recognised did no harm, so only a later one can be to blame.
+        let mut harmful = intervals.iter().filter(|interval| {
+            interval.retry.id == retry.id || self.is_fresh_start(interval) || !self.was_recognised(interval.retry)
+        });
+        let Some(opening) = harmful.next() else { return Repeat::unexplained() };
+        let mut repeat = self.explain_interval(first, opening);
+        if let Some(fault) = self.leading_fault(first.request, opening) {
+            repeat.causes.insert(0, fault.cause());
+            // The other reasons follow from the fault, but a fresh start does not.
+            if self.is_fresh_start(opening) {
+                repeat.reason.clause = format!("{}; later, {}", fault.clause, repeat.reason.clause);
+            }
+        }
 
-        // Other requests can lie between the two. For example, request 1 charges, its retry is lost, and a restart
-        // sends request 3, which charges again. Give a second reason if the initiator has changed. Also give one if
-        // only the later lookup was stale, because a fresh one would have prevented the duplicate.
+        // Other requests can lie between the two. For example, a restart sends request 2, which is lost, and its retry
+        // charges again. Give a second reason if the initiator has changed. Also give one if only the later lookup was
+        // stale, because a fresh one would have prevented the duplicate.
         let has_stale_lookup = |interval: &Interval<'_>| {
             interval
                 .lookup_end
                 .is_some_and(|end| matches!(self.lookup_miss(end, first.effect), LookupMiss::StaleData(_)))
         };
-        if let Some(last_interval) = intervals.last()
-            && (last_interval.initiator != first_interval.initiator
-                || (has_stale_lookup(&last_interval) && !has_stale_lookup(&first_interval)))
+        // `max_by_key` returns the last of equal intervals.
+        if let Some(closing) = harmful.max_by_key(|interval| interval.initiator == RetryInitiator::Person)
+            && (closing.initiator != opening.initiator || (has_stale_lookup(closing) && !has_stale_lookup(opening)))
         {
-            let mut later = self.explain_interval(first, &last_interval);
-            let decision_to_resend = later.causes.pop();
-            repeat.causes.extend(decision_to_resend);
+            let later = self.explain_interval(first, closing);
+            repeat.causes.extend(later.causes);
             repeat.reason.clause = format!("{}; later, {}", repeat.reason.clause, later.reason.clause);
         }
         repeat
     }
 
-    /// Why the agent sent `interval.retry` after `interval.previous`.
+    /// The intervals that led to `retry`. They go back to `first`, or to the last fresh start after it.
+    fn way_to(self, first: &'a Message, retry: &Message) -> Vec<Interval<'a>> {
+        let intervals = self.intervals_after(first).take_while(|interval| interval.retry.id <= retry.id);
+        // In a recording of several operations, the requests in between may belong to other operations.
+        if self.trace.has_more_tasks() {
+            return intervals.take(1).collect();
+        }
+
+        let mut intervals: Vec<Interval<'a>> = intervals.collect();
+        let start = intervals.iter().rposition(|interval| self.is_fresh_start(interval)).unwrap_or(0);
+        intervals.split_off(start)
+    }
+
+    /// Whether the agent would have started again even after a success, as in a repeated turn.
+    fn is_fresh_start(self, interval: &Interval<'a>) -> bool {
+        match interval.initiator {
+            RetryInitiator::Restart | RetryInitiator::RepeatedTurn => true,
+            RetryInitiator::Person => false,
+            RetryInitiator::Agent | RetryInitiator::Sdk => {
+                interval.lookup_end.is_none() && self.obstacle(interval.previous).is_none()
+            }
+        }
+    }
+
+    /// Whether the service knew the request's key, and so did not run it.
+    fn was_recognised(self, request: &Message) -> bool {
+        let Some(arrival) = request.arrives_at() else { return false };
+        self.trace.events_at(arrival).iter().any(|event| match event.what {
+            EventKind::Replayed { request: id, .. } | EventKind::Held { request: id, .. } => id == request.id,
+            EventKind::Refused { request: id, refusal } => {
+                id == request.id && matches!(refusal, Refusal::InProgress | Refusal::AlreadyUsed | Refusal::KeyReused)
+            }
+            _ => false,
+        })
+    }
+
+    /// What went wrong first on the way from `first` to the `opening` interval.
+    fn leading_fault(self, first: &'a Message, opening: &Interval<'a>) -> Option<RequestObstacle> {
+        // An obstacle before a fresh start matters only if the run needs it. For example, a pinned key's record would
+        // have answered a repeated turn, if it had received the response.
+        if !self.is_fresh_start(opening) {
+            return self.obstacle(first);
+        }
+        let requests = if opening.previous.id == first.id { &[first][..] } else { &[first, opening.previous] };
+        requests.iter().find_map(|request| {
+            let obstacle = self.obstacle(request)?;
+            self.has_fewer_duplicates_without(request, obstacle.kind.injected_fault()?).then_some(obstacle)
+        })
+    }
+
+    /// Why the agent sent `interval.retry` after `interval.previous`. The only cause is the decision to send again.
     ///
-    /// The causes start with the obstacle, if any, that kept the previous request from getting a successful
-    /// response. They end with the decision to send again.
-    ///
-    /// Several reasons can apply, and the first of these wins: a person's decision, a restart, a lookup, the obstacle.
-    /// For example, if a request is delayed and a lookup then misses it, the reason is the lookup. If none applies,
-    /// the repeat was needless.
+    /// Several reasons can apply, and the first of these wins: a person's decision, a restart, a lookup, the obstacle
+    /// that kept the previous request from getting a successful response. For example, if a request is delayed and a
+    /// lookup then misses it, the reason is the lookup. If none applies, the repeat was needless.
     fn explain_interval(self, first: &FirstRequest<'a>, interval: &Interval<'a>) -> Repeat {
         let Interval { previous, retry, initiator, .. } = *interval;
         let agent_id = first.request.agent;
@@ -201,24 +272,18 @@ impl<'a> RunHistory<'a> {
         // `previous` is usually `first`. If they differ, the retry reacts to `previous`, but repeats the effect of
         // `first`. So a clause about the overlooked effect names `first`.
         let first_name = self.trace.message_label(first.request.id);
-        let obstacle = self.obstacle(previous);
-        let mut causes = Vec::from_iter(obstacle.as_ref().map(RequestObstacle::cause));
 
         // The agent may have reported "unknown", after which a person told it to run the operation again.
         if let Some(decision) = self.person_decision_between(previous, retry) {
             let clause = format!("the person looked before {first_name} took effect, and chose \"failed\"");
-            causes.push(Cause::new(decision.at, StageAnchor::Step(*decision), &clause));
-            return Repeat::new(agent_id, RepeatReasonKind::Person, clause, causes);
+            let cause = Cause::new(decision.at, StageAnchor::Step(*decision), &clause);
+            return Repeat::new(agent_id, RepeatReasonKind::Person, clause, vec![cause]);
         }
 
         if let Some(restart) = interval.restart {
-            if self.end_of_wait(previous).is_some_and(|end| matches!(end.what, EventKind::HarnessCrashed { .. })) {
-                // The obstacle is the crash itself, which the restart's clause already covers.
-                causes.clear();
-            }
             let clause = self.restart_clause(restart, &first_name, first.key_expired_early);
-            causes.push(Cause::of_agent(restart, &clause));
-            return Repeat::new(agent_id, RepeatReasonKind::Restart, clause, causes);
+            let cause = Cause::of_agent(restart, &clause);
+            return Repeat::new(agent_id, RepeatReasonKind::Restart, clause, vec![cause]);
         }
 
         // The agent looked for the effect, but the lookup failed or found nothing.
@@ -226,14 +291,14 @@ impl<'a> RunHistory<'a> {
             let miss = self.lookup_miss(lookup_end, first.effect);
             let effect_name = self.trace.effect_id(first.effect.id);
             let clause = format!("{}, so {agent} retried", miss.clause(&first_name, &effect_name));
-            causes.push(Cause::of_agent(lookup_end, &clause));
-            return Repeat::new(agent_id, RepeatReasonKind::Lookup(miss), clause, causes);
+            let cause = Cause::of_agent(lookup_end, &clause);
+            return Repeat::new(agent_id, RepeatReasonKind::Lookup(miss), clause, vec![cause]);
         }
 
         let is_sdk_retry = initiator == RetryInitiator::Sdk;
         let sender = if is_sdk_retry { "the SDK" } else { &agent };
-        if let Some(obstacle) = obstacle {
-            causes.extend(self.decision_after_obstacle(first, interval));
+        if let Some(obstacle) = self.obstacle(previous) {
+            let causes = Vec::from_iter(self.decision_after_obstacle(first, interval));
             let kind = RepeatReasonKind::Obstacle { kind: obstacle.kind, is_sdk_retry };
             return Repeat::new(agent_id, kind, format!("{}, so {sender} retried", obstacle.clause), causes);
         }
@@ -242,8 +307,8 @@ impl<'a> RunHistory<'a> {
         let has_succeeded = self.end_of_wait(previous).is_some_and(|end| end.at <= retry.sent_at);
         let when = if has_succeeded { "although it had succeeded" } else { "without waiting for its response" };
         let clause = format!("{sender} repeated {} {when}", self.trace.message_label(previous.id));
-        causes.push(Cause::of_sender(retry, &clause));
-        Repeat::new(agent_id, RepeatReasonKind::NeedlessRepeat { has_succeeded }, clause, causes)
+        let cause = Cause::of_sender(retry, &clause);
+        Repeat::new(agent_id, RepeatReasonKind::NeedlessRepeat { has_succeeded }, clause, vec![cause])
     }
 
     /// The decision to retry, as a cause. For an agent, the cause points at the end of the agent's wait. An SDK's
