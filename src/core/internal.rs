@@ -9,7 +9,7 @@ pub use crate::trace::key_miss::why_not_deduplicated;
 
 pub mod advise {
     pub use crate::advise::ci::CiSearch;
-    pub use crate::advise::given::GivenAnswers;
+    pub use crate::advise::given::{Certainty, GivenAnswers};
     pub use crate::advise::questionnaire::{
         RETENTION, all_questions, answer_index_in, answer_text_in, default_task, is_relevant, is_same_spec,
         questions_on_screen, retention_answer, spec_with_answers,
@@ -98,7 +98,7 @@ pub mod outcome {
 
 pub mod recipe {
     pub use crate::lesson::outline::code_outline;
-    pub use crate::recipe::vendor::mark_retention_as_guessed;
+    pub use crate::recipe::vendor::{cites_own_source, mark_retention_as_guessed};
     pub use crate::recipe::{COMMAND, GUARD_HINT, PINNING_SUMMARY, REPORT_UNKNOWN, STARTER_HINT, STEPS, fix};
 }
 

@@ -2,16 +2,41 @@
 
 use std::collections::BTreeSet;
 
-use super::questionnaire::{CLIENT_KEY, TIMEOUT, all_questions, answer_index_in};
+use super::questionnaire::{
+    CLIENT_KEY, CONCURRENT, KEY_SUPPORT, REPEAT, RESTARTS, RETENTION, TIMEOUT, all_questions, answer_index_in,
+    unlisted_restarts,
+};
 use super::{Answer, Question, default_scenario};
 use crate::model::Contract;
 use crate::model::spec::{KeySource, RunSpec};
+use crate::recipe::vendor::{self, Vendor};
 
 #[derive(Clone, Debug, Default)]
 pub struct GivenAnswers {
     question_ids: BTreeSet<String>,
     /// False if the answers about the client were prefilled from the user's own scenario.
     starts_from_built_in_client: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Certainty {
+    /// The answer comes from the user, their file, a probe or a vendor's documentation.
+    Stated,
+    /// It is a default that nobody has confirmed.
+    Assumed,
+    /// It is a retention that stands in for "not sure".
+    Guessed,
+}
+
+impl Certainty {
+    /// The words to append to an answer.
+    pub const fn mark(self) -> &'static str {
+        match self {
+            Self::Stated => "",
+            Self::Assumed => " (assumed)",
+            Self::Guessed => " (a guess)",
+        }
+    }
 }
 
 impl GivenAnswers {
@@ -47,16 +72,33 @@ impl GivenAnswers {
         }
     }
 
-    /// The IDs of the questions that have their default answer in `answered`, although the user did not choose it.
-    pub(super) fn assumed_in(&self, answered: &RunSpec) -> BTreeSet<String> {
+    pub(super) fn contains(&self, question_id: &str) -> bool {
+        self.question_ids.contains(question_id)
+    }
+
+    /// How far the answer that `answered` gives to a question can be trusted.
+    pub fn certainty(&self, question: &Question, answered: &RunSpec) -> Certainty {
+        let contract = &answered.settings().contract;
+        if question.id == RETENTION && vendor::is_retention_guessed(contract) {
+            return Certainty::Guessed;
+        }
+
+        let vendor = Vendor::of(contract);
+        let has_source = vendor.is_some() || vendor::cites_own_source(contract);
+        let is_stated_elsewhere = match question.id.as_str() {
+            KEY_SUPPORT | RETENTION | REPEAT => has_source,
+            CONCURRENT => has_source && !vendor.is_some_and(|vendor| vendor.is_concurrency_assumed),
+            // A file without a restart does not say that there is none.
+            RESTARTS => !unlisted_restarts(answered).is_empty(),
+            _ => !self.starts_from_built_in_client && !is_about_service(question),
+        };
+        if is_stated_elsewhere || self.contains(&question.id) {
+            return Certainty::Stated;
+        }
+
         let defaults = RunSpec::from_scenario(default_scenario(Contract::default()));
-        all_questions()
-            .into_iter()
-            .filter(|question| !self.question_ids.contains(&question.id))
-            .filter(|question| self.starts_from_built_in_client || is_about_service(question))
-            .filter(|question| answer_index_in(question, answered) == answer_index_in(question, &defaults))
-            .map(|question| question.id)
-            .collect()
+        let is_default = answer_index_in(question, answered) == answer_index_in(question, &defaults);
+        if is_default { Certainty::Assumed } else { Certainty::Stated }
     }
 }
 

@@ -26,11 +26,11 @@ use crate::model::spec::RunSpec;
 use crate::model::strategy::{KeyPolicy, OnExhausted, Survival, Verify};
 use crate::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Task, Text, json};
 use crate::recipe::vendor;
-pub(super) use spec::described_scenario;
 pub use spec::{
     all_questions, answer_index_in, answer_text_in, is_same_spec, questions_on_screen, retention_answer,
     spec_with_answers,
 };
+pub(super) use spec::{described_scenario, unlisted_restarts};
 
 /// The ID of "Which idempotency key does your client send?"
 pub(super) const CLIENT_KEY: &str = "client-key";

@@ -31,9 +31,8 @@ pub(super) fn try_recipe(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64
     let client_only = checked_policy(&spec_with_fixed_client(spec), stop, progress);
     let client_passes = client_only.swept.passes();
 
-    let changes = Changes::to_pass_safety_check(spec);
-    let service_must_change = !changes.service_changes().is_empty();
-    if service_must_change {
+    let changes = Changes::for_run(spec);
+    if changes.changes_service() {
         let remedy = try_with_fixed_service(spec, &changes, stop, progress);
         return RecipeTrial { remedy, stopgap: Some(client_only) };
     }
@@ -58,7 +57,7 @@ fn try_with_fixed_service(spec: &RunSpec, changes: &Changes, stop: &AtomicBool, 
     // The service's changes are advised in order to stop duplicates and false reports, so `is_harmless` is enough.
     // `passes` would also reject a client that asks a person even if nothing fails.
     if policy.swept.is_harmless() {
-        released::service_remedy(spec, &fixed_spec, changes.service_changes(), policy)
+        released::service_remedy(spec, &fixed_spec, &changes.service_changes(), policy)
     } else {
         Remedy::None
     }

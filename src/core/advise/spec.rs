@@ -6,7 +6,6 @@
 //! The check works on the [searched](super::searched) copy of the user's run. The verdict comes with two runs: an
 //! example to watch, and the [recommended](super::advice) policy to save for CI.
 
-use std::collections::BTreeSet;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -100,9 +99,8 @@ impl SpecAdvice {
         &self.answered
     }
 
-    /// The IDs of the questions whose answer is a default that the user did not give.
-    pub(super) fn assumed_answers(&self) -> BTreeSet<String> {
-        self.given.assumed_in(&self.answered)
+    pub(super) const fn given_answers(&self) -> &GivenAnswers {
+        &self.given
     }
 
     /// The results of the searches. For texts and example runs, call the methods of `SpecAdvice`, because those of
@@ -126,7 +124,7 @@ impl SpecAdvice {
         if self.results.is_safe() {
             return Changes::precautions_for_safe_client(&self.spec);
         }
-        self.results.proposes_changes().then(|| Changes::to_pass_safety_check(&self.spec))
+        self.results.proposes_changes().then(|| Changes::for_run(&self.spec))
     }
 
     /// The client after [`Self::changes`], as the safety check is given it.

@@ -35,7 +35,7 @@ use std::collections::BTreeSet;
 use super::spec::SpecAdvice;
 use crate::model::spec::HasSpec as _;
 use crate::model::text::capital;
-use crate::recipe::fix::Changes;
+use crate::recipe::fix::{Changes, FixStep};
 use crate::search::assumption::if_clause_suffix;
 use answers::AnswerSummary;
 pub use answers::service_title;
@@ -47,6 +47,8 @@ pub struct Ticket {
     /// The name of the service, such as `Stripe (v1)`.
     pub service: String,
     pub verdict: TicketVerdict,
+    /// A step for the queue, if it precedes the client's steps.
+    pub first_step: Option<String>,
     pub procedure: Procedure,
     /// The changes that the procedure does not cover.
     pub other_changes: Vec<String>,
@@ -106,18 +108,23 @@ impl SpecAdvice {
     /// Writes the ticket. That takes a few hundred simulated runs, so a screen should keep the result.
     pub fn ticket(&self) -> Ticket {
         let own_run = self.spec();
-        let changes =
-            if self.results().is_safe() { self.changes() } else { Some(Changes::to_pass_safety_check(own_run)) };
+        let changes = if self.results().is_safe() { self.changes() } else { Some(Changes::for_run(own_run)) };
         let client_changes = changes.as_ref().map(Changes::client_changes).unwrap_or_default();
         let recommended = changes.as_ref().map_or_else(|| own_run.clone(), Changes::spec_with_client_changes);
 
         let answers = AnswerSummary::new(self);
-        let blanks = Blanks { run: &recommended, lookup_lag: answers.lookup_lag() };
+        let blanks = Blanks { run: &recommended, lookup: answers.lookup() };
+        let (first_step, other_steps) = match changes.as_ref().map(Changes::steps).unwrap_or_default() {
+            [lease @ FixStep::Lease(_), rest @ ..] => (Some(lease.sentence(own_run)), rest),
+            all => (None, all),
+        };
+        let sends_once = changes.as_ref().and_then(Changes::reason_to_send_once).is_some();
         Ticket {
             service: service_title(&own_run.settings().contract),
             verdict: harm::verdict(self),
-            procedure: Procedure::new(self, client_changes, &blanks),
-            other_changes: other_changes::list(own_run, &recommended, changes.as_ref()),
+            first_step,
+            procedure: Procedure::new(self, &client_changes, &blanks),
+            other_changes: other_changes::list(own_run, &recommended, other_steps, sends_once),
             outlook: match &changes {
                 Some(changes) => Outlook::after_changes(self, changes),
                 None => Outlook::of_safe_client(self),
@@ -166,8 +173,9 @@ impl Ticket {
         }
     }
 
-    pub fn library_line(&self) -> TicketLine {
-        TicketLine::Text(self.procedure.first_line.clone())
+    /// The lines before the procedure: the queue's step, if it comes first, and the offer of the library.
+    pub fn opening_lines(&self) -> Vec<TicketLine> {
+        self.first_step.iter().chain([&self.procedure.first_line]).cloned().map(TicketLine::Text).collect()
     }
 
     pub fn client_lines(&self) -> Vec<TicketLine> {
@@ -202,7 +210,7 @@ impl Ticket {
     /// Everything between the verdict and the answers. A section may be empty.
     fn fix_sections(&self) -> [Vec<TicketLine>; 5] {
         [
-            vec![self.library_line()],
+            self.opening_lines(),
             self.client_lines(),
             self.person_lines(),
             self.other_change_lines(),
@@ -218,7 +226,8 @@ impl Ticket {
     /// Everything to do, as items that need no heading.
     pub fn checklist(&self) -> Vec<String> {
         let client_steps = self.client_lines().into_iter().filter(|line| matches!(line, TicketLine::Step(..)));
-        let mut items: Vec<String> = client_steps.map(|step| step.text()).collect();
+        let mut items = Vec::from_iter(self.first_step.clone());
+        items.extend(client_steps.map(|step| step.text()));
         items.push(joined(&self.person_lines(), " "));
         items.extend_from_slice(&self.other_changes);
         items

@@ -34,6 +34,14 @@ impl Task {
         self.effect.as_ref().unwrap_or_else(|| Effect::default_for(&self.args))
     }
 
+    /// Whether the arguments are those of a recorded request, as the probe and the lab store it: the tool once more,
+    /// beside the whole payload. The user's API has no arguments with those names.
+    pub(crate) fn wraps_request(&self) -> bool {
+        // A long route is shortened in `tool`, but not in the arguments.
+        let route = self.args.map().get("tool").and_then(|route| route.as_str());
+        route.is_some_and(|route| route.starts_with(&*self.tool))
+    }
+
     /// Whether a change to this argument turns a retry into a different operation.
     pub(crate) fn identifies_operation(&self, name: &str) -> bool {
         // Only text can be reworded. Any other new value, such as another amount, has a new meaning.

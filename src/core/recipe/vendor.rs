@@ -39,7 +39,9 @@ pub(crate) struct Vendor {
     pub(crate) key_place: Option<String>,
     /// How late an effect can appear in the vendor's own search. The preset does not simulate that.
     pub(crate) lookup_lag: Option<SimDuration>,
-    /// Sentences that follow the steps of the advice.
+    /// A sentence that opens the person's last step.
+    pub(crate) before_failed: Option<String>,
+    /// Sentences about reading a response, which follow the steps of the advice.
     pub(crate) warning: Option<String>,
 }
 
@@ -59,6 +61,11 @@ pub(crate) fn source_without_markers(contract: &Contract) -> Option<Source> {
     let mut source = contract.source.clone()?;
     source.unsaid.retain(|note| ![GUESSED_MARKER, STATED_MARKER].contains(&note.as_str()));
     (source != source_of_answers()).then_some(source)
+}
+
+/// Whether the contract names where its facts come from, as a probe's scenario does, and is no vendor's preset.
+pub fn cites_own_source(contract: &Contract) -> bool {
+    source_without_markers(contract).is_some() && cited_preset(contract).is_none()
 }
 
 /// Holds the marker of a contract that cites no documentation. The core has no clock, so there is no date.

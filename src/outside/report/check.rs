@@ -271,11 +271,11 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     report.add_blank_line();
     excerpt::add_run(report, run, run.worst());
 
-    let changes = Changes::to_pass_safety_check(spec);
+    let changes = Changes::for_run(spec);
     let remarks_on_client_fix = Vec::from_iter(needed_expectation(&changes, run));
 
     // The client may have nothing to change, as when the service is to blame. `add_changes` then drops the remarks.
-    let client_fix = fix::add_changes(report, &changes, spec, remarks_on_client_fix);
+    let client_fix = fix::add_changes(report, &changes, spec, &remarks_on_client_fix);
     if client_fix == ClientFix::Needed {
         let shown_only_with_details = "the material arguments, and a remedy for MCP clients";
         fix::add_footer(report, client_fix, shown_only_with_details);

@@ -146,8 +146,8 @@ fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: 
         return ClientFix::NotNeeded;
     }
 
-    let changes = Changes::to_pass_safety_check(search.spec());
-    let client_fix = fix::add_changes(report, &changes, failure.spec(), Vec::new());
+    let changes = Changes::for_run(search.spec());
+    let client_fix = fix::add_changes(report, &changes, failure.spec(), &[]);
     let can_network_copy_requests = search.bounds().kinds.contains(&FaultKind::Copied);
     if can_network_copy_requests && !search.scenario().contract.stores_keys() {
         report.add_line(NO_COPIES_HINT);

@@ -15,7 +15,7 @@
 //! part of the report at that stage.
 
 use retryscope_core::internal::recipe;
-use retryscope_core::internal::recipe::fix::{AdviceLine, Changes, longer_lease_advice};
+use retryscope_core::internal::recipe::fix::{AdviceLine, Changes};
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::Value;
 
@@ -33,36 +33,18 @@ pub(super) enum ClientFix {
     NotNeeded,
 }
 
-/// Adds the snippet, the client's changes and the service's changes. If the client has any, a sentence says
-/// whether they correct the `failing` run, and `remarks` follow.
+/// Adds the snippet and the steps of the fix. A sentence says which steps correct the `failing` run, and
+/// `client_remarks` follow the client's steps, if it has any.
 pub(super) fn add_changes(
     report: &mut Outline,
     changes: &Changes,
     failing: &RunSpec,
-    remarks: Vec<String>,
+    client_remarks: &[String],
 ) -> ClientFix {
     add_snippet(report, changes);
+    add_instructions(report, changes.lines(failing, client_remarks), changes.material_arguments_line().as_ref());
 
-    let material_arguments_line = changes.material_arguments_line();
-    let mut lines = changes.client_lines();
-    let has_client_steps = lines.iter().any(|line| matches!(line, AdviceLine::Step(_)));
-    if has_client_steps {
-        lines.extend(material_arguments_line.clone());
-        lines.push(AdviceLine::Remark(sufficiency_remark(changes, failing)));
-        lines.extend(remarks.into_iter().map(AdviceLine::Remark));
-    }
-    lines.extend(longer_lease_advice(failing).map(AdviceLine::Remark));
-    lines.extend(changes.retention_line());
-    lines.extend(changes.service_lines());
-    add_instructions(report, lines, material_arguments_line.as_ref());
-
-    if has_client_steps { ClientFix::Needed } else { ClientFix::NotNeeded }
-}
-
-/// Whether the client's changes are enough for a failing run of the user's scenario, as a sentence.
-fn sufficiency_remark(changes: &Changes, failing: &RunSpec) -> String {
-    let verb = if changes.fixed_client_survives(failing) { "That corrects" } else { "That alone does not correct" };
-    format!("{verb} this run.")
+    if changes.changes_client() { ClientFix::Needed } else { ClientFix::NotNeeded }
 }
 
 /// Adds a blank line, and the snippet if the client has anything to change.

@@ -1,7 +1,7 @@
 //! The fix that the Why screen describes and plays.
 //!
-//! A fix is a changed run and three lines of text: the main change, further changes, and a closing remark.
-//! The core finds the changes by simulation. For example, a recorded client without a key may get:
+//! A simulated run gets the core's steps, in the core's order. A recorded run has its own advice. For example, a
+//! recorded client without a key may get:
 //!
 //! ```text
 //! Pin the key: save it and the first arguments, and resend those.
@@ -10,7 +10,7 @@
 //! ```
 
 use retryscope_core::internal::recipe;
-use retryscope_core::internal::recipe::fix::{self, RunFix};
+use retryscope_core::internal::recipe::fix::{self, RunFix, StepRole};
 use retryscope_core::internal::spec::{HasSpec as _, PinOptions, Policy, RunSpec};
 use retryscope_core::model::{Contract, Scenario, Strategy, Text};
 use retryscope_core::trace::OutcomeKind;
@@ -19,62 +19,47 @@ use retryscope_core::trace::world::Charge;
 use super::causes::{RunHistory, have_same_key};
 
 pub(crate) struct Fix {
-    /// The three lines, joined by newlines. The second may be empty.
-    pub(crate) text: String,
-    /// The inputs of the run, with the fix applied.
+    /// Each step, as its role and its sentence.
+    pub(crate) steps: Vec<(StepRole, String)>,
+    /// For example, "The service already honours keys."
+    pub(crate) closing_remark: &'static str,
+    /// The inputs of the run, with the leading steps applied.
     pub(crate) spec: RunSpec,
     /// See [`RunFix::is_shown_by_preset`].
     pub(crate) is_shown_by_preset: bool,
 }
 
-/// The three lines of a fix.
-#[derive(Clone, Copy)]
-struct FixText<'a> {
-    main_change: &'a str,
-    further_changes: &'a str,
-    closing_remark: &'a str,
-}
+impl Fix {
+    pub(crate) fn of_simulation(fix: &RunFix) -> Self {
+        Self {
+            steps: fix.steps().collect(),
+            closing_remark: fix.closing_remark,
+            spec: fix.spec.clone(),
+            is_shown_by_preset: fix.is_shown_by_preset,
+        }
+    }
 
-impl FixText<'_> {
-    fn joined(self) -> String {
-        [self.main_change, self.further_changes, self.closing_remark].join("\n")
+    /// Three lines: the steps that `spec` has taken, the later steps, and the closing remark. The second may be empty.
+    pub(crate) fn text(&self) -> String {
+        let paragraph = |is_applied: bool| {
+            let steps = self.steps.iter().filter(|(role, _)| role.is_applied() == is_applied);
+            steps.map(|(_, sentence)| sentence.as_str()).collect::<Vec<_>>().join(" ")
+        };
+        format!("{}\n{}\n{}", paragraph(true), paragraph(false), self.closing_remark)
     }
 }
 
 /// `None` if no fix could be confirmed by simulation.
 pub(crate) fn find(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<Fix> {
-    let is_recorded = history.trace.observed().is_some();
-    if is_recorded { for_recording(history, duplicate) } else { for_simulation(history.trace.spec()) }
-}
-
-/// The core finds three kinds of change. Suppose that a client retries, and its service ignores keys:
-///
-/// | Kind | Meaning | Example |
-/// |---|---|---|
-/// | Needed | It corrects this run. | Send once. |
-/// | Precautionary | Only other faults need it. | Drop a cache that takes equal arguments for a repeat. |
-/// | Postponed | It is not applied, because the client can correct this run alone. | Make the service honour keys. |
-fn for_simulation(run: &RunSpec) -> Option<Fix> {
-    let simulated = fix::find(run)?;
-
-    let mut further = simulated.precautionary_changes;
-    further.extend(fix::longer_lease_advice(run));
-    if !simulated.postponed_changes.is_empty() {
-        // This warning goes in the second line, because a small window leaves out the third.
-        further.push("A risk remains.".to_owned());
-        further.extend(simulated.postponed_changes);
+    if history.trace.observed().is_some() {
+        return for_recording(history, duplicate);
     }
-    let text = FixText {
-        main_change: &simulated.needed_changes.join(" "),
-        further_changes: &further.join(" "),
-        closing_remark: simulated.closing_remark,
-    };
-    Some(Fix { text: text.joined(), spec: simulated.spec, is_shown_by_preset: simulated.is_shown_by_preset })
+    fix::find(history.trace.spec()).as_ref().map(Fix::of_simulation)
 }
 
 /// The fix for a real client, whose code is unknown. It starts from a simulated client that follows the recipe, and
 /// finds the changes that even such a client would need. The text is one piece of [`Advice`], and leaves out
-/// postponed changes.
+/// the later steps.
 fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<Fix> {
     let simulated = fix::find(&with_client_following_recipe(history.trace.scenario()))?;
     let advice = Advice::choose(history, duplicate, &simulated);
@@ -85,34 +70,25 @@ fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<
     let remark_on_resending =
         if history.trace.knows_contract() { simulated.closing_remark } else { "The service must honour the key." };
 
-    let text = match &advice {
-        Advice::SendOnce => FixText {
-            main_change: "Send once.",
-            further_changes: ask_a_person,
-            closing_remark: simulated.closing_remark,
-        },
-        Advice::GoBeyondRecipe { changes, already_resends_key } => FixText {
-            main_change: changes,
-            further_changes: if *already_resends_key { "" } else { pin_the_key },
-            closing_remark: remark_on_resending,
-        },
-        Advice::RepairService => FixText {
-            main_change: "The service must save each key atomically with its effect, and keep it.",
-            further_changes: "",
-            closing_remark: "The client had one key already.",
-        },
-        Advice::ReportUnknown => FixText {
-            main_change: recipe::REPORT_UNKNOWN,
-            further_changes: "",
-            closing_remark: "Retry only with a pinned key.",
-        },
-        Advice::FollowRecipe => {
-            FixText { main_change: pin_the_key, further_changes: ask_a_person, closing_remark: remark_on_resending }
+    let (main_change, further_change, closing_remark) = match &advice {
+        Advice::SendOnce => ("Send once.", Some(ask_a_person), simulated.closing_remark),
+        Advice::GoBeyondRecipe { changes, already_resends_key } => {
+            (changes.as_str(), (!already_resends_key).then_some(pin_the_key), remark_on_resending)
         }
+        Advice::RepairService => (
+            "The service must save each key atomically with its effect, and keep it.",
+            None,
+            "The client had one key already.",
+        ),
+        Advice::ReportUnknown => (recipe::REPORT_UNKNOWN, None, "Retry only with a pinned key."),
+        Advice::FollowRecipe => (pin_the_key, Some(ask_a_person), remark_on_resending),
     };
+    let mut steps = vec![(StepRole::Needed, main_change.to_owned())];
+    steps.extend(further_change.map(|change| (StepRole::Precaution, change.to_owned())));
+
     // The run that plays the fix must have the repaired service that the text asks for.
     let spec = if advice == Advice::RepairService { with_standard_service(&simulated.spec) } else { simulated.spec };
-    Some(Fix { text: text.joined(), spec, is_shown_by_preset: advice == Advice::FollowRecipe })
+    Some(Fix { steps, closing_remark, spec, is_shown_by_preset: advice == Advice::FollowRecipe })
 }
 
 /// What to tell the author of a recorded client. Only the first variant that applies is shown.
@@ -143,7 +119,7 @@ impl Advice {
         let both_effects_had_same_key = duplicate.is_some_and(|duplicate| {
             history.earlier_effect_to_compare(duplicate).is_some_and(|original| have_same_key(original, duplicate))
         });
-        let changes = [simulated.needed_changes.as_slice(), &simulated.precautionary_changes].concat().join(" ");
+        let changes = simulated.describe(&[StepRole::Needed, StepRole::Precaution]);
         if !changes.is_empty() {
             Self::GoBeyondRecipe { changes, already_resends_key: both_effects_had_same_key }
         } else if both_effects_had_same_key {

@@ -21,6 +21,7 @@ use std::sync::{Arc, OnceLock};
 
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::names;
+use retryscope_core::internal::recipe::fix::{self, RunFix};
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use retryscope_core::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope_core::sim::Simulator;
@@ -111,6 +112,8 @@ pub struct Grid {
     traces: Vec<OnceLock<Option<Arc<Trace>>>>,
     /// The cache of [`Self::is_fixed_by_preset`], in the same order.
     fixed_by_preset: Vec<OnceLock<bool>>,
+    /// The cache of [`Self::simulated_fix`], in the same order.
+    fixes: Vec<OnceLock<Option<RunFix>>>,
     /// The summary also shows how a hashed and a pinned key cope if a response is lost and the model rewords its retry.
     /// These are the outcomes of those two runs, which belong to no cell. They are simulated on first use.
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
@@ -161,6 +164,11 @@ impl Grid {
         } else {
             *self.fixed_by_preset[self.index(self.chosen)].get_or_init(|| decide(run))
         }
+    }
+
+    /// The fix for the chosen cell's run. Finding it takes several simulations, so it is cached.
+    pub(crate) fn simulated_fix(&self) -> Option<&RunFix> {
+        self.fixes[self.index(self.chosen)].get_or_init(|| fix::find(self.current_run().spec())).as_ref()
     }
 
     /// The first column that has this name, or holds the preset of this name. So a lesson that asks for `pinned-key`

@@ -425,8 +425,8 @@ fn the_checklist_omits_items_that_do_not_apply() {
     let scenario = default_scenario(Contract::preset("stripe-v1").expect("a preset"));
     let once = answered(&answered(&scenario, "tries", "once-asks"), "client-key", "per-intent");
     let items = checklist::of(&advise(&once, &NEVER)).join(" ");
-    // Even with one attempt, a restart sends the key again.
-    assert!(items.contains("under 23 hours old") && items.contains("Send at most 1 time in"), "{items}");
+    // Even with one attempt, a restart sends the key again. A procedure that resends allows two sends.
+    assert!(items.contains("under 23 hours old") && items.contains("Send at most 2 times in"), "{items}");
     assert!(!items.contains("owner"), "{items}");
     // File names are quoted for the shell.
     let line = report::advise::ci_line(&advise(&once, &NEVER), "my retries.json");

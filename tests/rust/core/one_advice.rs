@@ -9,7 +9,7 @@ use retryscope::search::fix::{NEVER, is_unsafe, is_wrong};
 use retryscope::trace::OutcomeKind;
 use retryscope::tui::why::Why;
 use retryscope_core::internal::advise::SpecAdvice;
-use retryscope_core::internal::recipe::fix::{self, AdviceLine, Changes};
+use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
@@ -50,24 +50,12 @@ fn any_file() -> impl Strategy<Value = RunSpec> {
     })
 }
 
-fn any_wrong_file() -> impl Strategy<Value = RunSpec> {
-    any_file().prop_filter("ends well", |file| is_wrong(outcome(file, &file.base_scenario().fault)))
-}
-
 fn read(file: &Value) -> RunSpec {
     RunSpec::from_json(&file.to_string()).expect("a scenario")
 }
 
 fn outcome(run: &RunSpec, fault: &Fault) -> OutcomeKind {
     run.with_fault(fault.clone()).simulate().expect("a short run").worst()
-}
-
-fn steps(lines: Vec<AdviceLine>) -> Vec<String> {
-    lines.into_iter().filter_map(|line| if let AdviceLine::Step(step) = line { Some(step) } else { None }).collect()
-}
-
-fn all_steps(changes: &Changes) -> Vec<String> {
-    steps([changes.client_lines(), changes.service_lines()].concat())
 }
 
 /// The steps in a command's output.
@@ -152,14 +140,14 @@ proptest! {
     /// Whatever the changed client still does wrong is due to a weakness that the advice names, and goes with it.
     #[test]
     fn the_clients_changes_alone_do_harm_only_through_a_named_weakness(file in any_file(), other in sensible().boxed()) {
-        let changes = Changes::for_stated_fault(&file);
+        let changes = Changes::for_run(&file);
         let [client_only, complete] = [changes.spec_with_client_changes(), changes.spec_with_all_changes()];
         prop_assert_eq!((client_only.check(), complete.check()), (Ok(()), Ok(())));
         prop_assert_eq!(&client_only.settings().contract, &file.settings().contract);
 
         for fault in Fault::presets().iter().chain([&file.base_scenario().fault, &other.fault]) {
             let after = outcome(&client_only, fault);
-            prop_assert!(!is_wrong(after) || !changes.service_lines().is_empty(), "{after} in {}", json!(client_only.with_fault(fault.clone())));
+            prop_assert!(!is_wrong(after) || changes.changes_service(), "{after} in {}", json!(client_only.with_fault(fault.clone())));
             let after = outcome(&complete, fault);
             prop_assert!(!is_wrong(after), "{after} in {}", json!(complete.with_fault(fault.clone())));
         }
@@ -167,27 +155,9 @@ proptest! {
 
     #[test]
     fn a_client_that_has_made_its_changes_is_told_nothing_more(file in any_file()) {
-        let changes = Changes::for_stated_fault(&file);
-        let again = Changes::for_stated_fault(&read(&json!(changes.spec_with_client_changes())));
-        prop_assert_eq!(steps(again.client_lines()), [""; 0], "{}", json!(file));
-    }
-}
-
-proptest! {
-    // Most generated files end well, so each case here takes several simulations.
-    #![proptest_config(times(if effort::is_thorough() { 1_500 } else { 500 }))]
-
-    #[test]
-    fn why_has_the_changes_of_the_file(file in any_wrong_file()) {
-        let fix = fix::find(&file).expect("a fix");
-        let [mut said, mut expected] =
-            [[fix.needed_changes, fix.precautionary_changes, fix.postponed_changes].concat(), all_steps(&Changes::for_stated_fault(&file))];
-        // Why starts with the changes that this run needs, but the one that has to wait stays last.
-        let waits = |steps: &[String]| steps.iter().position(|step| step.starts_with("Only after that"));
-        prop_assert!(waits(&said).is_none_or(|index| index + 1 == said.len()), "{said:?}");
-        said.sort();
-        expected.sort();
-        prop_assert_eq!(said, expected);
+        let changes = Changes::for_run(&file);
+        let again = Changes::for_run(&read(&json!(changes.spec_with_client_changes())));
+        prop_assert!(!again.changes_client(), "{}", json!(file));
     }
 }
 
@@ -212,7 +182,7 @@ fn every_command_gives_the_same_changes_and_recommends_only_commands_that_run() 
 
         let run = file.simulate().expect("a short run");
         let said = Why::new(&run, run.end()).said.expect("a fix");
-        assert!(expected.iter().all(|step| said.contains(step)), "{said}\n{expected:?}");
+        assert!(said.replace('\n', " ").starts_with(&expected.join(" ")), "{said}\n{expected:?}");
 
         for command in [&checked, &advised, &searched].into_iter().flat_map(|output| commands_in(output)) {
             let (status, output) = folder.run(command);
@@ -241,11 +211,8 @@ fn the_lifetime_is_the_retention_minus_one_timeout_or_a_24th() {
     ] {
         let strategy = json!({ "key": "per-attempt", "timeout": timeout });
         let file = read(&json!({ "strategy": strategy, "fault": "none", "contract": { "retention": retention } }));
-        let stated = Changes::for_stated_fault(&file)
-            .spec_with_client_changes()
-            .key_source()
-            .pin_options()
-            .map(|pin| pin.key_lifetime);
+        let stated =
+            Changes::for_run(&file).spec_with_client_changes().key_source().pin_options().map(|pin| pin.key_lifetime);
         assert_eq!(stated, lifetime.parse::<SimDuration>().ok(), "{retention}, {timeout}");
     }
 }
@@ -260,7 +227,7 @@ fn a_service_is_not_told_to_change_what_does_no_harm() {
         json!({ "processing": "5s", "lock": "6s" }),
     ] {
         let file = read(&json!({ "strategy": "naive-retry", "fault": "lost-ack", "contract": contract }));
-        assert_eq!(Changes::for_stated_fault(&file).service_lines(), [], "{contract}");
+        assert!(!Changes::for_run(&file).changes_service(), "{contract}");
         assert!(SpecAdvice::advise(&file, &NEVER).results().is_recommendation_safe(), "{contract}");
     }
 }
@@ -283,7 +250,7 @@ fn a_changed_amount_stays_material() {
     for key in ["hashed", "pinned"] {
         let file = read(&json!({ "strategy": { "key": key }, "fault": "lost-ack", "whatIf": [rewording] }));
         assert_eq!(
-            outcome(&Changes::for_stated_fault(&file).spec_with_client_changes(), &file.base_scenario().fault),
+            outcome(&Changes::for_run(&file).spec_with_client_changes(), &file.base_scenario().fault),
             OutcomeKind::HonestUnknown,
             "{key}"
         );
@@ -372,5 +339,37 @@ fn explore_gives_one_wait_which_outlasts_the_request_that_it_found() {
         let advice = "wait as long as a request can take, here 1 h.\nThat corrects this run.";
         assert!(output.contains(advice) && output.matches("must first wait").count() == 1, "{output}");
         assert!(!output.contains("already follows the recipe"), "{output}");
+    }
+}
+
+#[test]
+fn a_lease_that_corrects_the_run_alone_is_the_first_step_of_every_command() {
+    let fault = json!([{ "call": 1, "request": { "lease": "5s", "deliveries": 3 } }]);
+    let file =
+        json!({ "strategy": "naive-retry", "fault": fault, "contract": { "keys": "ignored", "processing": "12s" } });
+    let folder = Folder::with("lease", &file);
+
+    for command in ["check", "explore --calls 2 --faults 1", "advise", "advise --format markdown"] {
+        let (_, output) = folder.run(&format!("{command} mine.json"));
+
+        let lease = output.find("Raise the queue's lease to 28 seconds").expect(&output);
+        let client = output.find("send once").expect(&output);
+        assert!(lease < client, "{output}");
+        assert_eq!(output.matches("Raise the queue's lease").count(), 1, "{output}");
+    }
+}
+
+#[test]
+fn the_harness_gets_the_attempts_of_an_sdk_whose_retries_are_turned_off() {
+    let sdk = json!({ "retries": 2, "repeatsKey": true, "timeout": "5s", "backoff": "500ms" });
+    let two_lost = json!([{ "call": 1, "request": "lose" }, { "call": 2, "request": "lose" }]);
+    for (key, on_timeout) in [("per-run", "retry"), ("per-run", "escalate"), ("pinned", "fail")] {
+        let strategy = json!({ "key": key, "maxAttempts": 1, "onTimeout": on_timeout, "transport": sdk });
+        let file = read(&json!({ "strategy": strategy, "fault": two_lost, "contract": "stripe-v1" }));
+
+        let advised = SpecAdvice::advise(&file, &NEVER).recommended_spec();
+
+        assert_eq!(advised.settings().strategy.transport, None, "{strategy}");
+        assert_eq!(outcome(&advised, &file.base_scenario().fault), OutcomeKind::Right, "{strategy}");
     }
 }

@@ -128,7 +128,7 @@ fn assert_has_the_procedure_of_its_scenario(answered: &Answered, advice: &SpecAd
     assert!(lifetime.is_none_or(|lifetime| deadline <= lifetime && lifetime < deadline + deadline), "{text}");
     assert!(contract.retention.limit().is_none_or(|retention| deadline + strategy.timeout <= retention), "{text}");
     assert_eq!(time_after(&text, "key lifetime of "), Some(deadline), "{text}");
-    assert!(says(&format!("Send at most {} time", strategy.max_attempts)), "{text}");
+    assert!(says(&format!("Send at most {} times", strategy.max_attempts.get().max(2))), "{text}");
     true
 }
 
@@ -324,7 +324,7 @@ fn the_timeout_of_an_sdk_is_never_raised() {
 
     let (_, output) = support::run_on_file("check", &file);
 
-    assert!(output.contains("Turn off the SDK's retries.") && !output.contains("Raise the timeout"), "{output}");
+    assert!(output.contains("Turn off the SDK's retries") && !output.contains("Raise the timeout"), "{output}");
 }
 
 #[test]
@@ -426,4 +426,58 @@ fn the_harm_names_an_sdk_that_drops_the_key() {
     let report = report("stripe-v1", "client-key=pinned timeout=sdk-retries-without-key");
 
     assert!(report.contains("\nYour SDK retries without the key. If a response is lost"), "{report}");
+}
+
+#[test]
+fn the_person_also_waits_for_a_search_unless_its_lag_is_stated() {
+    for (contract, answers, is_stated) in [
+        ("stripe-v1", "", false),
+        ("github-create-issue", "", false),
+        ("paypal", "", true),
+        ("stripe-v1", "lookup=old", true),
+        ("stripe-v1", "lookup=alike", true),
+    ] {
+        let text = report(contract, answers);
+
+        assert_eq!(text.contains("for late requests, plus the longest time"), !is_stated, "{text}");
+        assert!(!text.contains("shows every charge at once"), "{text}");
+    }
+}
+
+#[test]
+fn a_vendors_caution_precedes_the_persons_decision() {
+    let stripe = ticket(&json!("naive-retry"), &json!("stripe-v1")).procedure;
+
+    assert!(stripe.person_steps.last().unwrap().starts_with("Asks Stripe before saving \"failed\""));
+    assert_eq!(stripe.last_lines[0], "Only the status `succeeded` is a success.");
+}
+
+#[test]
+fn a_file_is_restarted_only_by_hand_as_an_assumption_and_only_if_nothing_else_starts_it() {
+    let lease = json!([{ "call": 1, "request": { "lease": "5s", "deliveries": 2 } }]);
+    for (what_if, fault, ending) in [
+        (json!([]), json!("none"), "; restarted only by hand (assumed)."),
+        (json!(["agent-restarts"]), json!("none"), "with no saved state."),
+        (json!(["turn-repeats"]), json!("none"), "the turn repeats."),
+        (json!([]), lease, "; a queue delivers the request again."),
+    ] {
+        let file = read(&json!({ "strategy": "naive-retry", "fault": fault, "whatIf": what_if }));
+
+        let [_, client] = without_search(&file, &unsafe_result()).ticket().answers;
+
+        assert!(client.ends_with(ending), "{client}");
+        assert_eq!(client.contains("by hand"), ending.contains("by hand"), "{client}");
+    }
+}
+
+#[test]
+fn the_parts_of_a_recorded_request_are_not_named_as_arguments() {
+    let task = json!({ "id": "probe", "tool": "POST /orders", "args": { "tool": "POST /orders", "body": "{}" } });
+    let file = json!({ "task": task, "strategy": "naive-retry", "fault": "lost-ack" });
+
+    let advised = without_search(&read(&file), &unsafe_result()).ticket().text();
+    let (_, checked) = support::run_on_file("check", &file);
+
+    assert!(advised.contains("pin the key") && !advised.contains("compare these"), "{advised}");
+    assert!(checked.contains("Pin the key") && !checked.contains("which a retry must not change"), "{checked}");
 }

@@ -230,3 +230,18 @@ fn from_a_quiz_the_advice_starts_from_its_defaults() {
 
     assert_eq!(app.advising().expect("open").scenario(), &default_scenario(Contract::default()));
 }
+
+#[test]
+fn the_questionnaire_marks_the_guess_and_the_defaults_in_a_probes_scenario() {
+    let source =
+        r#"{"address": "POST http://localhost/orders", "read": "2027-01-03", "unsaid": ["key retention (a guess)"]}"#;
+    let file = format!(r#"{{"strategy": "pinned-intent-key", "fault": "none", "contract": {{"source": {source}}}}}"#);
+    let mut app = open_file(&file);
+
+    press(&mut app, "y");
+
+    let shown = words(&screen(&app));
+    assert!(shown.contains("Key support yes, optional Key retention forever (a guess)"), "{shown}");
+    assert!(shown.contains("immediately (assumed)"), "{shown}");
+    assert!(shown.contains("The answers about the service are from your file."), "{shown}");
+}

@@ -2,6 +2,7 @@
 
 mod causes;
 mod fix;
+mod generated;
 mod settings;
 
 use std::fmt::Write as _;

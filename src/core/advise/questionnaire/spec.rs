@@ -9,9 +9,11 @@
 
 use serde_json::{Value, json};
 
-use super::{Answer, CLIENT_KEY, Question, RETENTION, is_same_service, preset_name_or};
+use super::{Answer, CLIENT_KEY, Question, RESTARTS, RETENTION, is_same_service, preset_name_or};
 use crate::advise::rewording;
+use crate::model::circumstance::Circumstance;
 use crate::model::contract::Retention;
+use crate::model::fault::RequestDelivery;
 use crate::model::spec::{KeySource, PinOptions, RunSpec};
 use crate::model::strategy::Attempts;
 use crate::model::{Scenario, SimDuration, Text, json};
@@ -57,6 +59,9 @@ pub fn answer_index_in(question: &Question, run: &RunSpec) -> Option<usize> {
 
 /// The text of the answer that describes the run, or the run's own value if none does.
 pub fn answer_text_in(question: &Question, run: &RunSpec) -> String {
+    if question.id == RESTARTS {
+        return restarts_text(question, run);
+    }
     let Some(index) = pinned_or_hashed_answer(question, run) else {
         return question.answer_text(&described_scenario(run));
     };
@@ -70,6 +75,34 @@ pub fn answer_text_in(question: &Question, run: &RunSpec) -> String {
         }
         _ => question.answers[index].say.to_string(),
     }
+}
+
+/// The answer to "Can the whole task be started again?". It is "only by hand" only if nothing else starts the task.
+fn restarts_text(question: &Question, run: &RunSpec) -> String {
+    let scenario = described_scenario(run);
+    let mut parts = unlisted_restarts(run);
+    if parts.is_empty() || scenario.strategy.crash.is_some() || !scenario.others.is_empty() {
+        parts.insert(0, question.answer_text(&scenario));
+    }
+    parts.join("; ")
+}
+
+/// A clause for each way of starting the task again that no answer can set or remove.
+pub(in crate::advise) fn unlisted_restarts(run: &RunSpec) -> Vec<String> {
+    let inlined = run.with_circumstances_inlined();
+    let settings = inlined.settings();
+    let restarts = inlined.circumstances().iter().filter(|circumstance| {
+        matches!(
+            circumstance,
+            Circumstance::Restart { .. } | Circumstance::TurnRepeats(_) | Circumstance::SecondWorker(_)
+        )
+    });
+    let mut clauses: Vec<String> = restarts.map(|circumstance| circumstance.describe(&settings.task)).collect();
+
+    if settings.fault.plan.calls.iter().any(|call| matches!(call.request, RequestDelivery::Leased { .. })) {
+        clauses.push("a queue delivers the request again".to_owned());
+    }
+    clauses
 }
 
 /// The scenario from which the answers are read.

@@ -1,17 +1,19 @@
 //! The user's answers in two lines, from which the reader of a [ticket](super) can tell whether it applies to them.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use super::harm::flaw_of_key;
-use crate::advise::is_same_service;
+use super::procedure::Lookup;
+use crate::advise::given::Certainty;
 use crate::advise::questionnaire::{
     ATTEMPTS, CLIENT_KEY, CONCURRENT, KEY_SUPPORT, LOOKUP, LOOKUP_SUPPORT, REPEAT, RESTARTS, RETENTION, TIMEOUT,
     all_questions, answer_index_in, answer_text_in, described_scenario, is_relevant,
 };
 use crate::advise::spec::SpecAdvice;
+use crate::advise::{Question, is_same_service};
 use crate::model::contract::{InProgress, Keys, ReadPath, Repeat};
 use crate::model::number::counted;
-use crate::model::spec::HasSpec as _;
+use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::strategy::OnExhausted;
 use crate::model::{Contract, SimDuration, Strategy};
 use crate::recipe::vendor::{self, Vendor};
@@ -44,40 +46,36 @@ fn describe_retention(contract: &Contract) -> String {
 pub(super) struct AnswerSummary<'a> {
     advice: &'a SpecAdvice,
     contract: &'a Contract,
-    /// The IDs of the questions whose answer comes from neither the user nor a vendor's documentation.
-    assumed: BTreeSet<String>,
+    /// By the ID of each question.
+    certainties: BTreeMap<String, Certainty>,
 }
 
 impl<'a> AnswerSummary<'a> {
     pub(super) fn new(advice: &'a SpecAdvice) -> Self {
-        let contract = &advice.spec().settings().contract;
-        let mut assumed = advice.assumed_answers();
-        if let Some(vendor) = Vendor::of(contract) {
-            assumed.retain(|id| match id.as_str() {
-                KEY_SUPPORT | RETENTION | REPEAT => false,
-                CONCURRENT => vendor.is_concurrency_assumed,
-                _ => true,
-            });
-        }
-        Self { advice, contract, assumed }
+        let certainties = all_questions().into_iter().map(|question| {
+            let certainty = advice.given_answers().certainty(&question, advice.answered_spec());
+            (question.id, certainty)
+        });
+        Self { advice, contract: &advice.spec().settings().contract, certainties: certainties.collect() }
     }
 
-    /// How late an effect can appear in a lookup. `None` if the service has no lookup.
-    pub(super) fn lookup_lag(&self) -> Option<SimDuration> {
-        if self.contract.reads.path != ReadPath::Works {
-            return None;
+    pub(super) fn lookup(&self) -> Lookup {
+        let reads = &self.contract.reads;
+        if reads.path != ReadPath::Works {
+            return Lookup::None;
         }
-        match Vendor::of(self.contract).and_then(|vendor| vendor.lookup_lag) {
-            Some(documented) if self.assumed.contains(LOOKUP_SUPPORT) => Some(documented),
-            _ => Some(self.contract.reads.lag),
+        // A contract has no lag by default, so only an answer can state that there is none.
+        if !reads.lag.is_zero() || self.advice.given_answers().contains(LOOKUP_SUPPORT) {
+            return Lookup::Lag(reads.lag);
         }
+        Vendor::of(self.contract).and_then(|vendor| vendor.lookup_lag).map_or(Lookup::UnknownLag, Lookup::Lag)
     }
 
     fn mark(&self, question_id: &str) -> &'static str {
-        if self.assumed.contains(question_id) { " (assumed)" } else { "" }
+        self.certainties[question_id].mark()
     }
 
-    /// For example, `Service: no keys, or not sure. Charges can be found at once by customer and amount (assumed).`
+    /// For example, `Service: no keys, or not sure. Charges can be found by customer and amount (assumed).`
     pub(super) fn service_line(&self) -> String {
         let contract = self.contract;
         let keys = match contract.keys {
@@ -90,8 +88,7 @@ impl<'a> AnswerSummary<'a> {
 
         let mut sentences = vec![format!("{keys}{}", self.mark(KEY_SUPPORT))];
         if contract.stores_keys() {
-            let mark = if vendor::is_retention_guessed(contract) { " (a guess)" } else { self.mark(RETENTION) };
-            sentences.push(format!("They are kept {}{mark}", describe_retention(contract)));
+            sentences.push(format!("They are kept {}{}", describe_retention(contract), self.mark(RETENTION)));
             sentences.push(self.describe_repeat());
         }
         sentences.push(self.describe_lookup());
@@ -117,19 +114,23 @@ impl<'a> AnswerSummary<'a> {
     }
 
     fn describe_lookup(&self) -> String {
-        let Some(lag) = self.lookup_lag() else { return "Charges cannot be looked up".to_owned() };
-        let when = if lag.is_zero() { "at once".to_owned() } else { format!("after {}", lag.in_words()) };
+        let when = match self.lookup() {
+            Lookup::None => return "Charges cannot be looked up".to_owned(),
+            Lookup::UnknownLag => String::new(),
+            Lookup::Lag(SimDuration::ZERO) => " at once".to_owned(),
+            Lookup::Lag(lag) => format!(" after {}", lag.in_words()),
+        };
         let criterion = if self.contract.reads.by_key { "key" } else { "customer and amount" };
-        format!("Charges can be found {when} by {criterion}{}", self.mark(LOOKUP_SUPPORT))
+        format!("Charges can be found{when} by {criterion}{}", self.mark(LOOKUP_SUPPORT))
     }
 
     /// For example, `Client: no lookup; 3 attempts, then "failed"; 30-second timeout, no SDK retries; restarted only by
-    /// hand.`
+    /// hand (assumed).`
     pub(super) fn client_line(&self) -> String {
         let run = self.advice.answered_spec();
         let strategy = described_scenario(run).strategy;
         // The ticket begins with a flawed key, so that key is repeated only to mark it as assumed.
-        let names_key = flaw_of_key(self.advice).is_none() || self.assumed.contains(CLIENT_KEY);
+        let names_key = flaw_of_key(self.advice).is_none() || self.certainties[CLIENT_KEY] == Certainty::Assumed;
 
         let mut parts = Vec::new();
         for question in all_questions() {
@@ -138,16 +139,21 @@ impl<'a> AnswerSummary<'a> {
                 CLIENT_KEY if names_key && is_relevant(&question, run) => format!("key: {}", answer()),
                 ATTEMPTS => describe_attempts(&strategy),
                 TIMEOUT => format!("{}, {}", describe_timeout(strategy.timeout), describe_sdk(&strategy)),
-                RESTARTS if strategy.crash.is_some() || answer_index_in(&question, run).is_some() => {
-                    format!("restarted {}", answer())
-                }
-                LOOKUP | RESTARTS => answer(),
+                RESTARTS => describe_restarts(&question, run),
+                LOOKUP => answer(),
                 _ => continue,
             };
             parts.push(part + self.mark(&question.id));
         }
         format!("Client: {}.", parts.join("; "))
     }
+}
+
+/// A listed answer and a crash complete "restarted …". Any other description is a clause of its own.
+fn describe_restarts(question: &Question, run: &RunSpec) -> String {
+    let answer = answer_text_in(question, run);
+    let is_listed = answer_index_in(question, run).is_some_and(|index| answer == *question.answers[index].say);
+    if is_listed || run.settings().strategy.crash.is_some() { format!("restarted {answer}") } else { answer }
 }
 
 fn describe_attempts(strategy: &Strategy) -> String {

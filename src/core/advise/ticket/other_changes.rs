@@ -1,31 +1,39 @@
 //! The changes in a [ticket](super) that its procedure does not cover, such as a longer timeout.
 
 use crate::advise::questionnaire::default_task;
+use crate::model::Task;
 use crate::model::contract::Keys;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::Verify;
-use crate::model::text::truncated_name;
-use crate::model::{Task, Text};
 use crate::recipe::fix::client::ClientChange;
-use crate::recipe::fix::service::ServiceChange;
-use crate::recipe::fix::{Changes, longer_lease_advice, retention_request};
+use crate::recipe::fix::{FixStep, listed_material_arguments, retention_request};
 use crate::recipe::vendor;
 
-/// The client's changes come first, and then the requests to the service's owner.
-pub(super) fn list(own_run: &RunSpec, recommended: &RunSpec, changes: Option<&Changes>) -> Vec<String> {
+/// `steps` are those of the fix that do not precede the procedure. They keep their order, and the notes on the
+/// procedure join the client's steps.
+pub(super) fn list(own_run: &RunSpec, recommended: &RunSpec, steps: &[FixStep], sends_once: bool) -> Vec<String> {
     let effect = own_run.settings().task.effect();
-    let client_changes = changes.map(Changes::client_changes).unwrap_or_default();
-    let uncovered = client_changes.iter().filter_map(|change| describe_if_uncovered(*change, own_run));
-
-    let mut items: Vec<String> = uncovered.map(|item| effect.substitute_words(&item)).collect();
-    items.extend(requirements_of_setup(recommended));
-    items.extend(material_arguments(own_run, recommended));
-    items.extend(longer_lease_advice(own_run));
-    items.extend(retention_request(recommended));
-    if let Some(changes) = changes {
-        items.extend(requests_to_owner(own_run, changes));
+    let mut for_client = Vec::new();
+    let mut for_queue = Vec::new();
+    let mut for_owner = Vec::new();
+    for step in steps {
+        match *step {
+            FixStep::Client(change) => {
+                for_client.extend(describe_if_uncovered(change, own_run).map(|item| effect.substitute_words(&item)));
+            }
+            FixStep::Lease(_) => for_queue.push(step.sentence(own_run)),
+            FixStep::Service(change) => for_owner.push(change.request_to_owner(own_run)),
+            // Resending needs the other procedure, so the sentence below sends the reader back for it.
+            FixStep::Resend(_) => {}
+        }
     }
-    items
+    if sends_once && let Some(last) = for_owner.last_mut() {
+        last.push_str(" Then run `retryscope advise` again before you turn on retries.");
+    }
+
+    for_client.extend(requirements_of_setup(recommended));
+    for_client.extend(material_arguments(own_run, recommended));
+    [for_client, for_queue, Vec::from_iter(retention_request(recommended)), for_owner].concat()
 }
 
 fn describe_if_uncovered(change: ClientChange, own_run: &RunSpec) -> Option<String> {
@@ -39,10 +47,10 @@ fn describe_if_uncovered(change: ClientChange, own_run: &RunSpec) -> Option<Stri
         ClientChange::PinKey
         | ClientChange::SendOnce
         | ClientChange::ShortenKeyLifetime(_)
-        | ClientChange::AllowResendsFor(_)
         | ClientChange::TreatRewordingAsRetry
         | ClientChange::KeepArguments
         | ClientChange::TurnOffSdkRetries
+        | ClientChange::MoveSdkRetriesToHarness
         | ClientChange::StopGuessing(_)
         | ClientChange::StopRetryingRefusal
         | ClientChange::ReportRefusalAsFailed
@@ -77,24 +85,5 @@ fn material_arguments(own_run: &RunSpec, recommended: &RunSpec) -> Option<String
     if vendors_example.into_iter().chain([Task::default()]).any(|example| example.args == scenario.task.args) {
         return None;
     }
-
-    let names = Vec::from_iter(recommended.key_source().pin_options()?.material.clone()?);
-    let listed = truncated_name(&Text::new(&names.join(", ")));
-    (!names.is_empty()).then(|| format!("In step 2, compare these arguments: {listed}."))
-}
-
-fn requests_to_owner(own_run: &RunSpec, changes: &Changes) -> Vec<String> {
-    let mut needed = changes.service_changes().to_vec();
-    if vendor::is_retention_guessed(&own_run.settings().contract) {
-        // The real retention may be long enough already.
-        needed.retain(|change| *change != ServiceChange::KeepKeysForever);
-    }
-
-    let mut requests: Vec<String> = needed.iter().map(|change| change.request_to_owner(own_run)).collect();
-    if changes.reason_to_send_once().is_some()
-        && let Some(last) = requests.last_mut()
-    {
-        last.push_str(" Then run `retryscope advise` again before you turn on retries.");
-    }
-    requests
+    Some(format!("In step 2, compare these arguments: {}.", listed_material_arguments(recommended)?))
 }

@@ -45,7 +45,7 @@ impl Outlook {
         let check = results.recommended_results();
         // The check tries only a few faults at a time, so it can miss a risk that the service has to remove, such as a
         // key that expires during many retries. Such a pass is not reported.
-        if check.passes() && changes.service_changes().is_empty() {
+        if check.passes() && !changes.changes_service() {
             outlook.result = Some(describe_pass(&checked_run, check));
             outlook.untested = Some(describe_untested(advice.spec(), changes, &checked_run));
         }
@@ -56,7 +56,7 @@ impl Outlook {
             outlook.risks.extend(problem);
         }
 
-        let only_needs_person = check.is_harmless() && changes.service_changes().is_empty();
+        let only_needs_person = check.is_harmless() && !changes.changes_service();
         if results.found_no_remedy() && !only_needs_person {
             outlook.risks.push("The check could not confirm that these changes are enough.".to_owned());
         }

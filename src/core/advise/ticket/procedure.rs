@@ -30,6 +30,7 @@ struct Templates {
     heading_for_guess: String,
     person_heading: String,
     and_a_key: String,
+    plus_unknown_lag: String,
     look: String,
     look_without_lookup: String,
     last_lines: String,
@@ -63,8 +64,17 @@ pub struct Procedure {
 pub(super) struct Blanks<'a> {
     /// The recommended client, with today's service.
     pub(super) run: &'a RunSpec,
-    /// How late an effect can appear in a lookup. `None` if the service has no lookup.
-    pub(super) lookup_lag: Option<SimDuration>,
+    pub(super) lookup: Lookup,
+}
+
+/// How the person can search for an effect.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Lookup {
+    None,
+    /// Nobody has said how late an effect can appear.
+    UnknownLag,
+    /// The user or the vendor has said that an effect can appear this late.
+    Lag(SimDuration),
 }
 
 impl Procedure {
@@ -123,8 +133,15 @@ impl Blanks<'_> {
         let vendor = Vendor::of(&settings.contract);
         match blank {
             "deadline" | "lifetime" => self.deadline().map_or("0".to_owned(), |time| time.rounded_down().in_words()),
-            "attempts" => counted(settings.strategy.max_attempts.get(), "time"),
+            // Only the procedure that resends has this blank.
+            "attempts" => counted(settings.strategy.max_attempts.get().max(2), "time"),
             "wait" => self.wait().in_words(),
+            "plus unknown lag" if matches!(self.lookup, Lookup::Lag(_)) => String::new(),
+            "plus unknown lag" => self.fill(&TEMPLATES.plus_unknown_lag),
+            "caution" => match vendor.and_then(|vendor| vendor.before_failed.as_ref()) {
+                Some(caution) => self.fill(caution) + " ",
+                None => String::new(),
+            },
             "key" if *self.run.key_source() == KeySource::PerIntent => "your key".to_owned(),
             "key" => "a random key".to_owned(),
             "and a key" if settings.contract.stores_keys() => self.fill(&TEMPLATES.and_a_key),
@@ -133,7 +150,7 @@ impl Blanks<'_> {
                 let place = vendor.and_then(|vendor| vendor.key_place.as_deref());
                 place.unwrap_or("the service's idempotency header or field").to_owned()
             }
-            "look" if self.lookup_lag.is_some() => self.fill(&TEMPLATES.look),
+            "look" if self.lookup != Lookup::None => self.fill(&TEMPLATES.look),
             "look" => self.fill(&TEMPLATES.look_without_lookup),
             "service" => match vendor {
                 Some(vendor) => vendor.name_in_sentence.as_ref().unwrap_or(&vendor.name).clone(),
@@ -159,7 +176,8 @@ impl Blanks<'_> {
 
     fn wait(&self) -> SimDuration {
         let longest_request = longest_request_time(self.run).max(self.run.person_wait_time().unwrap_or_default());
-        (longest_request + self.lookup_lag.unwrap_or_default()).rounded_up()
+        let lag = if let Lookup::Lag(lag) = self.lookup { lag } else { SimDuration::ZERO };
+        (longest_request + lag).rounded_up()
     }
 
     /// The assumptions behind the deadline and the wait. `docs/reference/explore.md` lists the others.
@@ -168,15 +186,18 @@ impl Blanks<'_> {
             Some(margin) => format!("within the margin of {} before its key expires, and ", margin.in_words()),
             None => String::new(),
         };
-        let (less_lag, evidence) = match self.lookup_lag {
-            None => ("", "the service's owner knows of every charge".to_owned()),
-            Some(SimDuration::ZERO) => ("", "the lookup shows every charge at once".to_owned()),
-            Some(lag) => (", less the lookup's lag", format!("the lookup shows every charge after {}", lag.in_words())),
+        let (less_lag, evidence) = match self.lookup {
+            Lookup::None => ("", "the service's owner knows of every charge, and that ".to_owned()),
+            Lookup::UnknownLag | Lookup::Lag(SimDuration::ZERO) => ("", String::new()),
+            Lookup::Lag(lag) => (
+                ", less the lookup's lag",
+                format!("the lookup shows every charge after {}, and that ", lag.in_words()),
+            ),
         };
         self.run.settings().task.effect().substitute_words(&format!(
             "The steps assume that every request ends {margin}within the person's wait of {}{less_lag}. That includes \
-             a frozen worker, and work after a 500. They also assume that {evidence}, and that the person can tell which \
-             order it belongs to.",
+             a frozen worker, and work after a 500. They also assume that {evidence}the person can tell which \
+             order each charge belongs to.",
             self.wait().in_words()
         ))
     }

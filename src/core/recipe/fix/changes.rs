@@ -1,12 +1,12 @@
-//! The changes that `check`, `explore` and the "Why" screen list for a scenario file, and that `advise` spells out.
-//!
-//! The changes come in the order in which they can be made:
+//! The one fix of a run: an ordered list of steps. `check`, `explore`, `advise` and the "Why" screen all print this list,
+//! in this order:
 //!
 //! 1. The client gets every part of the recipe that it lacks, set up for today's service. A smaller change might fix
 //!    only the file's own fault. For example, a retry without a key would fix a lost request, but charge twice after
 //!    a lost response.
-//! 2. The service fixes each weakness through which that client could still cause a duplicate or a false report.
-//! 3. If the client was told to send only once, the service's changes may now allow it to resend.
+//! 2. A queue gets a longer lease. If that alone corrects the run, it comes before the client's steps.
+//! 3. The service fixes each weakness through which that client could still cause a duplicate or a false report.
+//! 4. If the client was told to send only once, the service's changes may now allow it to resend.
 //!
 //! For example, with a service that ignores keys, the client sends once, then the service starts to honour keys, and
 //! only then does the client resend its pinned key.
@@ -14,43 +14,38 @@
 mod text;
 
 pub use text::AdviceLine;
+pub(crate) use text::listed_material_arguments;
 
 use super::client::{self, ClientChange};
+use super::lease::correcting_lease;
 use super::send_once::{SendOnceReason, resends_key};
 use super::service::{self, ServiceChange};
-use super::trial::{FixChange, is_corrected_by, with_fix, without};
+use super::trial::{FixStep, is_corrected_by, with_fix, without};
 use crate::model::spec::{PinOptions, RunSpec};
 use crate::recipe::lifetime;
 
-/// Everything that has to change in a file's client and service.
+/// Everything that has to change in a file's client, queue and service.
 #[derive(Clone, Debug)]
 pub struct Changes {
     /// The run that the file describes, before any change.
     run: RunSpec,
-    client: Vec<ClientChange>,
-    service: Vec<ServiceChange>,
+    steps: Vec<FixStep>,
 }
 
 impl Changes {
-    /// The whole recipe for this file. The fault that the file states decides only details, such as how long a
-    /// person waits before looking in the ledger.
-    pub fn for_stated_fault(run: &RunSpec) -> Self {
-        let mut changes = Self {
-            run: run.clone(),
-            client: client::missing_recipe_parts(run),
-            service: service::missing_guarantees(run).collect(),
-        };
-        changes.drop_needless_service_changes();
-        changes
-    }
+    /// The steps after which the file passes the safety check, which tries many faults besides the one in the file.
+    pub fn for_run(run: &RunSpec) -> Self {
+        let mut changes = Self::of_client(run, client::recipe_for_all_faults(run));
+        let run_with_fixed_client = changes.spec_with_client_changes();
 
-    /// The changes after which the file passes the safety check. The check tries many faults besides the one in the
-    /// file, so this may add two changes to [`Self::for_stated_fault`]:
-    ///
-    /// - After an "unknown", a person waits longer before looking in the ledger.
-    /// - No retry changes a material argument.
-    pub fn to_pass_safety_check(run: &RunSpec) -> Self {
-        Self { client: client::recipe_for_all_faults(run), ..Self::for_stated_fault(run) }
+        if let Some(lease) = correcting_lease(run) {
+            changes.steps.insert(0, FixStep::Lease(lease));
+        } else if let Some(lease) = correcting_lease(&run_with_fixed_client) {
+            changes.steps.push(FixStep::Lease(lease));
+        }
+
+        let needed = changes.needed_service_changes(&run_with_fixed_client);
+        changes.with_service_changes(needed)
     }
 
     /// The changes with which a client that passes the safety check does what the advice says, if it needs any. For
@@ -61,39 +56,68 @@ impl Changes {
         } else {
             client::limits_on_resending(run)
         };
-        (!client.is_empty()).then(|| Self { run: run.clone(), client, service: Vec::new() })
+        (!client.is_empty()).then(|| Self::of_client(run, client))
     }
 
-    /// Asks the service only for the changes that still matter once the client is fixed.
-    fn drop_needless_service_changes(&mut self) {
-        let run_with_fixed_client = self.spec_with_client_changes();
-        let all: Vec<FixChange> = self.all().collect();
+    fn of_client(run: &RunSpec, changes: Vec<ClientChange>) -> Self {
+        Self { run: run.clone(), steps: changes.into_iter().map(FixStep::Client).collect() }
+    }
 
-        self.service.retain(|change| {
-            if change.is_needed_under_ordinary_faults(&run_with_fixed_client) {
+    /// The missing guarantees that still matter after the steps so far.
+    fn needed_service_changes(&self, run_with_fixed_client: &RunSpec) -> Vec<ServiceChange> {
+        let mut missing: Vec<ServiceChange> = service::missing_guarantees(&self.run).collect();
+        let all = self.clone().with_service_changes(missing.clone()).steps;
+
+        missing.retain(|change| {
+            if change.is_needed_under_ordinary_faults(run_with_fixed_client) {
                 return true;
             }
             // The file may state an extreme fault, such as a request that is days late. Keep the change if the file's
             // run goes wrong without it, and ends well with it.
-            let other_changes = without(&all, FixChange::Service(*change));
-            let goes_wrong_without_it = !is_corrected_by(&self.run, &other_changes);
+            let goes_wrong_without_it = !is_corrected_by(&self.run, &without(&all, FixStep::Service(*change)));
             goes_wrong_without_it && is_corrected_by(&self.run, &all)
         });
+        missing
+    }
+
+    /// Appends the service's changes. If they make resending safe for a client that sends once, that step follows.
+    fn with_service_changes(mut self, changes: Vec<ServiceChange>) -> Self {
+        self.steps.extend(changes.into_iter().map(FixStep::Service));
+        let changed = self.spec_with_all_changes();
+
+        if self.reason_to_send_once().is_some() && SendOnceReason::of(&changed).is_none() {
+            let usual = PinOptions::DEFAULT_KEY_LIFETIME;
+            let period = lifetime::longest_safe_resend_period(&changed).map_or(usual, |longest| longest.min(usual));
+            self.steps.push(FixStep::Resend(period));
+        }
+        self
+    }
+
+    /// The shortest leading group of steps that corrects `failing`, and the steps after it. The group never ends before
+    /// or among the client's steps, unless the queue's step precedes them.
+    ///
+    /// `failing` is a run of the file, which may have another fault or a crash.
+    pub(super) fn split_after_correction(&self, failing: &RunSpec) -> Option<(&[FixStep], &[FixStep])> {
+        let is_for_client = |step: &FixStep| step.client_change().is_some();
+        (0..=self.steps.len()).map(|count| self.steps.split_at(count)).find(|(leading, later)| {
+            let divides_client = leading.last().is_none_or(is_for_client) && later.first().is_some_and(is_for_client);
+            !divides_client && is_corrected_by(failing, leading)
+        })
     }
 
     /// The file with the client's changes, against today's service.
     pub fn spec_with_client_changes(&self) -> RunSpec {
-        with_fix(&self.run, &self.client_steps().collect::<Vec<_>>())
+        with_fix(&self.run, &self.client_steps())
     }
 
     /// The file with all changes.
     pub fn spec_with_all_changes(&self) -> RunSpec {
-        with_fix(&self.run, &self.all().collect::<Vec<_>>())
+        with_fix(&self.run, &self.steps)
     }
 
     /// Whether the client's changes are enough for a run of the file, which may have another fault or a crash.
-    pub fn fixed_client_survives(&self, failing: &RunSpec) -> bool {
-        is_corrected_by(failing, &self.client_steps().collect::<Vec<_>>())
+    pub(crate) fn fixed_client_survives(&self, failing: &RunSpec) -> bool {
+        is_corrected_by(failing, &self.client_steps())
     }
 
     /// `None` if the fixed client can resend to today's service.
@@ -101,54 +125,32 @@ impl Changes {
         SendOnceReason::of(&self.spec_with_client_changes())
     }
 
-    pub(crate) fn client_changes(&self) -> &[ClientChange] {
-        &self.client
+    pub(crate) fn steps(&self) -> &[FixStep] {
+        &self.steps
     }
 
-    pub(crate) fn service_changes(&self) -> &[ServiceChange] {
-        &self.service
+    pub fn changes_client(&self) -> bool {
+        !self.client_changes().is_empty()
     }
 
-    /// [`Self::client_changes`] as *steps*. A step is a change to either side, so one list can hold both kinds.
-    pub(super) fn client_steps(&self) -> impl Iterator<Item = FixChange> {
-        self.client.iter().copied().map(FixChange::Client)
+    pub fn changes_service(&self) -> bool {
+        !self.service_changes().is_empty()
     }
 
-    /// The changes to the service, and then the change that lets a client resend after them.
-    pub(super) fn service_steps_then_resend(&self) -> impl Iterator<Item = FixChange> {
-        let service = self.service.iter().copied().map(FixChange::Service);
-        service.chain(self.resend_after_service_changes())
+    pub(crate) fn client_changes(&self) -> Vec<ClientChange> {
+        self.steps.iter().filter_map(|step| step.client_change()).collect()
     }
 
-    /// Lifts the rule to send once. `None` if the client has no such rule, or if resending is unsafe even after the
-    /// service's changes.
-    fn resend_after_service_changes(&self) -> Option<FixChange> {
-        let may_already_resend = self.reason_to_send_once().is_none();
-        if may_already_resend {
-            return None;
-        }
-
-        let service = self.service.iter().copied().map(FixChange::Service);
-        let changed = with_fix(&self.run, &self.client_steps().chain(service).collect::<Vec<_>>());
-        if SendOnceReason::of(&changed).is_some() {
-            return None;
-        }
-
-        let resend_period = match lifetime::longest_safe_resend_period(&changed) {
-            Some(safe_period) => safe_period.min(PinOptions::DEFAULT_KEY_LIFETIME),
-            // The service's keys never expire.
-            None => PinOptions::DEFAULT_KEY_LIFETIME,
-        };
-        Some(FixChange::Client(ClientChange::AllowResendsFor(resend_period)))
+    pub(crate) fn service_changes(&self) -> Vec<ServiceChange> {
+        self.steps.iter().filter_map(|step| step.service_change()).collect()
     }
 
-    fn all(&self) -> impl Iterator<Item = FixChange> {
-        self.client_steps().chain(self.service_steps_then_resend())
+    fn client_steps(&self) -> Vec<FixStep> {
+        self.client_changes().into_iter().map(FixStep::Client).collect()
     }
 }
 
-/// The run with the client's changes of [`Changes::to_pass_safety_check`]. This skips the simulations that choose the
-/// service's changes.
+/// The run with the client's changes of [`Changes::for_run`]. This skips the simulations that choose the other steps.
 pub(crate) fn with_client_following_recipe(run: &RunSpec) -> RunSpec {
-    with_fix(run, &client::recipe_for_all_faults(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
+    Changes::of_client(run, client::recipe_for_all_faults(run)).spec_with_client_changes()
 }

@@ -18,17 +18,18 @@ mod change;
 
 use super::guess::GuessedReportFix;
 use super::person;
-use super::send_once::SendOnceReason;
+use super::send_once::{SendOnceReason, resends_key};
 use crate::model::SimDuration;
 use crate::model::spec::{KeySource, RunSpec};
 use crate::recipe::lifetime;
+pub(super) use apply::allow_resends;
 pub(crate) use change::ClientChange;
 
 /// The least timeout that is advised for a service which is too slow for the client's own timeout.
 const LONG_TIMEOUT: SimDuration = SimDuration::secs(120);
 
 /// The changes to advise for this one run: each part of the recipe that an agent lacks.
-pub(crate) fn missing_recipe_parts(spec: &RunSpec) -> Vec<ClientChange> {
+fn missing_recipe_parts(spec: &RunSpec) -> Vec<ClientChange> {
     // The timeout must allow for a request without faults. If the service needs 45 s, 30 s is raised to 120 s.
     let timeout_change = needed_timeout(spec).map(ClientChange::RaiseTimeout);
     // The lifetime depends on the timeout, so raise the timeout first.
@@ -70,7 +71,6 @@ pub(super) fn recipe_for_all_faults(spec: &RunSpec) -> Vec<ClientChange> {
 fn recipe_for_resending(spec: &RunSpec) -> Vec<ClientChange> {
     use ClientChange::{
         EscalateAfterLastAttempt, PinKey, ShortenKeyLifetime, StopRetryingRefusal, TreatRewordingAsRetry,
-        TurnOffSdkRetries,
     };
     let mut candidates = vec![PinKey];
     // Stop resending before the service forgets the key.
@@ -78,7 +78,7 @@ fn recipe_for_resending(spec: &RunSpec) -> Vec<ClientChange> {
     // If only free text changes, such as a description, resend the saved call instead of asking a person.
     candidates.push(TreatRewordingAsRetry);
     // Even with the same key, an SDK's last error can hide that its first try took effect.
-    candidates.push(TurnOffSdkRetries);
+    candidates.push(change_for_sdk(&with_changes(spec, &candidates)));
     candidates.extend(changes_for_honest_reports(spec, &candidates));
 
     // Retrying a request that the service has refused only wastes attempts. That is too minor to raise with a client
@@ -92,9 +92,18 @@ fn recipe_for_resending(spec: &RunSpec) -> Vec<ClientChange> {
 
 /// The parts of the recipe that the safety check does not insist on: a full margin, and no retries in an SDK.
 pub(super) fn limits_on_resending(spec: &RunSpec) -> Vec<ClientChange> {
-    let mut candidates = vec![ClientChange::TurnOffSdkRetries];
+    let mut candidates = vec![change_for_sdk(spec)];
     candidates.extend(lifetime::longest_safe_resend_period(spec).map(ClientChange::ShortenKeyLifetime));
     without_no_ops(spec, candidates)
+}
+
+/// The harness takes over the SDK's retries only if it resends one key.
+fn change_for_sdk(spec: &RunSpec) -> ClientChange {
+    if sends_stable_keys(spec) && resends_key(spec) {
+        ClientChange::MoveSdkRetriesToHarness
+    } else {
+        ClientChange::TurnOffSdkRetries
+    }
 }
 
 /// The recipe for a service to which no resend is safe.

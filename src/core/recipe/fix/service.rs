@@ -3,13 +3,14 @@
 //!
 //! For example, `HonourKeys` sets `keys` to `stored`, and says "The service must honour idempotency keys."
 
-use super::client::ClientChange;
+use super::client::allow_resends;
 use super::with_client_following_recipe;
 use crate::model::circumstance::Circumstance;
 use crate::model::contract::{InProgress, KeyRecording, Keys, Repeat, Retention, UnfinishedKey};
 use crate::model::spec::{PinOptions, RunSpec, SpecParts};
 use crate::model::strategy::{Jitter, Reaction};
 use crate::model::{Contract, FaultPlan, SimDuration, Time};
+use crate::recipe::vendor::is_retention_guessed;
 use crate::search::extra::ordinary::slow_processing_time;
 use crate::trace::OutcomeKind;
 
@@ -101,13 +102,18 @@ impl ServiceChange {
         let request = match self {
             // The user may have answered "no, or not sure".
             Self::HonourKeys => "confirm or add support for idempotency keys".to_owned(),
-            Self::KeepKeysForever => match needed_retention(run) {
-                Some(retention) => format!(
-                    "keep keys for at least {}, which covers the last retry and the slowest request",
-                    retention.in_words()
-                ),
-                None => "keep keys until the last retry and the slowest request have arrived".to_owned(),
-            },
+            Self::KeepKeysForever => {
+                // If the retention is only a guess, the real one may be long enough already.
+                let is_guess = is_retention_guessed(&run.settings().contract);
+                let verb = if is_guess { "confirm that the service keeps" } else { "keep" };
+                match needed_retention(run) {
+                    Some(retention) => format!(
+                        "{verb} keys for at least {}, which covers the last retry and the slowest request",
+                        retention.in_words()
+                    ),
+                    None => format!("{verb} keys until the last retry and the slowest request have arrived"),
+                }
+            }
             _ => self.duty().to_owned(),
         };
         format!("Ask the service's owner to {request}.")
@@ -171,7 +177,7 @@ fn last_arrival(run: &RunSpec) -> Option<SimDuration> {
     let longest_run = without_faults(run).edited(|parts| {
         // The fix may have told the client to send only once, because today's keys expire too soon. Let it resend here,
         // because the goal is a service to which resending is safe.
-        ClientChange::AllowResendsFor(PinOptions::DEFAULT_KEY_LIFETIME).apply(parts);
+        allow_resends(parts, PinOptions::DEFAULT_KEY_LIFETIME);
         parts.add_circumstance(Circumstance::NoResponses);
         for strategy in parts.base_scenario.strategies_mut() {
             // Keep retrying, so that the client uses all its attempts.

@@ -3,42 +3,71 @@
 //! The best outcomes are *right* (one effect, reported as "completed"), an *honest unknown* (no duplicate, reported as
 //! "unknown") and an *honest failure* (no effect, reported as "failed"), in that order.
 
-use super::client::ClientChange;
+use super::client::{ClientChange, allow_resends};
+use super::lease;
 use super::service::ServiceChange;
 use crate::judgement::caveat;
-use crate::model::Text;
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, PinOptions, Policy, RunSpec, SpecParts};
+use crate::model::{SimDuration, Text};
 use crate::recipe::vendor;
 use crate::sim::Simulator;
 use crate::trace::OutcomeKind;
 
+/// One step of a fix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum FixChange {
+pub(crate) enum FixStep {
     Client(ClientChange),
+    /// A queue waits this long for a response, before it delivers the request again.
+    Lease(SimDuration),
     Service(ServiceChange),
+    /// A client that sends once may now resend for this long. This step always follows the service's steps.
+    Resend(SimDuration),
 }
 
-impl FixChange {
-    pub(super) fn sentence(self, run: &RunSpec) -> String {
+impl FixStep {
+    /// The change, if the client can make it today.
+    pub(super) const fn client_change(self) -> Option<ClientChange> {
+        if let Self::Client(change) = self { Some(change) } else { None }
+    }
+
+    pub(super) const fn service_change(self) -> Option<ServiceChange> {
+        if let Self::Service(change) = self { Some(change) } else { None }
+    }
+
+    pub(crate) fn sentence(self, run: &RunSpec) -> String {
         match self {
             Self::Client(change) => change.sentence(run),
+            Self::Lease(lease) => {
+                format!("Raise the queue's lease to {}, so that the response arrives in time.", lease.in_words())
+            }
             Self::Service(change) => change.sentence(),
+            Self::Resend(PinOptions::DEFAULT_KEY_LIFETIME) => "Only after that, resend the pinned key.".to_owned(),
+            Self::Resend(period) => format!("Only after that, resend the pinned key for up to {}.", period.readable()),
+        }
+    }
+
+    fn apply(self, parts: &mut SpecParts) {
+        match self {
+            Self::Client(change) => change.apply(parts),
+            Self::Lease(minimum) => lease::lengthen(parts, minimum),
+            Self::Service(change) => change.apply(parts),
+            Self::Resend(period) => allow_resends(parts, period),
         }
     }
 }
 
-pub(super) fn without(changes: &[FixChange], unwanted: FixChange) -> Vec<FixChange> {
-    changes.iter().copied().filter(|change| *change != unwanted).collect()
+pub(super) fn without(steps: &[FixStep], unwanted: FixStep) -> Vec<FixStep> {
+    steps.iter().copied().filter(|step| *step != unwanted).collect()
 }
 
 /// Whether the changed run is right, or ends in an honest unknown. If the service rejects the operation, an honest
 /// failure is accepted too.
-pub(super) fn is_corrected_by(run: &RunSpec, changes: &[FixChange]) -> bool {
+pub(super) fn is_corrected_by(run: &RunSpec, steps: &[FixStep]) -> bool {
     // Outcomes are ordered from best to worst.
     let limit =
         run.circumstances().iter().map(worst_acceptable_outcome).fold(OutcomeKind::HonestUnknown, OutcomeKind::max);
-    ends_no_worse_than(&with_fix(run, changes), limit)
+    ends_no_worse_than(&with_fix(run, steps), limit)
 }
 
 /// The match lists every circumstance, so that whoever adds one has to choose its worst acceptable outcome.
@@ -80,17 +109,14 @@ pub(super) fn ends_no_worse_than(spec: &RunSpec, limit: OutcomeKind) -> bool {
     }
 }
 
-/// A copy of the run with these changes, made in order.
-pub(super) fn with_fix(run: &RunSpec, changes: &[FixChange]) -> RunSpec {
+/// A copy of the run with these steps, taken in order.
+pub(super) fn with_fix(run: &RunSpec, steps: &[FixStep]) -> RunSpec {
     run.edited(|parts| {
         // The file's expected result describes the run before the fix.
         parts.base_scenario.expect = None;
         let before = parts.clone();
-        for change in changes {
-            match change {
-                FixChange::Client(change) => change.apply(parts),
-                FixChange::Service(change) => change.apply(parts),
-            }
+        for step in steps {
+            step.apply(parts);
         }
         rename_changed(parts, &before);
     })

@@ -43,7 +43,7 @@ pub fn text(advice: &SpecAdvice, file: &str, length: ReportLength) -> String {
         report.add_to_full_report_only([String::new(), fix::SNIPPET_HEADING.to_owned(), snippet]);
     }
     report.add_blank_line();
-    report.add_line(ticket.library_line().text());
+    report.add_lines(ticket.opening_lines().iter().map(TicketLine::text));
     report.add_lines(ticket.client_lines().iter().map(TicketLine::text));
     report.add_blank_line();
     report.add_lines(ticket.person_lines().iter().map(TicketLine::text));
@@ -144,7 +144,7 @@ fn write_ticket(out: &mut impl Write, ticket: &Ticket) -> fmt::Result {
     write_lines(out, &ticket.verdict.reasons())?;
 
     writeln!(out, "## To do\n")?;
-    write_lines(out, &[ticket.library_line()])?;
+    write_lines(out, &ticket.opening_lines())?;
     write_checkboxes(out, &ticket.client_lines())?;
     write_lines(out, &ticket.person_lines())?;
     write_checkboxes(out, &ticket.other_change_lines())?;

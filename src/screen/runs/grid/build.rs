@@ -298,10 +298,11 @@ impl GridBuilder {
             shows_seen: false,
             clock: [Time::ZERO; 2],
 
-            // `outcomes` is filled below. The other two fields are caches, which are filled on first use.
+            // `outcomes` is filled below. The other fields are caches, which are filled on first use.
             outcomes: Vec::new(),
             traces: vec![OnceLock::new(); cell_count],
             fixed_by_preset: vec![OnceLock::new(); cell_count],
+            fixes: vec![OnceLock::new(); cell_count],
             hashed_and_pinned_outcomes: OnceLock::new(),
         };
         let mut simulator = Simulator::default();

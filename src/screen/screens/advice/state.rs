@@ -31,8 +31,10 @@ use std::sync::{Arc, OnceLock};
 
 use retryscope_core::advise::{self, Advice, Answer, Question};
 use retryscope_core::internal::advise::{
-    GivenAnswers, SpecAdvice, Ticket, is_relevant, is_same_spec, questions_on_screen, without_fault_or_expectations,
+    Certainty, GivenAnswers, SpecAdvice, Ticket, answer_text_in, is_relevant, is_same_spec, questions_on_screen,
+    without_fault_or_expectations,
 };
+use retryscope_core::internal::recipe::cites_own_source;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{Contract, Scenario};
@@ -167,6 +169,18 @@ impl AdviceState {
         self.given = given;
         // A search that has started may have read the answers differently.
         *self.search_mut() = BackgroundTask::default();
+    }
+
+    /// Whether the user has opened a file that describes a real service, such as a probe's scenario.
+    pub(crate) fn is_service_from_file(&self) -> bool {
+        cites_own_source(&self.chosen_contract)
+    }
+
+    /// The answer to a question, with a mark if it is a guess. Among answers from a file, defaults are marked too.
+    pub(crate) fn marked_answer(&self, question: &Question) -> String {
+        let certainty = self.given.certainty(question, &self.run_from_answers);
+        let is_marked = certainty == Certainty::Guessed || self.is_service_from_file();
+        answer_text_in(question, &self.run_from_answers) + if is_marked { certainty.mark() } else { "" }
     }
 
     pub(crate) const fn has_described_client(&self) -> bool {

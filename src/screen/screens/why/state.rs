@@ -21,6 +21,7 @@ use retryscope_core::trace::{Link, Snapshot, Trace};
 use crate::explain::causes::{Explanation, RunHistory, StageAnchor};
 use crate::explain::fix;
 use crate::keys::step::{StepDirection, clamped_step, wrapping_step};
+use crate::runs::grid::Grid;
 use crate::runs::task::Task;
 
 /// The causes and the fix of one run, and the cause that the user has selected.
@@ -43,18 +44,9 @@ pub struct Why {
     pub wrong: Option<&'static str>,
     #[deprecated(note = "always `None`, because the fix needs no search; see `said`")]
     pub advice: Option<Task<Option<Prevention>>>,
-    /// The text of the fix: three lines joined with `\n`, which `fix_parts` splits again. `None` if the run needs no
-    /// fix, or if no fix is known.
+    /// The fix as three lines: the steps that Enter plays, the later steps, and a closing remark. `None` if the run
+    /// needs no fix, or if no fix is known.
     pub said: Option<String>,
-}
-
-#[derive(Clone, Copy)]
-pub(super) struct FixParts<'a> {
-    pub(super) needed_changes: &'a str,
-    /// This may be empty.
-    pub(super) further_changes: &'a str,
-    /// For example, "The service already honours keys."
-    pub(super) closing_remark: &'a str,
 }
 
 impl Why {
@@ -91,14 +83,15 @@ impl Why {
         self.wrong.is_some()
     }
 
-    fn set_fix_text(&mut self, text: Option<String>) {
-        self.said = text;
-    }
-
-    pub(super) fn fix_parts(&self) -> Option<FixParts<'_>> {
-        let lines: Vec<&str> = self.said.as_ref()?.split('\n').collect();
-        let [needed_changes, further_changes, closing_remark] = lines[..] else { return None };
-        Some(FixParts { needed_changes, further_changes, closing_remark })
+    /// The fix to draw. The grid caches that of a simulated run, so that a frame simulates nothing.
+    pub(super) fn shown_fix(&self, grid: &Grid) -> Option<fix::Fix> {
+        self.said.as_ref()?;
+        let trace = grid.current_run();
+        if trace.observed().is_some() {
+            self.find_fix(trace)
+        } else {
+            grid.simulated_fix().map(fix::Fix::of_simulation)
+        }
     }
 
     pub(super) const fn cause_count(&self) -> usize {
@@ -196,7 +189,7 @@ impl Why {
         });
         self.links = links.collect();
         self.clear_selection();
-        self.set_fix_text(self.find_fix(trace).map(|fix| fix.text));
+        self.said = self.find_fix(trace).map(|fix| fix.text());
     }
 }
 

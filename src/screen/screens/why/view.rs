@@ -14,11 +14,13 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::internal::recipe;
+use retryscope_core::internal::recipe::fix::StepRole;
 use retryscope_core::model::Time;
 use retryscope_core::trace::{OutcomeKind, Snapshot};
 
-use super::state::{FixParts, Why};
+use super::state::Why;
 use crate::explain::causes::Explanation;
+use crate::explain::fix::Fix;
 use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
@@ -61,6 +63,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
     let notices =
         circumstances_line.into_iter().chain(unseen_charge_notice(input, why, width_inside_margins(body))).collect();
     let mut text = build_text(&scene, why, &explanation, notices, width_inside_margins(body));
+    if let Some(fix) = why.shown_fix(input.grid) {
+        add_fix(&mut text, scene.appearance, &fix, body);
+    }
+    text.add_optional_space();
     // If the model rewords its call, the stage needs one more row to quote it.
     let stage_rows = if input.grid.has_rewording() { STAGE_ROWS + 1 } else { STAGE_ROWS };
     text.fit_to_height(body.height.saturating_sub(stage_rows));
@@ -108,11 +114,6 @@ fn build_text(
         text.add_optional_space();
         add_causes(&mut text, appearance, explanation, why, columns);
     }
-
-    if let Some(fix) = why.fix_parts() {
-        add_fix(&mut text, appearance, fix, columns);
-    }
-    text.add_optional_space();
     text
 }
 
@@ -129,18 +130,45 @@ fn add_causes(text: &mut TextBlock, appearance: Appearance, explanation: &Explan
     }
 }
 
-fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: FixParts<'_>, columns: usize) {
-    let FixParts { needed_changes, further_changes, closing_remark } = fix;
+/// The steps take precedence over the stage. If even the whole `body` is too small for them, the last ones are counted.
+fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: &Fix, body: Rect) {
+    let columns = width_inside_margins(body);
+    let free_rows = usize::from(body.height).saturating_sub(text.required_rows());
+    let with_first_steps = |count: usize| {
+        let mut lines = step_lines(appearance, &fix.steps[..count], columns);
+        match fix.steps.len() - count {
+            0 => {}
+            1 => lines.extend(indented(appearance, "1 more step follows in a taller window.", columns)),
+            more => {
+                lines.extend(indented(appearance, &format!("{more} more steps follow in a taller window."), columns))
+            }
+        }
+        lines
+    };
+    let fitting = (1..=fix.steps.len()).rev().map(with_first_steps).find(|lines| lines.len() <= free_rows);
 
     text.add(SectionPriority::Low, [Line::default()]);
-    let label = LineBuilder::new(appearance).text(StyleRole::Good, "Fix");
-    let fix_lines = lines::wrap_beside_heading(label, INDENT, StyleRole::Title, needed_changes, columns);
-    text.add(SectionPriority::Required, fix_lines);
-    if !further_changes.is_empty() {
-        text.add(SectionPriority::Required, indented(appearance, further_changes, columns));
-    }
-    let closing = format!("{closing_remark} For code, run `{}`.", recipe::COMMAND);
+    text.add(SectionPriority::Required, fitting.unwrap_or_else(|| with_first_steps(0)));
+    let closing = format!("{} For code, run `{}`.", fix.closing_remark, recipe::COMMAND);
     text.add(SectionPriority::High, indented(appearance, &closing, columns));
+}
+
+/// A paragraph for each group of steps. Those that this run needs are bold, and those that Enter does not play are
+/// marked as later.
+fn step_lines(appearance: Appearance, steps: &[(StepRole, String)], columns: usize) -> Vec<Line<'static>> {
+    let mut lines = Vec::new();
+    for group in steps.chunk_by(|(role, _), (next, _)| role == next || !role.is_applied()) {
+        let sentences = group.iter().map(|(_, sentence)| sentence.as_str()).collect::<Vec<_>>().join(" ");
+        let (style, paragraph) = match group[0].0 {
+            StepRole::Needed => (StyleRole::Title, sentences),
+            // "Only after that, resend …" says for itself that it comes later.
+            StepRole::Precaution | StepRole::AfterService => (StyleRole::Text, sentences),
+            StepRole::Later => (StyleRole::Text, format!("Later, for other faults: {sentences}")),
+        };
+        let label = LineBuilder::new(appearance).text(StyleRole::Good, if lines.is_empty() { "Fix" } else { "" });
+        lines.extend(lines::wrap_beside_heading(label, INDENT, style, &paragraph, columns));
+    }
+    lines
 }
 
 fn indented(appearance: Appearance, text: &str, columns: usize) -> Vec<Line<'static>> {

@@ -132,7 +132,7 @@ fn the_rows_of_a_fixed_client_give_its_charges_and_its_outcome_under_each_preset
     });
 
     for own in valid_runs.flatten().take(effort::count(200)) {
-        let fixed = Changes::to_pass_safety_check(&own).spec_with_client_changes();
+        let fixed = Changes::for_run(&own).spec_with_client_changes();
 
         let rebuilt = rebuilt_from_rows(|asked| is_relevant(asked, &fixed).then(|| answer_text_in(asked, &fixed)));
 

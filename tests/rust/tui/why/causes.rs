@@ -8,13 +8,17 @@ use std::collections::BTreeSet;
 use proptest::prelude::*;
 use proptest::strategy::Strategy as _;
 use regex_lite::Regex;
+use retryscope::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
 use retryscope::model::{Fault, Scenario, Strategy, gallery};
-use retryscope::trace::{EventKind, Message, Payload, Response, Trace};
+use retryscope::trace::{EventKind, Message, Payload, Refusal, Response, Trace};
 use retryscope::tui::app::App;
 use retryscope::tui::view::caption_text;
 use retryscope::tui::why::Why;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::internal::assumption::{self, AssumptionKind};
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 
+use super::generated::{finished_run, wrong_runs};
+use crate::support::effort;
 use crate::support::generators::sensible;
 use crate::tui::paint::{at_end, press_unchecked};
 use crate::tui::sample::times_or;
@@ -265,4 +269,150 @@ proptest! {
             prop_assert!(fixed.worst().is_honest(), "{:?} after {:?}", fixed.worst(), why.said);
         }
     }
+}
+
+#[test]
+fn a_fault_before_a_repeated_turn_is_a_cause_only_if_the_duplicate_needs_it() {
+    for (strategy, what_if, is_cause) in [
+        (r#""verify-then-retry""#, r#"["turn-repeats"]"#, false),
+        (r#"{"key": "per-run"}"#, r#"["turn-repeats"]"#, false),
+        // With its response, the record would have answered the repeated turn.
+        (r#"{"key": "pinned", "maxAttempts": 1}"#, r#"["turn-repeats", "key-expires"]"#, true),
+    ] {
+        let run = run_of(&format!(r#"{{"strategy": {strategy}, "fault": "lost-ack", "whatIf": {what_if}}}"#));
+
+        let causes = causes(&run).join(" ");
+        let caption = caption_text(&finished_run(run.spec())).1;
+
+        assert_eq!(causes.contains("Response 1 was lost"), is_cause, "{causes}");
+        assert!(!causes.contains("retried") && !caption.contains("retried"), "{causes}\n{caption}");
+    }
+}
+
+#[test]
+fn a_retry_that_was_replayed_is_skipped_for_the_one_that_charged() {
+    let run = run_of(
+        r#"{"strategy": {"key": "per-intent"}, "contract": {"retention": "40s"},
+            "fault": [{"call": 1, "response": "lose"}, {"call": 2, "response": "lose"}]}"#,
+    );
+
+    let causes = causes(&run);
+
+    assert_eq!(
+        causes[..2],
+        ["Response 1 was lost, so the agent timed out.", "Response 2 was lost, so the agent retried."]
+    );
+}
+
+/// The request that the agent sent, for a delivery that may be a copy.
+fn as_sent<'a>(run: &'a Trace, delivery: &'a Message) -> &'a Message {
+    match delivery.payload {
+        Payload::Request { copy_of: Some(original), .. } => run.message(original),
+        _ => delivery,
+    }
+}
+
+fn sent_requests(run: &Trace) -> impl Iterator<Item = &Message> {
+    run.messages().filter(|message| matches!(message.payload, Payload::Request { copy_of: None, .. }))
+}
+
+fn duplicate_count(run: &Trace) -> usize {
+    run.ledger().iter().filter(|charge| charge.nth > 1).count()
+}
+
+/// Whether the run has fewer duplicates once one part of a request's fault is removed.
+fn fault_adds_duplicate(run: &Trace, request: &Message) -> bool {
+    let Payload::Request { call, .. } = request.payload else { panic!("not a request") };
+    (0..4).any(|part| {
+        let changed = run.spec().with_circumstances_inlined().edited(|parts| {
+            let plan = &mut parts.base_scenario.fault.plan;
+            match (part, plan.calls.iter_mut().find(|fault| fault.call.get() == call)) {
+                (0, Some(fault)) => fault.request = RequestDelivery::default(),
+                (1, Some(fault)) => fault.service = ServiceOutcome::default(),
+                (2, Some(fault)) => fault.response = MessageDelivery::default(),
+                _ => plan.outages.clear(),
+            }
+        });
+        duplicate_count(&changed.simulate().unwrap()) < duplicate_count(run)
+    })
+}
+
+fn was_recognised(run: &Trace, request: &Message) -> bool {
+    let has_effect = run
+        .ledger()
+        .iter()
+        .filter_map(|charge| charge.request)
+        .any(|id| as_sent(run, run.message(id)).id == request.id);
+    !has_effect
+        && run.events().iter().any(|event| match event.what {
+            EventKind::Replayed { request: id, .. }
+            | EventKind::Refused { request: id, refusal: Refusal::InProgress | Refusal::AlreadyUsed, .. } => {
+                id == request.id
+            }
+            _ => false,
+        })
+}
+
+#[test]
+fn every_duplicate_has_only_causes_that_led_to_it() {
+    let obstacle =
+        Regex::new(r"(?i)(request|response) (\d+)( was lost| took | was reset| but returned| arrived\.)").unwrap();
+    let mut faults_before_fresh_start = 0;
+    let runs = wrong_runs().filter(|run| duplicate_count(run) > 0 && run.agents().len() == 1);
+    for run in runs.take(effort::count(1_500)) {
+        let why = Why::new(&run, run.end());
+        let context = format!("{:#?}\n{}", why.links, serde_json::json!(run.spec()));
+        let requests: Vec<&Message> = sent_requests(&run).collect();
+        let effects = run.ledger().iter().filter_map(|charge| charge.request);
+        let last_with_effect =
+            effects.map(|id| as_sent(&run, run.message(id))).max_by_key(|request| request.id).unwrap();
+        // A restart or a repeated turn starts the agent again, whatever became of its earlier requests.
+        let fresh_starts = run.events().iter().filter(|event| {
+            matches!(event.what, EventKind::HarnessResumed { progress_kept: false, .. })
+                && event.at <= last_with_effect.sent_at
+        });
+        let fresh_start = fresh_starts.map(|event| event.at).max().filter(|_| duplicate_count(&run) == 1);
+
+        assert!(why.links.len() >= 2, "{context}");
+        for link in &why.links {
+            if let Some(found) = obstacle.captures(&link.sentence).filter(|_| !link.sentence.contains("looked before"))
+            {
+                let label = format!("request {}", &found[2]);
+                let Some(request) = requests.iter().find(|request| run.message_label(request.id) == label) else {
+                    continue;
+                };
+                let is_on_the_way =
+                    request.id < last_with_effect.id && fresh_start.is_none_or(|at| request.sent_at >= at);
+                assert!(is_on_the_way || fault_adds_duplicate(&run, request), "{context}");
+                faults_before_fresh_start += usize::from(!is_on_the_way);
+            }
+            if link.sentence.ends_with("retried.")
+                || link.sentence.contains("sent the request again")
+                || link.sentence.ends_with("and resent.")
+            {
+                let retry = requests.iter().find(|request| request.sent_at >= link.at).expect(&context);
+                assert!(!was_recognised(&run, retry), "{context}");
+            }
+        }
+    }
+    assert!(faults_before_fresh_start > 0 || !effort::is_thorough(), "no run needs its fault before a restart");
+}
+
+#[test]
+fn a_witness_that_blames_a_retry_has_two_requests_that_took_effect() {
+    let mut witnesses = 0;
+    for run in wrong_runs().take(effort::count(400)) {
+        let assumptions = assumption::of(run.spec());
+        let blames_retry = assumptions.iter().filter(|assumption| assumption.kind == AssumptionKind::NoHiddenEffect);
+        for witness in blames_retry.filter_map(assumption::Assumption::breaking_run) {
+            let witnessed = witness.simulate().unwrap();
+
+            let effects = witnessed.ledger().iter().filter_map(|charge| charge.request);
+            let requests: BTreeSet<_> = effects.map(|id| as_sent(&witnessed, witnessed.message(id)).id).collect();
+
+            assert!(requests.len() >= 2, "{}", serde_json::json!(witness));
+            witnesses += 1;
+        }
+    }
+    assert!(witnesses > 0);
 }

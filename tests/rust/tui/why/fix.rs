@@ -3,14 +3,19 @@
 use proptest::prelude::*;
 use proptest::strategy::Strategy as _;
 use retryscope::model::by_name::Preset as _;
-use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy, gallery};
+use retryscope::model::fault::RequestDelivery;
+use retryscope::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, gallery};
 use retryscope::trace::{Event, EventKind, OutcomeKind, Refusal};
 use retryscope::tui::view::caption_text;
+use retryscope_core::internal::circumstance::Circumstance;
+use retryscope_core::internal::recipe::fix::{self, Changes, StepRole};
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use serde_json::{Value, json};
 
+use super::generated::{self, finished_run};
 use crate::support::generators::{sensible, times};
-use crate::tui::paint::{at_end, case, paint, press, press_unchecked, sampled, screen, text, words};
+use crate::support::{self, effort};
+use crate::tui::paint::{case, paint, press, press_unchecked, sampled, screen, text, words};
 
 const REACTIONS: [(&str, &str); 5] = [
     ("a timeout", "onTimeout"),
@@ -51,13 +56,26 @@ fn follow_in_client(fix: &str, strategy: &mut Value) {
         strategy["keyLifetime"] = json!("0s");
     }
     if let Some((_, rest)) = fix.split_once("Only after that, resend the pinned key") {
-        // It is the last sentence.
+        // It is the last step.
         let stated = rest.strip_prefix(" for up to ").map(|time| duration(time.trim_end_matches('.')));
         strategy["keyLifetime"] = json!(stated.unwrap_or(SimDuration::hours(23)));
     }
     if let Some((_, rest)) = fix.split_once("Raise the timeout to ") {
         let timeout = duration(rest.split(", because").next().expect("a time"));
         strategy["timeout"] = json!(timeout.max(serde_json::from_value(strategy["timeout"].clone()).expect("a time")));
+    }
+    if says("give those attempts to the harness")
+        && let Some(retries) = strategy["transport"]["retries"].as_u64()
+    {
+        strategy["maxAttempts"] = json!(strategy["maxAttempts"].as_u64().expect("a number") * (retries + 1));
+        for field in ["onTimeout", "onReset", "onUnavailable"] {
+            if strategy[field] == "escalate" {
+                strategy[field] = json!("retry");
+            }
+        }
+    }
+    if says("Do not change a material argument") {
+        removed.push("drift");
     }
     removed.extend(says("Turn off the SDK").then_some("transport"));
     removed.extend((says("Drop the cache") && strategy["memo"] == "by-arguments").then_some("memo"));
@@ -133,9 +151,29 @@ fn followed(run: &RunSpec, fix: &str) -> (Vec<Policy>, Contract) {
     (strategies.collect(), serde_json::from_value(contract).expect("a contract"))
 }
 
-/// Returns whether the run has a fix.
+/// The run's faults and its person's wait, after making the changes that `fix` describes.
+fn followed_by_queue_and_person(run: &RunSpec, fix: &str) -> (FaultPlan, Option<SimDuration>) {
+    let time_between = |start: &str, end: char| Some(duration(fix.split_once(start)?.1.split(end).next()?));
+    let mut plan = run.base_scenario().fault.plan.clone();
+    for call in &mut plan.calls {
+        if let RequestDelivery::Leased { lease, .. } = &mut call.request {
+            *lease = time_between("Raise the queue's lease to ", ',').unwrap_or_default().max(*lease);
+        }
+    }
+    let wait = run.circumstances().iter().find_map(|circumstance| match circumstance {
+        Circumstance::PersonDecides(wait) => Some(*wait),
+        _ => None,
+    });
+    (plan, time_between("as a request can take, here ", '.').or(wait))
+}
+
 fn assert_fix_is_true(scenario: &Scenario) -> bool {
-    let mut app = at_end(scenario);
+    assert_fix_is_true_for(&RunSpec::from_scenario(scenario.clone()))
+}
+
+/// Returns whether the run has a fix.
+fn assert_fix_is_true_for(file: &RunSpec) -> bool {
+    let mut app = finished_run(file);
     let is_wrong = !app.trace().worst().is_honest();
     press_unchecked(&mut app, "w");
     let fix = app.analysis.why.as_ref().expect("an explanation").said.clone();
@@ -145,25 +183,27 @@ fn assert_fix_is_true(scenario: &Scenario) -> bool {
     };
     let is_needless =
         app.trace().worst() == OutcomeKind::HonestFailure && app.trace().events().iter().any(is_about_key);
-    assert_eq!(fix.is_some(), is_wrong || is_needless, "{}", screen(&app));
+    assert_eq!(fix.is_some(), is_wrong || is_needless, "{}\n{}", json!(file), screen(&app));
     let Some(fix) = fix else { return false };
     let shown = words(&text(&paint(&app, (80, 24))));
     assert!(fix.lines().take(2).all(|line| shown.contains(line)), "{fix}\n{}", screen(&app));
+
     press_unchecked(&mut app, "Enter");
-    let played = app.trace().scenario();
-    // The played run does without the changes that only other faults need from the service.
-    let (changes, _condition) = fix.rsplit_once('\n').expect("three lines");
-    let made = changes.split("A risk remains.").next().expect("a first part");
-    assert_eq!(followed(app.trace().spec(), ""), followed(&RunSpec::from_scenario(scenario.clone()), made), "{fix}");
-    assert_eq!((&played.fault.plan, &played.task), (&scenario.fault.plan, &scenario.task));
-    let run = app.trace().spec().simulate().expect("a short run");
-    let passes_check = run.unmet_expectations().is_empty() && run.worst() == OutcomeKind::Right;
-    assert!(passes_check || run.worst() == OutcomeKind::HonestUnknown, "{:?} after {fix}", run.worst());
-    assert!(
-        app.trace().spec().warnings().iter().all(|warning| !warning.contains("is called")),
-        "{:?}",
-        app.trace().spec().warnings()
-    );
+    let played = app.trace().spec();
+    let leading = fix.lines().next().expect("three lines");
+    assert_eq!(followed(played, ""), followed(file, leading), "{fix}\n{}", json!(file));
+    assert_eq!(followed_by_queue_and_person(played, ""), followed_by_queue_and_person(file, leading), "{fix}");
+    assert_eq!(played.settings().task, file.settings().task);
+
+    let run = played.simulate().expect("a short run");
+    let ends_well = match run.worst() {
+        OutcomeKind::Right => run.unmet_expectations().is_empty(),
+        OutcomeKind::HonestUnknown => true,
+        OutcomeKind::HonestFailure => file.circumstances().contains(&Circumstance::Rejected),
+        _ => false,
+    };
+    assert!(ends_well, "{:?} after {fix}", run.worst());
+    assert!(played.warnings().iter().all(|warning| !warning.contains("is called")), "{:?}", played.warnings());
     true
 }
 
@@ -195,7 +235,74 @@ proptest! {
 }
 
 #[test]
-fn an_agent_that_has_a_key_is_not_told_to_pin_one() {
+fn the_played_fix_is_the_leading_steps_under_any_circumstances() {
+    let count = effort::count(400);
+
+    let fixed = generated::wrong_runs().take(count).filter(|run| assert_fix_is_true_for(run.spec())).count();
+
+    assert_eq!(fixed, count);
+}
+
+#[test]
+fn why_and_check_give_the_same_steps_in_the_same_order() {
+    let path = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("why-and-check.json");
+    for run in generated::wrong_runs().take(effort::count(300)) {
+        let mut file = json!(run.spec());
+        // By default, `check` only warns about a false "failed".
+        file["expect"] = json!({ "outcome": "right" });
+        std::fs::write(&path, file.to_string()).expect("a file");
+        let output = support::program().args(["check", "--details"]).arg(&path).output().expect("a program");
+        let checked = String::from_utf8([output.stdout, output.stderr].concat()).expect("text");
+        let mut app = finished_run(run.spec());
+
+        press_unchecked(&mut app, "w");
+
+        let steps: Vec<&str> = checked.lines().filter_map(|line| line.strip_prefix("- ")).collect();
+        let said = app.analysis.why.as_ref().and_then(|why| why.said.as_ref()).expect("a fix");
+        assert_eq!(words(said.rsplit_once('\n').expect("three lines").0), steps.join(" "), "{checked}");
+        let shown = words(&text(&paint(&app, (80, 24)))).replace("Later, for other faults: ", "");
+        assert!(shown.contains(&format!("Fix {}", steps.join(" "))), "{checked}\n{}", screen(&app));
+        for pair in steps.windows(2).filter(|pair| pair[1].starts_with("Only after that")) {
+            assert!(pair[0].starts_with("The service must"), "{checked}");
+        }
+    }
+}
+
+#[test]
+fn a_lease_that_corrects_the_run_alone_is_played_and_the_rest_is_later() {
+    let fault = json!([{ "call": 1, "request": { "lease": "5s", "deliveries": 3 } }]);
+    let file =
+        json!({ "strategy": "naive-retry", "fault": fault, "contract": { "keys": "ignored", "processing": "12s" } });
+    let mut app = finished_run(&RunSpec::from_json(&file.to_string()).expect("a scenario"));
+
+    press(&mut app, "w");
+    let shown = words(&screen(&app));
+    press(&mut app, "Enter");
+
+    assert!(shown.contains("Fix Raise the queue's lease"), "{shown}");
+    assert!(shown.contains("in time. Later, for other faults: Save the call"), "{shown}");
+    assert_eq!(app.trace().messages().count(), 2, "one request and its response");
+}
+
+#[test]
+fn a_window_that_is_too_small_counts_the_remaining_steps() {
+    let mut counted = 0;
+    for run in generated::wrong_runs().take(effort::count(400)) {
+        let mut app = finished_run(run.spec());
+        press_unchecked(&mut app, "w");
+
+        let shown = words(&text(&paint(&app, (60, 18)))).replace("Later, for other faults: ", "");
+
+        let steps: Vec<String> = Changes::for_run(run.spec()).sentences().collect();
+        let hidden = steps.iter().skip_while(|step| shown.contains(*step)).count();
+        assert_eq!(shown.contains(&format!("{hidden} more step")), hidden > 0, "{shown}");
+        counted += usize::from(hidden > 0);
+    }
+    assert!(counted > 0 || !effort::is_thorough(), "no run has enough steps");
+}
+
+#[test]
+fn an_agent_that_has_a_key_needs_only_its_own_flaw_corrected() {
     let other = r#"[{"startsAt": "1m", "task": {"id": "task-43", "tool": "create_charge", "args": {"customer": "acme", "amountCents": 4900}}}]"#;
     let earlier = r#"{"ledger": [{"customer": "acme", "amountCents": 4900}]}"#;
     for (setting, rest, change) in [
@@ -204,17 +311,20 @@ fn an_agent_that_has_a_key_is_not_told_to_pin_one() {
         (r#""verify": "look-alike""#, format!(r#""fault": "lost-request", "contract": {earlier}"#), "Drop the lookup"),
     ] {
         let file = format!(r#"{{"strategy": {{"key": "per-intent", {setting}}}, {rest}}}"#);
-        let mut app = at_end(&Scenario::from_json(&file).expect("a scenario"));
-        press(&mut app, "w");
-        let shown = words(&screen(&app));
-        assert!(shown.contains(&format!("Fix {change}")) && !shown.contains("Pin the key"), "{}", screen(&app));
+
+        let fix = fix::find(&RunSpec::from_json(&file).expect("a scenario")).expect("a fix");
+
+        assert!(fix.describe(&[StepRole::Needed]).starts_with(change), "{fix:?}");
+        assert!(fix.describe(&[StepRole::Precaution]).starts_with("Pin your key"), "{fix:?}");
     }
 }
 
 #[test]
 fn a_copy_that_gets_a_conflict_is_not_mistaken_for_its_request() {
-    let mut app = at_end(&case("work-outlives-the-lease"));
-    press(&mut app, "w Enter End");
+    let incident = RunSpec::from_scenario(case("work-outlives-the-lease"));
+
+    let app = finished_run(&Changes::for_run(&incident).spec_with_client_changes());
+
     let caption = caption_text(&app).1;
     assert!(caption.contains("Request 1 (copy) got a conflict"), "{caption}");
 }

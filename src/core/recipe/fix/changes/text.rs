@@ -1,9 +1,10 @@
 //! Presents the recommended [`Changes`] to the user, as lines of advice or as JSON to paste into a scenario file.
 //!
 //! ```text
-//! Your service takes no keys, so send once:                      `client_lines`
-//! - Save the call under its operation ID, and send it once. …
-//! Only the service can remove the remaining risk:                `service_lines`
+//! Your service takes no keys, so send once:                      a heading
+//! - Save the call under its operation ID, and send it once. …    a step
+//! That corrects this run.                                        a remark
+//! Only the service can remove the remaining risk:
 //! - The service must honour idempotency keys.
 //! - Only after that, resend the pinned key.
 //! ```
@@ -13,11 +14,12 @@ use serde_json::{Value, json};
 use super::{Changes, SendOnceReason};
 use crate::model::Text;
 use crate::model::number::counted;
+use crate::model::spec::RunSpec;
 use crate::model::spec::file::short_strategy_json;
 use crate::model::text::truncated_name;
 use crate::recipe::fix::client::ClientChange;
 use crate::recipe::fix::retention_request;
-use crate::recipe::fix::trial::FixChange;
+use crate::recipe::fix::trial::{FixStep, is_corrected_by};
 
 /// A line of a fix.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,59 +43,78 @@ impl AdviceLine {
 }
 
 impl Changes {
-    /// A heading such as "Your client needs 2 changes", and a step for each change that the client can make today. A
-    /// client that needs no change gets a single remark instead.
-    pub fn client_lines(&self) -> Vec<AdviceLine> {
-        if self.client.is_empty() {
-            return vec![AdviceLine::Remark("Your client already follows the recipe.".to_owned())];
+    /// One sentence for each step, in order.
+    pub fn sentences(&self) -> impl Iterator<Item = String> {
+        self.steps.iter().map(|step| step.sentence(&self.run))
+    }
+
+    /// Every step in order, under a heading for whoever takes it. A remark says which steps correct the `failing` run,
+    /// and `client_remarks` follow the client's steps.
+    pub fn lines(&self, failing: &RunSpec, client_remarks: &[String]) -> Vec<AdviceLine> {
+        let mut lines = Vec::new();
+        if !self.changes_client() {
+            lines.push(AdviceLine::Remark("Your client already follows the recipe.".to_owned()));
         }
+
+        let service_start = self.steps.iter().position(|step| step.service_change().is_some());
+        let (own_steps, service_steps) = self.steps.split_at(service_start.unwrap_or(self.steps.len()));
+        let mut taken = Vec::new();
+        let mut is_corrected = false;
+        for group in own_steps.chunk_by(|one, next| one.client_change().is_some() && next.client_change().is_some()) {
+            let is_for_client = group[0].client_change().is_some();
+            let heading = if is_for_client { self.client_heading() } else { "The queue gives up too early".to_owned() };
+            lines.extend(self.under_heading(heading, group));
+            if is_for_client {
+                lines.extend(self.material_arguments_line());
+            }
+
+            taken.extend_from_slice(group);
+            if !is_corrected {
+                is_corrected = is_corrected_by(failing, &taken);
+                let verb = if is_corrected { "That corrects" } else { "That alone does not correct" };
+                lines.push(AdviceLine::Remark(format!("{verb} this run.")));
+            }
+            if is_for_client {
+                lines.extend(client_remarks.iter().cloned().map(AdviceLine::Remark));
+            }
+        }
+
+        lines.extend(retention_request(&self.run).map(AdviceLine::Remark));
+        if !service_steps.is_empty() {
+            let heading = "Only the service can remove the remaining risk".to_owned();
+            lines.extend(self.under_heading(heading, service_steps));
+        }
+        lines
+    }
+
+    fn client_heading(&self) -> String {
+        let changes = self.client_changes();
         // The only flaw may be that a person reads the ledger too soon, such as after 1 min if a request takes 90 s.
-        if let [ClientChange::LetPersonWait(_)] = self.client[..] {
-            return self.lines("A person decides too early".to_owned(), self.client_steps());
+        if let [ClientChange::LetPersonWait(_)] = changes[..] {
+            return "A person decides too early".to_owned();
         }
-        let heading = match self.reason_to_send_once() {
+        match self.reason_to_send_once() {
             Some(SendOnceReason::NoKeys) => "Your service takes no keys, so send once".to_owned(),
             Some(SendOnceReason::ShortRetention) => "Keys expire too soon for a safe retry, so send once".to_owned(),
             Some(SendOnceReason::OverlappingRequests) => {
                 "Two requests with one key can both run, so send once".to_owned()
             }
             Some(SendOnceReason::GuessedRetention) => "The key retention is a guess, so send once".to_owned(),
-            None => format!("Your client needs {}", counted(self.client.len(), "change")),
-        };
-        self.lines(heading, self.client_steps())
-    }
-
-    /// A heading, and the service's changes, after which the client may resend. Empty if the service needs none.
-    pub fn service_lines(&self) -> Vec<AdviceLine> {
-        if self.service.is_empty() {
-            return Vec::new();
+            None => format!("Your client needs {}", counted(changes.len(), "change")),
         }
-        self.lines("Only the service can remove the remaining risk".to_owned(), self.service_steps_then_resend())
     }
 
-    /// A sentence that asks for the key retention, if that is a guess.
-    pub fn retention_line(&self) -> Option<AdviceLine> {
-        retention_request(&self.run).map(AdviceLine::Remark)
-    }
-
-    fn lines(&self, heading: String, changes: impl Iterator<Item = FixChange>) -> Vec<AdviceLine> {
-        let steps = changes.map(|change| AdviceLine::Step(change.sentence(&self.run)));
+    fn under_heading(&self, heading: String, steps: &[FixStep]) -> Vec<AdviceLine> {
+        let steps = steps.iter().map(|step| AdviceLine::Step(step.sentence(&self.run)));
         std::iter::once(AdviceLine::Heading(heading)).chain(steps).collect()
     }
 
     /// A sentence on the material arguments, if the client is told to pin its key.
     pub fn material_arguments_line(&self) -> Option<AdviceLine> {
-        if !self.client.contains(&ClientChange::PinKey) {
+        if !self.steps.contains(&FixStep::Client(ClientChange::PinKey)) {
             return None;
         }
-        let fixed_client = self.spec_with_client_changes();
-        let pin = fixed_client.key_source().pin_options()?;
-        // `None` makes every argument material, and an empty list makes none material. Neither has names to print.
-        let names = Vec::from_iter(pin.material.clone()?);
-        if names.is_empty() {
-            return None;
-        }
-        let listed = truncated_name(&Text::new(&names.join(", ")));
+        let listed = listed_material_arguments(&self.spec_with_client_changes())?;
         Some(AdviceLine::Remark(format!("The material arguments, which a retry must not change, are {listed}.")))
     }
 
@@ -111,4 +132,14 @@ impl Changes {
         }
         names.into_iter().map(|name| (name, after[name].take())).collect()
     }
+}
+
+/// The names of a pinned key's material arguments, such as `amountCents, customer`. `None` if there are none to print.
+pub(crate) fn listed_material_arguments(run: &RunSpec) -> Option<String> {
+    if run.settings().task.wraps_request() {
+        return None;
+    }
+    // `None` makes every argument material, and an empty list makes none material.
+    let names = Vec::from_iter(run.key_source().pin_options()?.material.clone()?);
+    (!names.is_empty()).then(|| truncated_name(&Text::new(&names.join(", "))))
 }

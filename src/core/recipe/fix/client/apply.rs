@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::ClientChange;
 use crate::model::spec::{KeySource, PinOptions, SpecParts};
-use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
+use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
 use crate::model::{SimDuration, Strategy, Task};
 use crate::recipe::fix::person;
 
@@ -19,11 +19,6 @@ impl ClientChange {
             Self::ShortenKeyLifetime(lifetime) => {
                 change_pin_options(parts, |pin| pin.key_lifetime = pin.key_lifetime.min(lifetime));
             }
-            Self::AllowResendsFor(lifetime) => change_pin_options(parts, |pin| {
-                if pin.sends_once() {
-                    pin.key_lifetime = lifetime;
-                }
-            }),
             Self::TreatRewordingAsRetry => treat_rewording_as_retry(parts),
             Self::KeepArguments => keep_arguments(parts),
             Self::LetPersonWait(wait) => person::lengthen_wait(parts, wait),
@@ -31,6 +26,7 @@ impl ClientChange {
                 parts.change_policies(|strategy, _key| strategy.timeout = strategy.timeout.max(timeout));
             }
             Self::TurnOffSdkRetries => parts.change_policies(|strategy, _key| strategy.transport = None),
+            Self::MoveSdkRetriesToHarness => parts.change_policies(|strategy, _key| move_sdk_retries(strategy)),
             Self::DropArgumentCache => parts.change_policies(|strategy, _key| {
                 if strategy.memo == SuccessCache::ByArguments {
                     strategy.memo = SuccessCache::None;
@@ -116,6 +112,30 @@ fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &PinOptions) {
     // A restarted agent finds the key in its record.
     if let Some(crash) = &mut strategy.crash {
         crash.key = Survival::Kept;
+    }
+}
+
+/// Raises a lifetime of zero to `period`.
+pub(crate) fn allow_resends(parts: &mut SpecParts, period: SimDuration) {
+    change_pin_options(parts, |pin| {
+        if pin.sends_once() {
+            pin.key_lifetime = period;
+        }
+    });
+}
+
+/// The harness may send as many requests as it and its SDK did together. For example, one attempt with two SDK retries
+/// becomes three attempts.
+fn move_sdk_retries(strategy: &mut Strategy) {
+    let Some(sdk) = strategy.transport.take() else { return };
+    let requests = strategy.max_attempts.get() * (sdk.retries.get() + 1);
+    strategy.max_attempts = Attempts::nearest(requests as usize);
+
+    // A harness that left retrying to its SDK would now ask a person after the first lost message.
+    for reaction in [&mut strategy.on_timeout, &mut strategy.on_reset, &mut strategy.on_unavailable] {
+        if *reaction == Reaction::Escalate {
+            *reaction = Reaction::Retry;
+        }
     }
 }
 

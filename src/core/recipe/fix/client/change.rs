@@ -3,7 +3,7 @@
 
 use super::sends_stable_keys;
 use crate::model::SimDuration;
-use crate::model::spec::{PinOptions, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::recipe;
 use crate::recipe::fix::guess::GuessedReportFix;
 
@@ -15,9 +15,6 @@ pub(crate) enum ClientChange {
     SendOnce,
     /// Shortens the lifetime to this, so that the last resend arrives before the service forgets the key.
     ShortenKeyLifetime(SimDuration),
-    /// Raises the lifetime from zero to this duration. In the advice, this step follows the step that makes the service
-    /// keep keys.
-    AllowResendsFor(SimDuration),
     /// Raises the timeout to this, because even a request without faults outlasts the current one.
     RaiseTimeout(SimDuration),
     /// Stops a retry from changing a material argument, such as the amount from $49 to $99.
@@ -29,6 +26,8 @@ pub(crate) enum ClientChange {
     TreatRewordingAsRetry,
     /// Stops an SDK from retrying on its own.
     TurnOffSdkRetries,
+    /// Does the same, and gives those attempts to a harness that may resend its key.
+    MoveSdkRetriesToHarness,
     /// Removes a cache of successful calls, which mistakes a second operation with equal arguments for a repeat.
     DropArgumentCache,
     /// Removes a lookup that compares arguments, because it can find another task's effect.
@@ -64,10 +63,10 @@ impl ClientChange {
             | Self::EscalateAfterLastAttempt => true,
             Self::SendOnce
             | Self::ShortenKeyLifetime(_)
-            | Self::AllowResendsFor(_)
             | Self::RaiseTimeout(_)
             | Self::KeepArguments
             | Self::TurnOffSdkRetries
+            | Self::MoveSdkRetriesToHarness
             | Self::DropLookupByKey
             | Self::EscalateFailedLookup
             | Self::LetPersonWait(_) => false,
@@ -82,7 +81,7 @@ impl ClientChange {
                 "Pin your key and the first arguments to the operation ID.".into()
             }
             Self::PinKey => recipe::PINNING_SUMMARY.into(),
-            Self::SendOnce if has_record => "Send once: tell the harness never to resend.".into(),
+            Self::SendOnce if has_record => "Send once: tell the harness not to resend.".into(),
             Self::SendOnce => {
                 let [.., ask_step] = recipe::STEPS;
                 let key = if run.settings().contract.stores_keys() { ", with a key" } else { "" };
@@ -90,11 +89,6 @@ impl ClientChange {
             }
             Self::ShortenKeyLifetime(lifetime) => {
                 format!("State the key lifetime: after {}, the harness asks a person instead.", lifetime.readable())
-            }
-            // "That" is the previous step, in which the service starts to keep keys.
-            Self::AllowResendsFor(PinOptions::DEFAULT_KEY_LIFETIME) => "Only after that, resend the pinned key.".into(),
-            Self::AllowResendsFor(lifetime) => {
-                format!("Only after that, resend the pinned key for up to {}.", lifetime.readable())
             }
             Self::RaiseTimeout(timeout) => raise_timeout_sentence(run, timeout),
             Self::LetPersonWait(wait) => {
@@ -105,6 +99,9 @@ impl ClientChange {
             }
             Self::TreatRewordingAsRetry => "State the material arguments, so that new words count as a retry.".into(),
             Self::TurnOffSdkRetries => "Turn off the SDK's retries.".into(),
+            Self::MoveSdkRetriesToHarness => {
+                "Turn off the SDK's retries, and give those attempts to the harness.".into()
+            }
             Self::DropArgumentCache => "Drop the cache that mistakes equal arguments for the same operation.".into(),
             Self::DropLookupByArguments => "Drop the lookup.".into(),
             Self::DropLookupByKey => "Drop the lookup by key.".into(),

@@ -134,7 +134,7 @@ fn draw_answers(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state:
         LineBuilder::new(input.appearance)
             .text(StyleRole::Dim, question.label.to_string())
             .pad_to(label_width + GAP_COLUMNS)
-            .truncated_text(StyleRole::Text, &answer_text_in(question, state.spec()), columns)
+            .truncated_text(StyleRole::Text, &state.marked_answer(question), columns)
     });
     for (row, index) in rows {
         input.add_click_target(row, Action::Nth(index));
@@ -215,9 +215,14 @@ fn verdict_or_notice(input: &ViewInput<'_>, state: &AdviceState, area: Rect) -> 
         );
     }
     if !state.has_described_client() {
+        let origin = if state.is_service_from_file() {
+            "The answers about the service are from your file."
+        } else {
+            "These are defaults."
+        };
         return wrapped(
             StyleRole::Text,
-            "These are defaults. A verdict appears when you answer the questions about your client.",
+            &format!("{origin} A verdict appears when you answer the questions about your client."),
         );
     }
     let Some(assessment) = &state.search().latest else {

@@ -46,7 +46,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let columns = width_inside_margins(area);
     let headline = headline(state, ticket);
     let reasons = wrap_all(appearance, &reasons(state, ticket, area), columns);
-    let fix = client_lines(state);
+    let first_step = state.ticket_for_real_client().and_then(|own| own.first_step.clone());
+    let fix = [Vec::from_iter(first_step.map(TicketLine::Text)), client_lines(state)].concat();
     let step_count = fix.iter().filter(|line| matches!(line, TicketLine::Step(..))).count();
     let rows_with_steps = |count| {
         let picture_rows = if count <= MAIN_STEPS { PICTURE_ROWS } else { usize::from(PICTURE_ROWS_MAX) + GAP_ROWS };
@@ -118,9 +119,10 @@ fn reasons(state: &AdviceState, ticket: &Ticket, area: Rect) -> Vec<TicketLine> 
     lines
 }
 
-/// The heading, and the first `count` steps.
+/// The lines before the steps, and the first `count` steps.
 fn first_steps(fix: &[TicketLine], count: usize) -> &[TicketLine] {
-    fix.get(..=count).unwrap_or(fix)
+    let opening = fix.iter().take_while(|line| !matches!(line, TicketLine::Step(..))).count();
+    fix.get(..opening + count).unwrap_or(fix)
 }
 
 fn wrap_all(appearance: Appearance, sentences: &[TicketLine], columns: usize) -> Vec<Line<'static>> {

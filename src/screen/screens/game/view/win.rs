@@ -14,6 +14,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Margin, Rect};
 use ratatui::text::Line;
+use retryscope_core::internal::recipe::fix::StepRole;
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::Text;
 use retryscope_core::model::number::counted;
@@ -213,8 +214,9 @@ fn notes(input: &GameInput<'_>) -> Vec<WinNote> {
     if let Some(fix) = input.state.fix() {
         notes.push(note("Fix", NotePriority::Main, words::result::remedy(game.trace().spec(), fix)));
         // Changing the agent is enough for this run, but other faults would need these changes to the service.
-        if !fix.postponed_changes.is_empty() {
-            notes.push(note("Later", NotePriority::Aside, fix.postponed_changes.join(" ")));
+        let later = fix.describe(&[StepRole::Later, StepRole::AfterService]);
+        if !fix.changes_service && !later.is_empty() {
+            notes.push(note("Later", NotePriority::Aside, later));
         }
     }
     notes

@@ -6,7 +6,7 @@
 use retryscope_core::internal::challenge::{DeadlineKind, Game, Move, PlayedMove, Trick, deadlines_at};
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::recipe;
-use retryscope_core::internal::recipe::fix::RunFix;
+use retryscope_core::internal::recipe::fix::{RunFix, StepRole};
 use retryscope_core::internal::spec::{KeySource, PinOptions, RunSpec};
 use retryscope_core::model::text::capital;
 use retryscope_core::model::{AgentId, SimDuration, Time};
@@ -81,7 +81,7 @@ pub(crate) fn remedy(run: &RunSpec, fix: &RunFix) -> String {
     if fix.spec.circumstances().iter().any(|circumstance| circumstance.kind() == CircumstanceKind::SecondOperation) {
         sentences.push(recipe::STEPS[0].to_owned());
     }
-    sentences.extend_from_slice(&fix.needed_changes);
+    sentences.push(fix.describe(&[StepRole::Needed]));
     sentences.push(closing_remark(run, fix));
     sentences.join(" ")
 }
