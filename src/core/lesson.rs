@@ -23,6 +23,7 @@ mod moment;
 pub(crate) mod outline;
 pub(crate) mod presentation;
 pub(crate) mod retelling;
+mod run_task;
 #[cfg(feature = "schema")]
 pub(crate) mod schema;
 pub(crate) mod staging;
@@ -75,7 +76,9 @@ fn count_beats<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::E
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct MarkedRun {
+    /// The name of the cell's strategy, such as `naive-retry`.
     pub strategy: Text,
+    /// The name of the cell's fault, such as `lost-ack`.
     pub fault: Text,
 }
 
@@ -98,7 +101,9 @@ pub enum View {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Choice {
+    /// The words of the option, on one line.
     pub text: Text,
+    /// Whether this is the right answer. Exactly one option is.
     #[serde(default)]
     pub right: bool,
     /// Why it is right, or why it is tempting and wrong.
@@ -113,10 +118,12 @@ pub struct Choice {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Pane {
+    /// The Agent column.
     Agent,
-    /// The In flight pane.
+    /// The In flight column.
     #[serde(rename = "in-flight", alias = "wire")]
     Wire,
+    /// The Ledger column.
     Ledger,
     /// The timeline.
     #[serde(rename = "timeline", alias = "ladder")]

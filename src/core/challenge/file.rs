@@ -57,18 +57,19 @@ impl ChallengeSpec {
     #[cfg(feature = "schema")]
     pub fn schema() -> schemars::Schema {
         let mut generator = schemars::SchemaGenerator::default();
-        let rules = generator.subschema_for::<RulesFile>();
+        let mut rules = generator.subschema_for::<RulesFile>().to_value();
+        rules["description"] = "The goal, and the player's moves.".into();
         let mut notes = generator.subschema_for::<Vec<Text>>().to_value();
         notes["description"] = "Facts about the agent and the service, which are shown beside the code.".into();
         let mut moral = generator.subschema_for::<Text>().to_value();
         moral["description"] = "One sentence that is shown after a win.".into();
 
         // Start from the schema of `Challenge`, and add the three fields that it lacks.
-        let mut schema = crate::model::spec::schema::schema_with::<Challenge>(generator).to_value();
-        schema["properties"]["rules"] = rules.to_value();
+        let mut schema = crate::model::spec::schema::schema_with::<Challenge>(generator);
+        schema["properties"]["rules"] = rules;
         schema["properties"]["notes"] = notes;
         schema["properties"]["moral"] = moral;
-        schema.try_into().expect("an object")
+        crate::model::spec::schema::for_editors(schema)
     }
 }
 

@@ -11,6 +11,7 @@
 //! | [`ineffective_marks`] | A highlight that matches no cell of the summary | Yes |
 
 mod code;
+mod line_breaks;
 mod question;
 mod runs;
 mod staging;
@@ -70,9 +71,15 @@ pub(super) fn parse_talk(text: &str) -> Result<Talk, json::Errors> {
 
 /// Style advice for a lesson file, in file order. Empty if the file cannot be parsed; [`from_str`] reports that.
 pub fn warnings(text: &str) -> Vec<Finding> {
-    findings(text, |Resolver { beats, mut warnings, .. }| {
+    findings(text, |Resolver { beats, mut warnings, errors, .. }, document| {
         let guessable = question::guessable_answers(&beats);
         warnings.extend(guessable.into_iter().map(|message| Finding::at_path("chapters", message)));
+        // Only a valid lesson is known to have no other fields than ours, whose names are safe to print.
+        if errors.is_empty()
+            && let Ok(lesson) = document.read()
+        {
+            warnings.extend(line_breaks::warnings(&lesson));
+        }
         warnings
     })
 }
@@ -80,15 +87,15 @@ pub fn warnings(text: &str) -> Vec<Finding> {
 /// The `mark` entries that highlight no cell of the summary, in file order. `lesson check` rejects them, but the lesson
 /// still opens, because earlier releases accepted them.
 pub fn ineffective_marks(text: &str) -> Vec<Finding> {
-    findings(text, |resolver| resolver.ineffective_marks)
+    findings(text, |resolver, _| resolver.ineffective_marks)
 }
 
 /// Resolves a lesson file, and gives the selected findings their lines and columns.
-fn findings(text: &str, select: impl FnOnce(Resolver) -> Vec<Finding>) -> Vec<Finding> {
+fn findings(text: &str, select: impl FnOnce(Resolver, &json::Document<'_>) -> Vec<Finding>) -> Vec<Finding> {
     let Ok(text) = template::fill_if_template(text) else { return Vec::new() };
     let Ok(document) = json::Document::parse_authored(&text) else { return Vec::new() };
     let Ok(outline) = document.read() else { return Vec::new() };
-    let selected = select(resolve(&outline, &document));
+    let selected = select(resolve(&outline, &document), &document);
     let findings_with_line_numbers = document.placed(selected.into());
     findings_with_line_numbers.into_iter().collect()
 }
@@ -123,7 +130,7 @@ fn resolve(lesson: &Outline, document: &json::Document<'_>) -> Resolver {
 
 #[derive(Default)]
 struct Resolver {
-    /// The task of every run that names none.
+    /// The lesson's task, which its runs inherit.
     task: Task,
     /// Each distinct run so far, so that none is simulated twice.
     runs: Vec<SimulatedRun>,

@@ -4,6 +4,7 @@
 //! JSON Schema, so they address the author of a lesson.
 
 use std::fmt;
+use std::marker::PhantomData;
 
 use serde::de::value::SeqAccessDeserializer;
 use serde::de::{IntoDeserializer as _, SeqAccess, Visitor};
@@ -11,6 +12,7 @@ use serde::{Deserialize, Deserializer};
 use strum::Display;
 
 use super::moment::{Moment, NthEvent};
+use super::run_task::RunTask;
 use super::staging::{Bar, Comparison};
 use super::{Chat, Choice, Code, MarkedRun, Pane, Roles, Versus, View, count_beats};
 use crate::model::by_name::present;
@@ -27,11 +29,13 @@ pub const SCHEMA: &str = include_str!("../assets/lesson.schema.json");
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "schema", schemars(rename = "Lesson"))]
 pub(super) struct Outline {
+    /// The lesson's title, which is also the default headline of its first page.
     pub(super) title: Text,
     /// A summary of the lesson, for the preview of a shared link.
     pub(super) about: Text,
+    /// The chapters, in order.
     pub(super) chapters: Vec<ChapterOutline>,
-    /// The task of every run that names none.
+    /// The task of every run. A run may change parts of it, or have its own.
     #[serde(default)]
     pub(super) task: Task,
 }
@@ -41,6 +45,7 @@ pub(super) struct Outline {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[cfg_attr(feature = "schema", schemars(rename = "Chapter"))]
 pub(super) struct ChapterOutline {
+    /// The chapter's title. It is on screen during questions, so it should not hint at an answer.
     pub(super) title: Text,
     /// Whether `--short` skips this chapter.
     #[serde(default)]
@@ -48,12 +53,13 @@ pub(super) struct ChapterOutline {
     /// Whether this is an optional chapter, which the last main page links to.
     #[serde(default)]
     pub(super) advanced: bool,
-    /// The time that the speaker plans for this chapter.
+    /// The time that the speaker plans for this chapter, such as `90s`.
     #[serde(default, deserialize_with = "present")]
     pub(super) duration: Option<SimDuration>,
-    /// The same under `--short`, if it differs.
+    /// The time that the speaker plans for this chapter under `--short`. The default is `duration`.
     #[serde(default, deserialize_with = "present")]
     pub(super) short_duration: Option<SimDuration>,
+    /// The steps of the chapter. A beat is one page, or two if it asks a question.
     #[serde(rename = "beats", deserialize_with = "count_beats")]
     #[cfg_attr(feature = "schema", schemars(with = "Vec<Beat>"))]
     pub(super) beat_count: usize,
@@ -67,7 +73,8 @@ pub(super) struct Beat {
     /// A scenario. By default, the beat has the previous beat's run.
     #[serde(default, deserialize_with = "present")]
     #[cfg_attr(feature = "schema", schemars(with = "crate::model::Scenario"))]
-    pub(super) run: Option<SpecFile>,
+    pub(super) run: Option<SpecFile<RunTask>>,
+    /// What the page shows: a run, several runs or a slide. The default is `run`.
     #[serde(default)]
     pub(super) screen: ScreenName,
     /// The clock position up to which the page plays. The default is `start`.
@@ -81,21 +88,24 @@ pub(super) struct Beat {
     pub(super) headline: Option<Text>,
     /// The narration. It is optional if the beat is a slide, or has a headline or a question.
     #[serde(default, deserialize_with = "sentences")]
-    #[cfg_attr(feature = "schema", schemars(schema_with = "super::schema::sentences"))]
+    #[cfg_attr(feature = "schema", schemars(schema_with = "super::schema::one_or_list::<Text>"))]
     pub(super) say: Option<Vec<Text>>,
     /// The presenter note.
     #[serde(default, deserialize_with = "present")]
     pub(super) note: Option<Text>,
+    /// A prediction that the audience makes before the run continues. Its answer gets a second page.
     #[serde(default, deserialize_with = "present")]
     pub(super) question: Option<Question>,
     /// The cells to highlight in the summary.
     #[serde(default)]
     pub(super) mark: Vec<MarkedRun>,
-    /// The *panes* to highlight. A pane is a part of the screen, such as the Ledger column.
-    #[serde(default)]
+    /// The pane to highlight, or a list of them. A pane is a part of the screen, such as the Ledger column.
+    #[serde(default, deserialize_with = "one_or_list")]
+    #[cfg_attr(feature = "schema", schemars(schema_with = "super::schema::one_or_list::<Pane>"))]
     pub(super) focus: Vec<Pane>,
-    /// The panes to replace with a question mark.
-    #[serde(default)]
+    /// The column to replace with a question mark, or a list of them.
+    #[serde(default, deserialize_with = "one_or_list")]
+    #[cfg_attr(feature = "schema", schemars(schema_with = "super::schema::one_or_list::<Pane>"))]
     pub(super) hide: Vec<Pane>,
     /// The model's words for each attempt.
     #[serde(default, rename = "model")]
@@ -130,8 +140,10 @@ pub(super) struct Beat {
     /// The sentence that takes the headline's place while the page plays.
     #[serde(default, deserialize_with = "present", rename = "setup")]
     pub(super) headline_while_playing: Option<Text>,
+    /// The point at which the playing page waits for the speaker. It has `say`, and either `at` or `before`.
     #[serde(default, deserialize_with = "present")]
     pub(super) stop: Option<StopForm>,
+    /// Whether the page has the progress bar, in a terminal of at least 80x30.
     #[serde(default, rename = "lanes")]
     pub(super) has_progress_bar: bool,
 }
@@ -147,6 +159,7 @@ pub(super) struct StopForm {
     /// Stops at the time of this event, just before it happens.
     #[serde(default, deserialize_with = "present")]
     pub(super) before: Option<NthEvent>,
+    /// The sentence that takes the headline's place at the stop.
     pub(super) say: Text,
 }
 
@@ -155,13 +168,20 @@ pub(super) struct StopForm {
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub(super) enum ScreenName {
+    /// One run, which plays up to `at`.
     #[default]
     Run,
+    /// The outcome of every strategy under every fault.
     Summary,
+    /// The strategies under the fault of the run, side by side.
     CompareStrategies,
+    /// The faults under the strategy of the run, side by side.
     CompareFaults,
+    /// A slide with a title, paragraphs, a link or a bar chart.
     Text,
+    /// A slide with code.
     Code,
+    /// A slide with the job of each party, from `roles`.
     Diagram,
 }
 
@@ -187,6 +207,7 @@ impl ScreenName {
 pub(super) enum Future {
     /// The rest of the run is drawn, dimmed.
     Shown,
+    /// The rest of the run is not drawn.
     #[default]
     Hidden,
 }
@@ -196,8 +217,11 @@ pub(super) enum Future {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub(super) struct Question {
+    /// The words of the question, which are the page's headline.
     pub(super) ask: Text,
+    /// Two to four different answers, exactly one of them right.
     pub(super) options: Vec<Choice>,
+    /// The page that shows the answer. It needs a `headline` or a `say`.
     pub(super) reveal: Reveal,
 }
 
@@ -209,7 +233,7 @@ pub(super) struct Reveal {
     /// A scenario. By default, the answer continues the question's run.
     #[serde(default, deserialize_with = "present")]
     #[cfg_attr(feature = "schema", schemars(with = "crate::model::Scenario"))]
-    pub(super) run: Option<SpecFile>,
+    pub(super) run: Option<SpecFile<RunTask>>,
     /// The clock position of the answer. In the beat's own run it must not precede the question.
     #[serde(default = "at_the_end")]
     pub(super) at: Moment,
@@ -218,19 +242,25 @@ pub(super) struct Reveal {
     pub(super) headline: Option<Text>,
     /// The narration of the answer page. It may be omitted below a headline.
     #[serde(default, deserialize_with = "sentences")]
-    #[cfg_attr(feature = "schema", schemars(schema_with = "super::schema::sentences"))]
+    #[cfg_attr(feature = "schema", schemars(schema_with = "super::schema::one_or_list::<Text>"))]
     pub(super) say: Option<Vec<Text>>,
     /// The presenter note. The default is the note of the question.
     #[serde(default, deserialize_with = "present")]
     pub(super) note: Option<Text>,
+    /// A second run to show, under another fault.
     #[serde(default, deserialize_with = "present")]
     pub(super) versus: Option<Versus>,
-    #[serde(default)]
+    /// The pane to highlight, or a list of them.
+    #[serde(default, deserialize_with = "one_or_list")]
+    #[cfg_attr(feature = "schema", schemars(schema_with = "super::schema::one_or_list::<Pane>"))]
     pub(super) focus: Vec<Pane>,
+    /// The code that the answer page discusses.
     #[serde(default, deserialize_with = "present")]
     pub(super) code: Option<Code>,
+    /// The point at which the playing page waits for the speaker. It has `say`, and either `at` or `before`.
     #[serde(default, deserialize_with = "present")]
     pub(super) stop: Option<StopForm>,
+    /// Whether the page has the progress bar, in a terminal of at least 80x30.
     #[serde(default, rename = "lanes")]
     pub(super) has_progress_bar: bool,
 }
@@ -239,25 +269,30 @@ const fn at_the_end() -> Moment {
     Moment::End
 }
 
-/// Reads a page's `say`, which is one string or a list of them.
+/// Reads a page's `say`, which may be omitted.
 fn sentences<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Vec<Text>>, D::Error> {
-    deserializer.deserialize_any(SentencesVisitor).map(Some)
+    one_or_list(deserializer).map(Some)
 }
 
-struct SentencesVisitor;
+/// Reads one string, or a list of them.
+fn one_or_list<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Vec<T>, D::Error> {
+    deserializer.deserialize_any(OneOrListVisitor(PhantomData))
+}
 
-impl<'de> Visitor<'de> for SentencesVisitor {
-    type Value = Vec<Text>;
+struct OneOrListVisitor<T>(PhantomData<T>);
+
+impl<'de, T: Deserialize<'de>> Visitor<'de> for OneOrListVisitor<T> {
+    type Value = Vec<T>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a string, or an array of strings")
     }
 
-    fn visit_str<E: serde::de::Error>(self, sentence: &str) -> Result<Self::Value, E> {
-        Text::deserialize(sentence.into_deserializer()).map(|sentence| vec![sentence])
+    fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<Self::Value, E> {
+        T::deserialize(text.into_deserializer()).map(|item| vec![item])
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, sentences: A) -> Result<Self::Value, A::Error> {
-        Vec::deserialize(SeqAccessDeserializer::new(sentences))
+    fn visit_seq<A: SeqAccess<'de>>(self, items: A) -> Result<Self::Value, A::Error> {
+        Vec::deserialize(SeqAccessDeserializer::new(items))
     }
 }

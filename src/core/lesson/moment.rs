@@ -56,9 +56,13 @@ impl<'de> Deserialize<'de> for Moment {
 
 schema!(Moment, |generator| {
     let offset = generator.subschema_for::<crate::model::SimDuration>();
-    let clock = json!({ "type": "string", "pattern": r"^[0-9]+(:[0-9]+){1,2}(\.[0-9]{3})?$" });
+    // An editor reports only one of the alternatives that a value fails.
+    let message = "Expected start, end, a time such as 37s or 00:37, or an event.";
+    let word = json!({ "enum": ["start", "end"], "errorMessage": message });
+    let pattern = r"^[0-9]+(:[0-9]+){1,2}(\.[0-9]{3})?$";
+    let clock = json!({ "type": "string", "pattern": pattern, "patternErrorMessage": message });
     let event = generator.subschema_for::<NthEvent>();
-    schemars::json_schema!({ "anyOf": [{ "enum": ["start", "end"] }, offset, clock, event] })
+    schemars::json_schema!({ "anyOf": [word, offset, clock, event] })
 });
 
 /// Which occurrence of an event, counted from 1.
@@ -68,7 +72,9 @@ type Nth = WholeNumber<1, EVENTS_MAX>;
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub(super) struct NthEvent {
+    /// The kind of event. `lesson check` lists those of the run if this one never happens.
     event: LessonEvent,
+    /// Which event of that kind, counted from 1.
     #[serde(default = "default_nth")]
     nth: Nth,
 }
@@ -95,16 +101,21 @@ impl From<NthEvent> for Moment {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum LessonEvent {
+    /// The agent starts an attempt.
     AttemptStarted,
+    /// A request leaves the agent.
     RequestSent,
     /// The network makes an extra copy of a request.
     RequestCopied,
     /// A request, or a copy of one, reaches the service.
     RequestArrived,
+    /// The service makes an effect.
     Committed,
     /// The service recognizes a key and replays the stored response.
     Replayed,
+    /// The service refuses a request.
     Refused,
+    /// A response leaves the service.
     AnswerSent,
     /// A response reaches the agent while it is waiting.
     AnswerArrived,
@@ -112,14 +123,21 @@ pub(super) enum LessonEvent {
     MessageLost,
     /// A response reaches the agent after it has stopped waiting.
     AnswerToNobody,
+    /// The agent stops waiting for a response.
     TimedOut,
+    /// The agent starts to wait before its next step.
     Paused,
+    /// A lookup leaves the agent.
     LookupSent,
+    /// The service reads the ledger for a lookup.
     LedgerRead,
     /// The agent learns what was in the ledger.
     LookupAnswered,
+    /// The agent stops waiting for the result of a lookup.
     LookupTimedOut,
+    /// The agent reports its outcome.
     Reported,
+    /// The run ends.
     Ended,
     /// The harness answers a call from its memory, and sends nothing.
     CallSkipped,

@@ -2,21 +2,36 @@
 
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
-use schemars::{Schema, SchemaGenerator, json_schema};
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Value, json};
 
 use super::form::Outline;
-use crate::model::spec::schema::schema_with;
+use super::run_task::RunTask;
+use crate::model::spec::schema::{for_editors, schema_with};
 
 /// The schema of a lesson file. Rules that span several fields are left to `lesson check`.
 pub fn derive_schema() -> Schema {
     let settings = SchemaSettings::default().with_transform(RecursiveTransform(forbid_null));
-    let mut schema = schema_with::<Outline>(settings.into_generator()).to_value();
+    let mut generator = settings.into_generator();
+    let run_task = generator.subschema_for::<RunTask>();
+    let mut schema = schema_with::<Outline>(generator);
+
+    // Within a lesson, a scenario may abbreviate its tasks.
+    for (owner, meaning) in [
+        ("Scenario", "The operation that should take effect exactly once. The default is the lesson's task."),
+        ("Agent", "Its task. The default is the first agent's. Tasks with the same ID must be identical."),
+    ] {
+        let description = format!("{meaning} Without `tool`, it states only how it differs from the lesson's task.");
+        schema["$defs"][owner]["properties"]["task"] =
+            json!({ "$ref": run_task.get("$ref"), "description": description });
+    }
 
     // The derived schema leaves out aliases.
     let panes = schema["$defs"]["Pane"]["oneOf"].as_array_mut().expect("`Pane` has `oneOf`");
-    panes.push(json!({ "enum": ["wire", "ladder"], "description": "Earlier names of `in-flight` and `timeline`." }));
-    schema.try_into().expect("an object")
+    for (alias, name) in [("wire", "in-flight"), ("ladder", "timeline")] {
+        panes.push(json!({ "type": "string", "const": alias, "description": format!("An earlier name of `{name}`.") }));
+    }
+    for_editors(schema)
 }
 
 /// The schema of an `Option` allows `null`, but a file has to omit such a field.
@@ -34,6 +49,7 @@ fn forbid_null(schema: &mut Schema) {
     }
 }
 
-pub(super) fn sentences(_: &mut SchemaGenerator) -> Schema {
-    json_schema!({ "anyOf": [{ "type": "string" }, { "type": "array", "items": { "type": "string" } }] })
+pub(super) fn one_or_list<T: JsonSchema>(generator: &mut SchemaGenerator) -> Schema {
+    let item = generator.subschema_for::<T>();
+    json_schema!({ "anyOf": [item, { "type": "array", "items": item }] })
 }

@@ -108,7 +108,10 @@ pub struct Bar {
     pub label: Text,
     /// Its value, in thousandths of a percent.
     #[serde(rename = "percent", deserialize_with = "thousandths")]
-    #[cfg_attr(feature = "schema", schemars(with = "f64", range(min = 0, max = 100), description = "Its value."))]
+    #[cfg_attr(
+        feature = "schema",
+        schemars(with = "f64", range(min = 0, max = 100), description = "Its value, in percent.")
+    )]
     pub thousandths: u32,
 }
 
@@ -223,11 +226,14 @@ pub struct RecipeDecision {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum NextStep {
+    /// The harness reports completed.
     Completed,
+    /// The harness reports failed.
     Failed,
+    /// The harness resends the pinned key.
     Resend,
+    /// The harness reports unknown, and asks a person.
     Unknown,
 }
 
@@ -286,10 +292,15 @@ pub struct Chat {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Roles {
+    /// The job of the AI model, such as "proposes the call".
     model: Text,
+    /// The job of the code that sends the model's calls.
     harness: Text,
+    /// The job of the service that receives the calls.
     service: Text,
+    /// The job of the service's record of effects.
     ledger: Text,
+    /// The job of the person who settles an unknown outcome.
     person: Text,
 }
 
@@ -327,7 +338,11 @@ impl<'de> Deserialize<'de> for Code {
 
 schema!(Code, |generator| {
     let listing = generator.subschema_for::<Listing>();
-    schemars::json_schema!({ "anyOf": [{ "enum": ["harness", "service"] }, listing] })
+    let generated = schemars::json_schema!({
+        "enum": ["harness", "service"],
+        "enumDescriptions": ["The retry loop of the run's strategy.", "The request handler of the run's contract."],
+    });
+    schemars::json_schema!({ "anyOf": [generated, listing] })
 });
 
 /// Reads code as people paste it: with tabs, and with several lines in one string.

@@ -9,6 +9,9 @@
 //! "text": "A second {{noun}}"   becomes   "text": "A second charge"
 //! "task": "{{task}}"            becomes   "task": { "id": "invoice-7", ... }
 //! ```
+//!
+//! The lesson states its task once. A run's task has only [what differs](super::run_task), and is left out if nothing
+//! does.
 
 mod conditions;
 mod placeholders;
@@ -22,7 +25,7 @@ use serde_json::{Map, Value};
 
 use super::Finding;
 use crate::model::json::{Document, Errors};
-use crate::model::task::Args;
+use crate::model::task::{Args, Name};
 use crate::model::text::is_hidden;
 use crate::model::wording::Wordings;
 use crate::model::{Task, Text};
@@ -93,6 +96,10 @@ fn fill(template: &str, values: &Placeholders, to_json: fn(&PlaceholderValue) ->
             let quoted = one_line_json(value);
             text.extend([before, &quoted[1..quoted.len() - 1]]);
             unread = after;
+        } else if matches!(value, PlaceholderValue::InheritedTask) {
+            // The field goes with its comma. It is never the last of its object, so the next one takes its place.
+            text.push_str(before.trim_end_matches(r#""task": ""#));
+            unread = after.trim_start_matches(r#"","#).trim_start();
         } else {
             // A whole value also replaces the quotes around its placeholder, and is indented like the current line.
             text.push_str(before.trim_end_matches('"'));
@@ -145,6 +152,15 @@ enum PlaceholderValue {
     /// A part of a string.
     Words(String),
     Task(#[serde(serialize_with = "task_as_written")] Task),
+    /// The task of a run, if it is that of the lesson.
+    InheritedTask,
+    /// The task of a run, by the fields in which it differs from that of the lesson.
+    ChangedTask {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        id: Option<Name>,
+        #[serde(skip_serializing_if = "Map::is_empty")]
+        args: Map<String, Value>,
+    },
     Args(Args),
     Json(Value),
 }
@@ -154,6 +170,17 @@ type Placeholders = Vec<(&'static str, PlaceholderValue)>;
 /// A text as part of a sentence. Backticks are replaced, because a lesson uses them for highlighting.
 fn words(text: &str) -> PlaceholderValue {
     PlaceholderValue::Words(Text::new(text).replace('`', "'"))
+}
+
+/// The task of a run, which has the tool, the effect and at least the arguments of the lesson's task.
+fn run_task(task: &Task, lesson_task: &Task) -> PlaceholderValue {
+    let id = (task.id != lesson_task.id).then(|| task.id.clone());
+    let mut args = task.args.map().clone();
+    args.retain(|name, value| lesson_task.args.map().get(name) != Some(value));
+    if id.is_none() && args.is_empty() {
+        return PlaceholderValue::InheritedTask;
+    }
+    PlaceholderValue::ChangedTask { id, args }
 }
 
 /// Writes a task with its arguments in the order of its file. Its own serialisation sorts them.

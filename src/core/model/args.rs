@@ -119,11 +119,15 @@ impl Args {
 }
 
 schema!(Args, |generator| {
-    let cents = generator.subschema_for::<Cents>();
+    let cents = super::by_name::with_description(
+        generator.subschema_for::<Cents>(),
+        "The amount, in the smallest unit of its currency.",
+    );
+    let customer = schemars::json_schema!({ "type": "string", "description": "The customer's name." });
     schemars::json_schema!({
         "type": "object",
         "description": "The tool's arguments: any JSON object.",
-        "properties": { "customer": { "type": "string" }, "amountCents": cents },
+        "properties": { "customer": customer, "amountCents": cents },
     })
 });
 

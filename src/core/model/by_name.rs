@@ -98,6 +98,13 @@ impl<T: Preset + schemars::JsonSchema> schemars::JsonSchema for Named<T> {
     }
 }
 
+/// The schema of a field, with the words that an editor shows for it.
+#[cfg(feature = "schema")]
+pub(crate) fn with_description(mut schema: schemars::Schema, description: &str) -> schemars::Schema {
+    schema.insert("description".to_owned(), description.into());
+    schema
+}
+
 /// Implements `JsonSchema` by hand.
 macro_rules! schema {
     ($type:ident, |$generator:pat_param| $schema:expr) => {

@@ -13,14 +13,13 @@ pub static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
     schema
 });
 
-/// A field's description, falling back to that of its type.
+/// A field's description, on one line.
 pub fn meaning(schema: &'static Value) -> String {
-    let description = |schema: &Value| schema["description"].as_str().map(|text| text.replace('\n', " "));
-    description(schema).or_else(|| description(resolved(schema))).unwrap_or_default()
+    schema["description"].as_str().unwrap_or_default().replace('\n', " ")
 }
 
-/// The `$comment` that marks a value as an alias. For example, `failed` is an alias of `fail`. It is a comment because
-/// strict validators would refuse a keyword of our own.
+/// The `$comment` that marks a value as an alias. For example, `failed` is an alias of `fail`. It is a comment, because
+/// JSON Schema has no keyword for an alias.
 pub(super) const ALIAS: &str = "alias";
 
 /// The alternatives of an `anyOf` or `oneOf`, excluding aliases.

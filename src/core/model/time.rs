@@ -191,7 +191,8 @@ impl SimDuration {
         let lower_limit = if min.is_zero() { "" } else { "at least 1ms, " };
         schemars::json_schema!({
             "type": "string",
-            "description": format!("{}; {lower_limit}at most {max}", Self::FORM),
+            // Without this, VS Code prints the whole pattern.
+            "patternErrorMessage": format!("Expected {}; {lower_limit}at most {max}.", Self::FORM),
             "pattern": format!("^(0*({}){zero})$", alternatives.join("|")),
         })
     }

@@ -25,7 +25,14 @@ def retryscope(*arguments):
 
 @functools.cache
 def pages(title):
-    (chapter,) = (each for each in retryscope("lesson", "new", "--full")["chapters"] if each["title"] == title)
+    """The beats of a chapter. A run's task states only how it differs from the lesson's, so it is completed here."""
+    lesson = retryscope("lesson", "new", "--full")
+    (chapter,) = (each for each in lesson["chapters"] if each["title"] == title)
+    for run in (beat["run"] for beat in chapter["beats"] if "run" in beat):
+        for agent in (run, *run.get("others", ())):
+            if "task" in agent:
+                args = lesson["task"]["args"] | agent["task"].get("args", {})
+                agent["task"] = lesson["task"] | agent["task"] | {"args": args}
     return chapter["beats"]
 
 

@@ -10,6 +10,7 @@ use super::Resolver;
 use crate::lesson::form::Beat;
 use crate::lesson::moment::Moment;
 use crate::lesson::presentation::{hides_picture, versus_run};
+use crate::lesson::run_task::RunTask;
 use crate::lesson::{BeatStaging, Finding, ResolvedBeat, Versus, View};
 use crate::model::spec::RunSpec;
 use crate::model::spec::file::SpecFile;
@@ -63,7 +64,14 @@ impl Resolver {
         }
     }
 
-    pub(super) fn add_stated_run(&mut self, path: &str, file: &SpecFile) -> RunIndex {
+    pub(super) fn add_stated_run(&mut self, path: &str, file: &SpecFile<RunTask>) -> RunIndex {
+        let file = file.clone().with_complete_tasks(|task_path, task| match task.complete(&self.task) {
+            Ok(task) => Some(task),
+            Err(error) => {
+                self.error(format!("{path}.run.{task_path}.{}", error.path), error.message);
+                None
+            }
+        });
         // `resolve` gives a spec even if the run has errors, so the rest of the beat can still be checked.
         let (spec, validation) = file.resolve(&self.task);
         self.add_run(path, spec, validation)

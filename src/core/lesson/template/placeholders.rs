@@ -8,8 +8,8 @@
 
 use serde_json::{Map, Number, Value, json};
 
-use super::subject::{TalkSubject, operation_id, payer};
-use super::{PlaceholderValue, Placeholders, words};
+use super::subject::{TalkSubject, lesson_task, operation_id, payer};
+use super::{PlaceholderValue, Placeholders, run_task, words};
 use crate::lesson::limits::CODE_PAGE;
 use crate::model::effect::argument::DisplayedArgument;
 use crate::model::key::intent_key;
@@ -64,8 +64,8 @@ fn vocabulary(task: &Task) -> Placeholders {
     let creates = if effect.is_charge() { "creates" } else { &*effect.verb };
     let makes = if effect.is_charge() { "makes" } else { &*effect.verb };
     vec![
-        // The task of the opening run. `operation_id` keeps a speaker's ID, but calls the default task `invoice-7`.
-        ("task", PlaceholderValue::Task(Task { id: operation_id(task), ..task.clone() })),
+        // The task of the whole lesson. `operation_id` keeps a speaker's ID, but calls the default task `invoice-7`.
+        ("task", PlaceholderValue::Task(lesson_task(task))),
         // An effect with the same arguments, which one page puts in the ledger before its run.
         ("earlier entry", PlaceholderValue::Args(task.args.clone())),
         ("noun", words(&noun)),
@@ -143,7 +143,7 @@ fn rewording(subject: &TalkSubject<'_>) -> Placeholders {
     };
     vec![
         // `{{task}}` with the first wording in its arguments, such as `"description": "March invoice"`.
-        ("task with free text", PlaceholderValue::Task(task_with_free_text.clone())),
+        ("task with free text", run_task(task_with_free_text, &lesson_task(task))),
         ("call", words(&tool_call(task, rewording))),
         ("reworded args", PlaceholderValue::Args(reworded_args)),
         ("what it rewords", words(&what_it_rewords)),
@@ -201,8 +201,8 @@ fn operations(subject: &TalkSubject<'_>) -> Placeholders {
         ("operation ID", words(&short_id(&first_task.id))),
         ("second ID", words(&short_id(&second_task.id))),
         // Another name for `{{task with free text}}`. Users' copies of the lesson file can contain both names.
-        ("operation", PlaceholderValue::Task(first_task.clone())),
-        ("second operation", PlaceholderValue::Task(second_task.clone())),
+        ("operation", run_task(first_task, &lesson_task(subject.task))),
+        ("second operation", run_task(second_task, &lesson_task(subject.task))),
     ]
 }
 

@@ -109,6 +109,11 @@ pub(super) fn payer(task: &Task) -> Option<String> {
     task.args.customer().map(|name| name.to_string()).filter(|name| !name.trim().is_empty())
 }
 
+/// The task as the lesson states it.
+pub(super) fn lesson_task(task: &Task) -> Task {
+    Task { id: operation_id(task), ..task.clone() }
+}
+
 /// The task's own ID. The default task has a number that means nothing to an audience, so it becomes an invoice.
 pub(super) fn operation_id(task: &Task) -> Name {
     if *task == Task::default() { Name::new("invoice-7").expect("a short name") } else { task.id.clone() }

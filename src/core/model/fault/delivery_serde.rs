@@ -12,6 +12,8 @@ use std::fmt;
 use serde::{Deserialize, Deserializer};
 
 use super::delivery::{Copies, MessageDelivery, RequestDelivery};
+#[cfg(feature = "schema")]
+use crate::model::by_name::with_description;
 use crate::model::by_name::{present, schema};
 use crate::model::json;
 use crate::model::time::SimDuration;
@@ -175,12 +177,15 @@ fn delay_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
     let duration = generator.subschema_for::<SimDuration>();
     let drawn = schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["from", "to"],
-        "description": "A random delay in this range: log-uniform, from the scenario's seed.",
-        "properties": { "from": SimDuration::schema_nonzero(generator), "to": SimDuration::schema_nonzero(generator) },
+        "properties": {
+            "from": with_description(SimDuration::schema_nonzero(generator), "The shortest delay; at least 1 ms."),
+            "to": with_description(SimDuration::schema_nonzero(generator), "The longest delay."),
+        },
     });
+    let meaning = "The time until it arrives. A range gives a random delay: log-uniform, from the scenario's seed.";
     schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["delay"],
-        "properties": { "delay": { "anyOf": [duration, drawn] } },
+        "properties": { "delay": { "description": meaning, "anyOf": [duration, drawn] } },
     })
 }
 
@@ -189,14 +194,17 @@ schema!(RequestDelivery, |generator| {
     let duration = generator.subschema_for::<SimDuration>();
     let copied = schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["copies", "apart"],
-        "properties": { "copies": generator.subschema_for::<Copies>(), "apart": duration },
+        "properties": {
+            "copies": with_description(generator.subschema_for::<Copies>(), "The number of deliveries, including the first."),
+            "apart": with_description(duration, "The interval between deliveries."),
+        },
     });
+    let lease = "The request is redelivered whenever this time passes after its arrival without a response.";
     let leased = schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["lease", "deliveries"],
-        "description": "Redelivered whenever the lease expires without a response. Each lease starts when the request arrives.",
         "properties": {
-            "lease": SimDuration::schema_nonzero(generator),
-            "deliveries": generator.subschema_for::<Copies>(),
+            "lease": with_description(SimDuration::schema_nonzero(generator), lease),
+            "deliveries": with_description(generator.subschema_for::<Copies>(), "The maximum number of deliveries."),
         },
     });
     schemars::json_schema!({ "anyOf": [{ "enum": REQUEST_WORDS }, delay, copied, leased] })

@@ -151,7 +151,8 @@ schema!(FaultPlan, |generator| {
     let call = generator.subschema_for::<CallFault>();
     let lookup = generator.subschema_for::<LookupFault>();
     let pause = generator.subschema_for::<Pause>();
-    let down = generator.subschema_for::<Outage>();
+    let meaning = "A period in which the service accepts no requests. Work in progress still finishes.";
+    let down = crate::model::by_name::with_description(generator.subschema_for::<Outage>(), meaning);
     let down = schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["down"], "properties": { "down": down },
     });
@@ -164,7 +165,10 @@ schema!(Fault, |generator| {
     let plan = generator.subschema_for::<FaultPlan>();
     let named = schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["name", "plan"],
-        "properties": { "name": { "type": "string" }, "plan": plan },
+        "properties": {
+            "name": { "type": "string", "description": "The fault's name." },
+            "plan": crate::model::by_name::with_description(plan.clone(), "The faults to inject."),
+        },
     });
     schemars::json_schema!({ "anyOf": [plan, named] })
 });

@@ -82,14 +82,14 @@ impl RunSpec {
     }
 }
 
-/// A scenario as it is written, before its check.
+/// A scenario as it is written, before its check. `T` is the form of its tasks, which a lesson may abbreviate.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(crate) struct SpecFile {
+#[serde(rename_all = "camelCase", deny_unknown_fields, bound = "T: Deserialize<'de>")]
+pub(crate) struct SpecFile<T = Task> {
     #[serde(default)]
     name: Text,
     #[serde(default, deserialize_with = "present")]
-    task: Option<Task>,
+    task: Option<T>,
     strategy: ParsedPolicy,
     fault: Fault,
     #[serde(default, with = "by_name")]
@@ -101,7 +101,7 @@ pub(crate) struct SpecFile {
     #[serde(default)]
     seed: u32,
     #[serde(default)]
-    others: Vec<AgentFile>,
+    others: Vec<AgentFile<T>>,
     #[serde(default)]
     what_if: Vec<WhatIfEntry>,
     #[serde(default, deserialize_with = "present")]
@@ -112,14 +112,30 @@ pub(crate) struct SpecFile {
 
 /// An entry of `others`. Without a task or a strategy, it has that of agent 0.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-struct AgentFile {
+#[serde(rename_all = "camelCase", deny_unknown_fields, bound = "T: Deserialize<'de>")]
+struct AgentFile<T> {
     #[serde(default)]
     starts_at: SimDuration,
     #[serde(default, deserialize_with = "present")]
-    task: Option<Task>,
+    task: Option<T>,
     #[serde(default, deserialize_with = "present")]
     strategy: Option<ParsedPolicy>,
+}
+
+impl<T> SpecFile<T> {
+    /// Replaces each task with the result of `complete`, which also gets the task's path. `None` omits the task.
+    pub(crate) fn with_complete_tasks(self, mut complete: impl FnMut(&str, T) -> Option<Task>) -> SpecFile {
+        let Self { name, task, strategy, fault, contract, network, horizon, seed, others, what_if, about, expect } =
+            self;
+        let task = task.and_then(|task| complete("task", task));
+        let others = others.into_iter().zip(1..).map(|(AgentFile { starts_at, task, strategy }, agent)| AgentFile {
+            starts_at,
+            task: task.and_then(|task| complete(&agent_path(agent, "task"), task)),
+            strategy,
+        });
+        let others = others.collect();
+        SpecFile { name, task, strategy, fault, contract, network, horizon, seed, others, what_if, about, expect }
+    }
 }
 
 impl SpecFile {

@@ -4,28 +4,31 @@
 //! `whatIf`, and two more ways to choose an idempotency key: `hashed`, and `pinned` with its `keyLifetime` and
 //! `material`.
 
+mod hover;
+mod presets;
+
+pub(crate) use hover::for_editors;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value, json};
 
-use super::{PinOptions, Policy};
-use crate::model::by_name::Preset as _;
+use super::PinOptions;
 use crate::model::circumstance::WhatIfEntry;
 use crate::model::json::SCHEMA_FIELD;
 use crate::model::{Scenario, SimDuration};
 
 /// The schema of a public type, in which each scenario also accepts the additional fields and values of a file.
 pub fn schema_of_file<T: JsonSchema>() -> Schema {
-    schema_with::<T>(SchemaGenerator::default())
+    for_editors(schema_with::<T>(SchemaGenerator::default()))
 }
 
-/// Like [`schema_of_file`], with the definitions that `generator` already has.
-pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Schema {
+/// Like [`schema_of_file`], with the definitions that `generator` already has. The caller adds its own fields, and
+/// then calls [`for_editors`].
+pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Value {
     let what_if_entry = generator.subschema_for::<WhatIfEntry>();
     let duration = generator.subschema_for::<SimDuration>();
     let mut root = generator.into_root_schema_for::<T>().to_value();
 
-    // A strategy is a preset's name (alternative 0) or an object. Files also accept `pinned-key` and `hashed-key`.
-    root["$defs"]["StrategyByName"]["anyOf"][0]["enum"] = json!(Policy::names());
+    presets::describe(&mut root["$defs"]);
 
     // The derived schema of `KeyPolicy` has one alternative for each string that it accepts.
     let key_policies = root["$defs"]["KeyPolicy"]["oneOf"].as_array_mut().expect("`KeyPolicy` has `oneOf`");
@@ -63,7 +66,7 @@ pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Sche
             also gives its times.",
     });
     root["properties"][SCHEMA_FIELD] = json!({ "type": "string", "description": "The location of this schema, for your editor. retryscope ignores it." });
-    Schema::try_from(root).expect("an object")
+    root
 }
 
 fn string_constant_schema(value: &str, description: &str) -> Value {

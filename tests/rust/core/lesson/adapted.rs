@@ -31,8 +31,9 @@ fn two_operations_are_confused_only_if_no_argument_contains_the_id() {
         (json!("a visit"), json!("a visit")),
     ] {
         let text = full_text(&sms(&json!({ "about": first })));
-        let run = &last_beat(&text, "A retry or a new operation?")["run"];
-        assert_eq!(run["others"][0]["task"]["args"]["about"], second);
+        let beats = Talk::from_json(&text).unwrap().lesson.beats;
+        let run = &beats.iter().rfind(|beat| beat.title.as_str() == "A retry or a new operation?").unwrap().scenario;
+        assert_eq!(run.others[0].task.as_ref().unwrap().args.map()["about"], second);
         for claim in [LOST_OPERATION, WRONG_LOOKUP, "The same two", "two real operations can then get the same key"] {
             assert_eq!(text.contains(claim), first == second, "{claim} {first}");
         }

@@ -1,0 +1,51 @@
+//! Warns about a line break in a text, which a page shows as an escape such as `\u{a}`.
+//!
+//! A [`Text`](crate::model::Text) has replaced the line break already, so this reads the file's own strings.
+
+use serde_json::Value;
+
+use crate::lesson::Finding;
+
+/// Code may hold several lines in one string, and a run's arguments are data.
+const EXEMPT_FIELDS: [&str; 3] = ["lines", "run", "task"];
+
+pub(super) fn warnings(lesson: &Value) -> Vec<Finding> {
+    let mut warnings = Vec::new();
+    visit(lesson, "", Advice::Remove, &mut warnings);
+    warnings
+}
+
+#[derive(Clone, Copy)]
+enum Advice {
+    UseList,
+    Remove,
+}
+
+fn visit(value: &Value, path: &str, advice: Advice, warnings: &mut Vec<Finding>) {
+    match value {
+        Value::String(text) => {
+            let Some(line_break) = text.chars().find(|c| matches!(c, '\n' | '\r')) else { return };
+            let advice = match advice {
+                Advice::UseList => "use a list, with one string for each sentence or paragraph",
+                Advice::Remove => "replace it with a space",
+            };
+            let message = format!("a line break is shown as {}; {advice}", line_break.escape_unicode());
+            warnings.push(Finding::at_path(path, message));
+        }
+        Value::Array(items) => {
+            for (index, item) in items.iter().enumerate() {
+                visit(item, &format!("{path}[{index}]"), advice, warnings);
+            }
+        }
+        Value::Object(fields) => {
+            // The `say` of a stop is one sentence.
+            let is_stop = path.ends_with(".stop");
+            for (name, field) in fields.iter().filter(|(name, _)| !EXEMPT_FIELDS.contains(&name.as_str())) {
+                let advice = if name == "say" && !is_stop { Advice::UseList } else { Advice::Remove };
+                let field_path = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
+                visit(field, &field_path, advice, warnings);
+            }
+        }
+        Value::Null | Value::Bool(_) | Value::Number(_) => {}
+    }
+}
