@@ -191,7 +191,10 @@ impl ExportArgs {
     fn render(&self) -> Result<String, Failure> {
         if let Some(file) = &self.lesson {
             let is_short = false;
-            return Ok(page::lesson(&input::lesson_state(file.as_deref(), is_short)?, self.ascii)?);
+            let lesson = input::lesson_state(file.as_deref(), is_short)?;
+            return Ok(progress::with_bar("export", |progress| {
+                page::lesson_with_progress(&lesson, self.ascii, |done, total| progress.set(done, total))
+            })?);
         }
         if self.matrix && self.format == ExportFormat::Html {
             return Ok(page::matrix(self.ascii)?);

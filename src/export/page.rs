@@ -27,6 +27,7 @@ use super::film::Film;
 use super::markup::{Element, element, escape, fill};
 
 pub use lesson::lesson;
+pub(crate) use lesson::lesson_with_progress;
 pub use runs::{matrix, run};
 pub(crate) use stills::stills;
 

@@ -47,13 +47,27 @@ const KEYS: KeyboardHelp = &[
 
 /// Renders a lesson as one HTML file. The main lesson's last page links to the advanced chapters, if any.
 pub fn lesson(state: &LessonState, ascii: bool) -> Result<String, String> {
+    lesson_with_progress(state, ascii, |_, _| {})
+}
+
+/// Like [`lesson`]. After each page, `report` gets the number of finished pages and the total.
+pub(crate) fn lesson_with_progress(
+    state: &LessonState,
+    ascii: bool,
+    report: impl Fn(usize, usize),
+) -> Result<String, String> {
+    // A question has a second page for its answer.
+    let page_count = state.lesson.beats.iter().map(|beat| 1 + usize::from(beat.question.is_some())).sum();
     let mut recording = Recording {
         film: Film::new(PictureHeight::SHARED_WINDOW),
         clips: Clips::default(),
         summaries: Summaries::new(ascii),
     };
     let mut sections = Vec::new();
-    visit_pages(state, ascii, |app| sections.push(section(app, &mut recording)))?;
+    visit_pages(state, ascii, |app| {
+        sections.push(section(app, &mut recording));
+        report(sections.len(), page_count);
+    })?;
     sections.extend(recording.summaries.into_sections());
     let Lesson { title, about, .. } = &state.lesson;
     let document = HtmlDocument {

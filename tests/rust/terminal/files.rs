@@ -68,3 +68,12 @@ fn a_short_talk_follows_its_file_through_a_mistake_and_a_rename() {
     wait_for("the edit", || session.screen().contains("Melon"));
     assert!(session.title_bar().starts_with("─ 2/2"), "{}", session.screen());
 }
+
+#[test]
+fn the_export_of_a_lesson_shows_its_progress() {
+    let arguments = ["export", "--lesson", "--format", "html"];
+
+    let session = arguments.into_iter().fold(Session::new().prelude("exec >/dev/null;"), Session::arg).spawn();
+
+    wait_for("a bar with some progress", || session.count(b"\rexport [#") > 0);
+}
