@@ -42,7 +42,9 @@ impl App {
         let mut quizzes = Vec::new();
         for (which, stored) in WorkshopQuiz::BOTH.into_iter().zip(&checkpoint.quizzes) {
             if let Some(stored) = stored {
-                let Some(quiz) = new_quiz(which).restored_from(stored) else { return false };
+                let Some(quiz) = new_quiz(which, &self.task_for_exercises()).restored_from(stored) else {
+                    return false;
+                };
                 quizzes.push(quiz);
             }
         }
