@@ -6,16 +6,16 @@
  *   quiz: ?Position}} Result
  * @typedef {{title: ?string, text: string[], link: ?string, code: string[], marked: number[]}} Slide
  * @typedef {{right: number, answered: number, of: number}} Score
- * @typedef {{question: ?number, premise?: string[], ask?: string, options?: string[], second?: boolean, mine?: ?number,
- *   quiz?: ?Position, result?: Result, slide?: Slide, lesson?: "preparing" | "ready", room?: Directions, page?: ?string,
- *   scores?: ?{before: Score, after: Score}}} State
+ * @typedef {{question: ?number, wording?: string, premise?: string[], ask?: string, options?: string[], second?: boolean,
+ *   mine?: ?number, quiz?: ?Position, result?: Result, slide?: Slide, lesson?: "preparing" | "ready", room?: Directions,
+ *   page?: ?string, scores?: ?{before: Score, after: Score}}} State
  */
 
 let rendered = "";
 
 /** @param {State} state */
 function render(state) {
-  if (pendingVote && pendingVote.question !== state.question) setPending(null);
+  if (pendingVote && (pendingVote.question !== state.question || pendingVote.wording !== state.wording)) setPending(null);
   // The buttons of a question stay, even if its picture changes under a finger.
   const content = JSON.stringify(state.question === null ? state : [state.question, state.premise, state.ask, state.options, state.quiz]);
   if (content !== rendered) {
@@ -107,7 +107,7 @@ function renderOffer({ lesson, question, room }) {
 }
 
 /** @type {(question: number, state: State) => void} */
-function renderQuestion(question, { ask = "", options = [], second, quiz }) {
+function renderQuestion(question, { wording, ask = "", options = [], second, quiz }) {
   // After a restart, a question of the lesson may have another number. Those of a quiz differ only in theirs.
   const words = JSON.stringify([ask, options, second, quiz && question]);
   if (uncountedTap?.words !== words) uncountedTap = null;
@@ -120,11 +120,11 @@ function renderQuestion(question, { ask = "", options = [], second, quiz }) {
     button.textContent = text;
     button.addEventListener("click", () => {
       uncountedTap = { words, option: n };
-      sendVote(question, n);
+      sendVote({ question, wording, option: n });
     });
     return button;
   }));
-  if (uncountedTap) sendVote(question, uncountedTap.option);
+  if (uncountedTap) sendVote({ question, wording, option: uncountedTap.option });
 }
 
 /** @param {Slide} slide A text or code page, from a room that sends no stills. */

@@ -1,6 +1,8 @@
 // Sends this phone's vote until it is counted, or its question closes. That is safe, because a vote replaces the previous one.
 
-/** @type {?{question: number, option: number}} The latest vote, until the host's computer has answered it. */
+/** @typedef {{question: number, wording?: string, option: number}} Vote */
+
+/** @type {?Vote} The latest vote, until the host's computer has answered it. */
 let pendingVote = null;
 /** Whether the latest vote missed its question. */
 let isVoteLost = false;
@@ -23,16 +25,15 @@ function markVote(option) {
   setStatus(`${vote} You can change your vote until the answer is shown.`);
 }
 
-/** @param {?{question: number, option: number}} vote */
+/** @param {?Vote} vote */
 function setPending(vote) {
   pendingVote = vote;
   byId("slow").hidden = true;
   [...byId("options").children].forEach((button, n) => button.classList.toggle("sending", n === vote?.option));
 }
 
-/** @type {(question: number, option: number) => Promise<void>} */
-async function sendVote(question, option) {
-  const vote = { question, option };
+/** @type {(vote: Vote) => Promise<void>} */
+async function sendVote(vote) {
   setPending(vote);
   isVoteLost = true;
   setTimeout(() => { if (pendingVote === vote) byId("slow").hidden = false; }, SLOW_MS);
@@ -51,7 +52,7 @@ async function sendVote(question, option) {
     isVoteLost = !response.ok;
     if (!response.ok) return setStatus(`Your vote was not counted: ${reply.said}.`);
     uncountedTap = null;
-    markVote(option);
+    markVote(vote.option);
   }
 }
 

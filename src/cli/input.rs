@@ -12,13 +12,15 @@ use std::path::{Path, PathBuf};
 use retryscope_core::challenge::Challenge;
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::json::with_schema_hints;
+use retryscope_core::internal::lesson::ineffective_marks;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::lesson::Talk;
+use retryscope_core::lesson::{self, Finding, Talk};
 use retryscope_core::model::json::{self, BYTES_MAX};
 use retryscope_core::model::text::reason;
 use retryscope_core::model::{Scenario, Text};
 use retryscope_core::trace::Trace;
 use retryscope_platform::encoding::{InvalidUtf16, to_utf8};
+use retryscope_screen::internal::ReloadedLesson;
 use strum::IntoStaticStr;
 
 pub(super) use self::detect::possible_kinds;
@@ -166,17 +168,21 @@ pub fn lesson_state(file: Option<&Path>, short: bool) -> Result<LessonState, Fai
     Ok(state_of_talk(talk, short)?)
 }
 
-/// Reads a lesson that its author has just saved. The screen has room for one error, which may be cut, so the position
-/// comes first.
-pub(super) fn reread_lesson(file: &Path, short: bool) -> Result<LessonState, String> {
-    let talk = Talk::from_json(&text(file)?).map_err(|errors| {
-        let mut first = errors.into_iter().next().expect("a refused file has an error");
-        match first.at.take() {
-            Some((line, column)) => format!("line {line}, column {column}: {first}"),
-            None => first.to_string(),
-        }
-    })?;
-    state_of_talk(talk, short)
+/// Reads a lesson that its author has just saved. The screen has room for one error.
+pub(super) fn reread_lesson(file: &Path, short: bool) -> Result<ReloadedLesson, String> {
+    let text = text(file)?;
+    let talk = Talk::from_json(&text)
+        .map_err(|errors| with_position_first(errors.into_iter().next().expect("a refused file has an error")))?;
+    let findings = ineffective_marks(&text).into_iter().chain(lesson::warnings(&text));
+    Ok(ReloadedLesson { lesson: state_of_talk(talk, short)?, warnings: findings.map(with_position_first).collect() })
+}
+
+/// The screen may cut the end of a message.
+fn with_position_first(mut finding: Finding) -> String {
+    match finding.at.take() {
+        Some((line, column)) => format!("line {line}, column {column}: {finding}"),
+        None => finding.to_string(),
+    }
 }
 
 fn state_of_talk(talk: Talk, short: bool) -> Result<LessonState, String> {

@@ -8,6 +8,7 @@
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::path::Path;
 
 use clap::Args;
 use retryscope_core::model::text::cause;
@@ -63,6 +64,7 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
 /// The returned `Autosave` keeps the workshop's state on disk. Pass it to [`close_workshop`] at the end.
 pub(super) fn open_resumable_workshop(
     options: &RoomOptions,
+    lesson_file: Option<&Path>,
     is_short: bool,
     app: &mut App,
 ) -> Result<Option<Autosave>, String> {
@@ -74,7 +76,7 @@ pub(super) fn open_resumable_workshop(
 
     // If nobody takes the first quiz in this session, the second is compared with these saved results.
     set_earlier_quiz(app, quiz_results::recent_first_quiz());
-    let autosave = Autosave::open(&room, app, StartOptions { is_short, bind: options.bind });
+    let autosave = Autosave::open(&room, app, StartOptions { lesson_file, is_short, bind: options.bind });
     room.serve(listener).map_err(|error| not_started(&error))?;
     Ok(autosave)
 }

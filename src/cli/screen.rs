@@ -180,7 +180,7 @@ fn run_app(app: App, args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Res
     let mut runtime = runtime_with_saving(app);
     // The runtime now owns the app, so borrow it back. Without `--room`, no workshop opens and nothing is autosaved.
     let app = app_of(&mut runtime);
-    let autosave = room::open_resumable_workshop(&args.room, args.short, app)?;
+    let autosave = room::open_resumable_workshop(&args.room, args.lesson_file(), args.short, app)?;
 
     // The talk still works if the notes cannot be shared.
     let presenter = NotesFolder::of_this_user().and_then(Presenter::register).ok();

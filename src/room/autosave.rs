@@ -16,12 +16,14 @@ mod resume;
 use std::collections::{BTreeMap, HashSet};
 use std::io;
 use std::net::IpAddr;
+use std::path::Path;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use file::{Folder, SavedWorkshop, StateFile};
 use lesson::LessonOutline;
+use resume::FilesAtStart;
 use retryscope_core::model::text::cause;
 use retryscope_screen::internal::{Checkpoint, JoinNotice, Standing, set_join_notice};
 use serde::{Deserialize, Serialize};
@@ -35,7 +37,9 @@ const SAVE_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The options of the command that a workshop remembers.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct StartOptions {
+pub(crate) struct StartOptions<'a> {
+    /// `None` for the built-in lesson.
+    pub(crate) lesson_file: Option<&'a Path>,
     /// `--short`, which selects the short version of the lesson.
     pub(crate) is_short: bool,
     /// `--bind`, the address on which the room listens.
@@ -79,7 +83,7 @@ impl Autosave {
     /// Resumes the saved workshop if there is one, and saves it from now on. The room must not be serving yet.
     ///
     /// Returns `None` if saving cannot start. The talk then goes ahead, and its first screen shows the reason.
-    pub(crate) fn open(room: &Room, app: &mut App, options: StartOptions) -> Option<Self> {
+    pub(crate) fn open(room: &Room, app: &mut App, options: StartOptions<'_>) -> Option<Self> {
         match Self::start(room, app, options) {
             Ok(autosave) => Some(autosave),
             Err(error) => {
@@ -89,14 +93,14 @@ impl Autosave {
         }
     }
 
-    fn start(room: &Room, app: &mut App, options: StartOptions) -> io::Result<Self> {
+    fn start(room: &Room, app: &mut App, options: StartOptions<'_>) -> io::Result<Self> {
         let folder = Folder::open(room.address().port())?;
-        let lesson = LessonOutline::of(app.lesson_state(), options.is_short);
+        let lesson = LessonOutline::of(app.lesson_state(), options.lesson_file, options.is_short);
         // Read this first, because resuming moves the host's position.
         let initial_checkpoint = room.state.lock().workshop.get_or_insert_default().checkpoint.clone();
         // Resuming also finds this lesson's saved files.
-        let files_at_start = resume::resume_newest(&folder, room, app, &lesson, options.bind);
-        let saved_at = files_at_start.iter().filter_map(StateFile::modified_at).max();
+        let files_at_start = resume::resume_best(&folder, room, app, &lesson, options.bind);
+        let saved_at = files_at_start.all.iter().filter_map(StateFile::modified_at).max();
 
         let mut saver = Saver {
             room: room.clone(),
@@ -110,6 +114,11 @@ impl Autosave {
             is_earlier_group: saved_at.is_some_and(fresh_start::is_before_cutoff),
         };
         saver.last_saved = saver.snapshot();
+        if saver.files_at_start.outdated.is_some() {
+            // The file must describe this version of the lesson before the next edit. After a failure, the thread tries
+            // again, and reports it.
+            _ = saver.save();
+        }
 
         let (stop, stopped) = mpsc::channel();
         let thread = thread::Builder::new().name("memory".to_owned()).spawn(move || saver.run(&stopped))?;
@@ -144,9 +153,8 @@ fn cannot_save_message(error: &io::Error) -> String {
 struct Saver {
     room: Room,
     file: StateFile,
-    /// The files that held this lesson's workshop at the start. Besides `file`, that may be a `PORT.json` from version
-    /// 0.1.5, which must be removed with it.
-    files_at_start: Vec<StateFile>,
+    /// Besides `file`, these may be a `PORT.json` from version 0.1.5, or the file from before an edit.
+    files_at_start: FilesAtStart,
     lesson: LessonOutline,
     bind: Option<IpAddr>,
     /// The host's position in a workshop that has just begun.
@@ -184,13 +192,21 @@ impl Saver {
             snapshot = self.snapshot();
         }
 
-        if snapshot == self.last_saved {
+        if snapshot == self.last_saved && self.files_at_start.outdated.is_none() {
             return Ok(());
         }
+        self.set_earlier_state_aside()?;
         match &snapshot {
             Some(state) => self.file.write(&SavedWorkshop::new(self.lesson.clone(), state.clone()))?,
             None => self.remove_files()?,
         }
+        if let Some(outdated) = &self.files_at_start.outdated
+            && *outdated != self.file
+        {
+            outdated.remove()?;
+        }
+        self.files_at_start.outdated = None;
+
         if self.is_earlier_group {
             // The change may be that this group's quiz was saved just now, for example by Ctrl-C.
             fresh_start::move_cutoff_to_now()?;
@@ -199,10 +215,20 @@ impl Saver {
         Ok(())
     }
 
+    /// The votes that an edit has dropped are only in the file that has resumed. Nothing is saved until it has a copy.
+    fn set_earlier_state_aside(&mut self) -> io::Result<()> {
+        if let Some(file) = &self.files_at_start.awaiting_copy {
+            file.set_copy_aside()?;
+        }
+        self.files_at_start.awaiting_copy = None;
+        Ok(())
+    }
+
     /// The cutoff moves first. In the other order, a crash could leave a clean room that uses the discarded quiz.
     fn discard_workshop(&mut self) -> io::Result<()> {
         fresh_start::move_cutoff_to_now()?;
         self.remove_files()?;
+        self.files_at_start = FilesAtStart::default();
         self.last_saved = None;
         self.is_earlier_group = false;
         Ok(())
@@ -238,7 +264,7 @@ impl Saver {
     }
 
     fn remove_files(&self) -> io::Result<()> {
-        for file in &self.files_at_start {
+        for file in &self.files_at_start.all {
             file.remove()?;
         }
         self.file.remove()

@@ -18,7 +18,7 @@ const DEVICES_PER_ADDRESS_MAX: usize = 1_000;
 
 const ROOM_FULL: Rejection = (StatusCode::SERVICE_UNAVAILABLE, "the room is full");
 const TOO_MANY_NEW_VOTERS: Rejection = (StatusCode::TOO_MANY_REQUESTS, "too many new voters: wait a moment");
-const QUESTION_CLOSED: Rejection = (StatusCode::CONFLICT, "this question is not open");
+pub(super) const QUESTION_CLOSED: Rejection = (StatusCode::CONFLICT, "this question is not open");
 const NO_OPTION: Rejection = (StatusCode::BAD_REQUEST, "there is no such answer");
 
 /// First-time voters per address.

@@ -13,6 +13,7 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Fault;
 
 use crate::app::App;
+pub use crate::app::lesson_file::ReloadedLesson;
 pub use crate::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
 pub use crate::app::workshop::WorkshopServer;
 pub use crate::frame::annotations::Announcement;
@@ -21,7 +22,7 @@ use crate::lesson::join_address::AddressChoice;
 pub use crate::lesson::join_address::JoinAddress;
 pub use crate::lesson::quiz_score::{QuestionScore, compared_totals, percent, question_scores, total_share};
 use crate::lesson::state::LessonState;
-pub use crate::lesson::state::QuestionBeats;
+pub use crate::lesson::state::{DroppedQuestion, LessonEdit, QuestionBeats, QuestionIdentity};
 pub use crate::lesson::voting::quiz_rounds;
 use crate::lesson::voting::{Ballot, Phones};
 pub use crate::lesson::workshop::{
@@ -67,7 +68,11 @@ pub fn with_watched_spec(runtime: Runtime, file: &Path, read: fn(&Path) -> Resul
 }
 
 /// Reloads the lesson whenever its file is saved.
-pub fn with_watched_lesson(runtime: Runtime, file: &Path, read: fn(&Path) -> Result<LessonState, String>) -> Runtime {
+pub fn with_watched_lesson(
+    runtime: Runtime,
+    file: &Path,
+    read: fn(&Path) -> Result<ReloadedLesson, String>,
+) -> Runtime {
     runtime.with_lesson_reader(file, read)
 }
 

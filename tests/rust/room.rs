@@ -160,7 +160,7 @@ fn only_the_question_is_served_and_invalid_requests_are_rejected() {
     let mut phone = Phone::joined(room.address());
     let response: serde_json::Value = serde_json::from_str(&phone.ask("GET", "/question", "", "").body).expect("JSON");
     let names: Vec<&String> = response.as_object().expect("an object").keys().collect();
-    assert_eq!(names, ["ask", "mine", "options", "premise", "question", "quiz", "second"]);
+    assert_eq!(names, ["ask", "mine", "options", "premise", "question", "quiz", "second", "wording"]);
 }
 
 #[test]

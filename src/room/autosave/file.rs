@@ -16,7 +16,8 @@ use serde::{Deserialize, Serialize};
 use super::Snapshot;
 use super::lesson::{LessonOutline, SavedLesson};
 
-const FORMAT_VERSION: u32 = 2;
+/// Version 2 added the lesson's outline, and version 3 the identity of its file and of each question.
+const FORMAT_VERSION: u32 = 3;
 const RESUME_AGE_MAX: Duration = Duration::from_secs(12 * 3_600);
 const DELETED_AFTER: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// A vote takes about 45 bytes, so this is enough for 2,000 devices that each vote 350 times.
@@ -104,6 +105,7 @@ fn port_of(file: &Path) -> Option<u16> {
     stem.split('-').next()?.parse().ok()
 }
 
+#[derive(Clone, PartialEq, Eq)]
 pub(super) struct StateFile {
     path: PathBuf,
 }
@@ -155,10 +157,25 @@ impl StateFile {
         modified_at(&self.end_marker_path()).is_some_and(|time| time.elapsed().unwrap_or_default() <= RESUME_AGE_MAX)
     }
 
-    /// Renames a damaged or outdated file to `NAME.set-aside.json`, so that later starts ignore it.
-    /// If that fails, the next write replaces it.
+    /// Renames a damaged or outdated file, so that later starts ignore it. If that fails, the next write replaces it.
     pub(super) fn set_aside(&self) {
-        _ = fs::rename(&self.path, self.path.with_extension("set-aside.json"));
+        _ = fs::rename(&self.path, self.free_set_aside_path());
+    }
+
+    /// Like [`Self::set_aside`], but the file stays too, so that a crash cannot leave the workshop without one.
+    pub(super) fn set_copy_aside(&self) -> io::Result<()> {
+        replace_atomically(&self.free_set_aside_path(), &fs::read(&self.path)?)
+    }
+
+    /// `NAME.set-aside.json` or, if that is taken, `NAME.set-aside-2.json` and so on.
+    fn free_set_aside_path(&self) -> PathBuf {
+        let mut path = self.path.with_extension("set-aside.json");
+        let mut number = 1_u64;
+        while path.symlink_metadata().is_ok() {
+            number += 1;
+            path = self.path.with_extension(format!("set-aside-{number}.json"));
+        }
+        path
     }
 
     /// Succeeds also if the file does not exist.

@@ -4,41 +4,55 @@
 //!
 //! | The saved workshop is | Then |
 //! |---|---|
-//! | from this lesson | It resumes, unless the lesson has a newer saved workshop |
+//! | from [this lesson](super::lesson) | It resumes, unless another saved workshop matches better, or as well and is newer |
 //! | from this lesson, and has ended | Its file is gone, and the room starts afresh |
 //! | from another lesson | It is kept, and resumes when the host starts that lesson again |
 //! | too old, damaged, or at odds with its own lesson | It is *set aside*: renamed, so that later starts ignore it |
 //!
 //! The host may have edited the lesson meanwhile, and moved a question to another beat. Votes are saved by
 //! [round](crate::room), whose number is derived from the question's beat. So the rounds of a moved question are
-//! renumbered.
+//! renumbered. The votes on a changed or removed question are dropped, but stay in a copy of the file.
 
+use std::collections::HashMap;
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
 use retryscope_core::model::number::counted;
-use retryscope_screen::internal::{JoinNotice, QuestionBeats, resume_workshop, set_join_notice, workshop_position};
+use retryscope_core::model::text::cause;
+use retryscope_screen::internal::{JoinNotice, LessonEdit, resume_workshop, set_join_notice, workshop_position};
 
 use super::file::{Folder, ResumeError, SavedWorkshop, StateFile};
 use super::first_format;
-use super::lesson::{LessonOutline, SavedLesson};
+use super::lesson::{LessonMatch, LessonOutline, SavedLesson, matches_by_order};
 use crate::room::Room;
 use crate::room::ballot::Votes;
 use crate::room::gate::Signer;
 use crate::tui::app::App;
+use crate::tui::lesson::LessonState;
 
 const ENDED_NOTICE: &str = "The room has started afresh, because the last workshop ended with its second quiz.";
 
-/// A saved workshop that has the same questions as the open lesson.
-struct Candidate {
-    file: StateFile,
-    saved: SavedWorkshop,
-    /// Each question's beat at the time of saving.
-    old_beats: QuestionBeats,
+/// The files of the open lesson's workshop at the start.
+#[derive(Default)]
+pub(super) struct FilesAtStart {
+    /// They are all removed when the workshop ends.
+    pub(super) all: Vec<StateFile>,
+    /// The one that has resumed, if it describes the lesson as it was before an edit, a move or an upgrade.
+    pub(super) outdated: Option<StateFile>,
+    /// The one that has resumed without some of its questions, if no copy of it could be set aside yet.
+    pub(super) awaiting_copy: Option<StateFile>,
 }
 
-struct FolderContents {
-    candidates: Vec<Candidate>,
+/// A saved workshop of the open lesson.
+struct Candidate<'a> {
+    file: StateFile,
+    saved: SavedWorkshop,
+    lesson_match: LessonMatch,
+    edit: LessonEdit<'a>,
+}
+
+struct FolderContents<'a> {
+    candidates: Vec<Candidate<'a>>,
     /// The key with which a saved workshop of another lesson signed its phones' cookies, if there is such a workshop.
     cookie_key_of_other_lesson: Option<Signer>,
 }
@@ -46,21 +60,21 @@ struct FolderContents {
 /// A saved workshop's votes or position do not fit its lesson.
 struct LessonMismatch;
 
-/// Resumes the newest workshop of this lesson, if any. Returns all state files of this lesson, which the caller removes
-/// when the workshop ends.
+/// Resumes the workshop that matches this lesson best, if any.
 ///
 /// `bind` is the `--bind` option: the address on which the room listens. If the saved workshop had another address, the
 /// first screen says so. For a file in the first format, it says only that an earlier version saved it.
-pub(super) fn resume_newest(
+pub(super) fn resume_best(
     folder: &Folder,
     room: &Room,
     app: &mut App,
     lesson: &LessonOutline,
     bind: Option<IpAddr>,
-) -> Vec<StateFile> {
+) -> FilesAtStart {
     let mut notice = JoinNotice::default();
+    let open_lesson = app.lesson_state().clone();
     let FolderContents { candidates, cookie_key_of_other_lesson } =
-        read_folder(folder, app, lesson, &mut notice.sentences);
+        read_folder(folder, &open_lesson, lesson, &mut notice.sentences);
 
     // A phone's votes are saved under its ID, which the phone keeps in a signed cookie. With a new signing key, every
     // phone would get a new ID, and lose its votes in the other lesson's workshop. So start with that workshop's key.
@@ -70,36 +84,89 @@ pub(super) fn resume_newest(
     }
 
     // In a tie, the newer file format wins.
-    let newest = candidates.iter().max_by_key(|candidate| (candidate.saved.saved_at, candidate.saved.version));
-    if let Some(newest) = newest {
-        notice.has_resumed = restore(newest, lesson, room, app).is_ok();
-        let sentence = if notice.has_resumed {
-            resumed_notice(&newest.saved, app, bind)
-        } else {
-            newest.file.set_aside();
-            set_aside_notice(ResumeError::Damaged)
-        };
-        notice.sentences.insert(0, sentence);
-    } else if folder.file_of(lesson).has_recently_ended() {
-        notice.sentences.insert(0, ENDED_NOTICE.to_owned());
+    let best = candidates.iter().max_by_key(|one| (one.lesson_match, one.saved.saved_at, one.saved.version));
+    let mut files = FilesAtStart::default();
+    let mut outcome = Vec::new();
+    match best {
+        Some(best) if restore(best, room, app).is_ok() => {
+            notice.has_resumed = true;
+            outcome.push(resumed_notice(&best.saved, app, bind));
+            outcome.extend(keep_dropped_votes(best, &mut files));
+            if matches!(&best.saved.lesson, SavedLesson::Outline(outline) if outline != lesson) {
+                files.outdated = Some(best.file.clone());
+            }
+        }
+        Some(best) => {
+            best.file.set_aside();
+            outcome.push(set_aside_notice(ResumeError::Damaged));
+        }
+        None if folder.file_of(lesson).has_recently_ended() => outcome.push(ENDED_NOTICE.to_owned()),
+        None => {}
     }
 
+    for candidate in &candidates {
+        // Such a workshop still resumes with its own version of the lesson, so ending this one must not remove it.
+        let has_other_questions =
+            candidate.lesson_match == LessonMatch::Partial && matches!(candidate.saved.lesson, SavedLesson::Outline(_));
+        if has_other_questions && best.is_some_and(|best| best.file != candidate.file) {
+            notice.sentences.push(other_lesson_notice(&candidate.saved.lesson, lesson));
+        } else {
+            files.all.push(candidate.file.clone());
+        }
+    }
+
+    notice.sentences.sort_unstable();
+    notice.sentences.dedup();
+    notice.sentences.splice(..0, outcome);
     set_join_notice(app, notice);
-    candidates.into_iter().map(|candidate| candidate.file).collect()
+    files
+}
+
+/// If the edit has dropped a question, sets a copy of the file aside, and returns the words that say so.
+fn keep_dropped_votes(resumed: &Candidate<'_>, files: &mut FilesAtStart) -> Option<String> {
+    let Candidate { file, saved, edit, .. } = resumed;
+    let questions = edit.dropped_questions(&saved.state.host);
+    if questions.is_empty() {
+        return None;
+    }
+
+    let votes_in = |round| saved.state.votes.get(&round).map_or(0, HashMap::len);
+    let counts = questions.iter().map(|question| question.hands + question.rounds.map(votes_in).iter().sum::<usize>());
+    let counts: Vec<usize> = counts.filter(|count| *count > 0).collect();
+    let votes = counted(counts.iter().sum::<usize>(), "vote");
+    let questions = counted(counts.len(), "question");
+
+    Some(match file.set_copy_aside() {
+        Ok(()) if counts.is_empty() => "The lesson was edited, and every vote is kept.".to_owned(),
+        Ok(()) => format!("The lesson was edited, so {votes} on {questions} had to be set aside."),
+        Err(error) => {
+            files.awaiting_copy = Some(file.clone());
+            format!(
+                "The lesson was edited, but the earlier state cannot be set aside: {}. It stays as it is, and nothing \
+                 new is saved.",
+                cause(&error)
+            )
+        }
+    })
 }
 
 /// Reads every file, and sets the unusable ones aside. Adds a sentence to `notices` for each file that cannot resume.
-fn read_folder(folder: &Folder, app: &App, lesson: &LessonOutline, notices: &mut Vec<String>) -> FolderContents {
+fn read_folder<'a>(
+    folder: &Folder,
+    lesson: &'a LessonState,
+    outline: &LessonOutline,
+    notices: &mut Vec<String>,
+) -> FolderContents<'a> {
     let mut cookie_key_of_other_lesson = None;
     let mut candidates = Vec::new();
     for file in folder.files() {
         match file.read() {
             Ok(saved) => {
-                if let Some(old_beats) = old_question_beats(&saved, app, lesson) {
-                    candidates.push(Candidate { file, saved, old_beats });
+                if let Some((lesson_match, edit)) = compare(&saved, lesson, outline) {
+                    candidates.push(Candidate { file, saved, lesson_match, edit });
                 } else {
                     cookie_key_of_other_lesson = Some(saved.state.cookie_key);
-                    notices.push(other_lesson_notice(&saved.lesson, lesson));
+                    notices.push(other_lesson_notice(&saved.lesson, outline));
                 }
             }
             Err(reason) => {
@@ -108,38 +175,39 @@ fn read_folder(folder: &Folder, app: &App, lesson: &LessonOutline, notices: &mut
             }
         }
     }
-    notices.sort_unstable();
-    notices.dedup();
     FolderContents { candidates, cookie_key_of_other_lesson }
 }
 
-/// Each question's beat at the time of saving. `None` if `saved` is from another lesson.
-fn old_question_beats(saved: &SavedWorkshop, app: &App, lesson: &LessonOutline) -> Option<QuestionBeats> {
+/// `None` if `saved` is from another lesson.
+fn compare<'a>(
+    saved: &SavedWorkshop,
+    lesson: &'a LessonState,
+    outline: &LessonOutline,
+) -> Option<(LessonMatch, LessonEdit<'a>)> {
     match &saved.lesson {
-        SavedLesson::Outline(outline) if outline.questions_hash == lesson.questions_hash => {
-            Some(outline.question_beats.clone())
-        }
-        SavedLesson::Outline(_) => None,
+        SavedLesson::Outline(old) => Some((old.match_with(outline)?, old.edit_into(lesson))),
         // Version 0.1.5 did not save the beats, so they are reconstructed.
-        SavedLesson::FirstFormat(hash) => first_format::question_beats(hash, &saved.state, app.lesson_state()),
+        SavedLesson::FirstFormat(hash) => {
+            let old_beats = first_format::question_beats(hash, &saved.state, lesson)?;
+            let edit = LessonEdit { lesson, old_beat_count: None, old_beats, matches: matches_by_order(lesson) };
+            Some((LessonMatch::Partial, edit))
+        }
     }
 }
 
 /// Restores the votes, the host's position and the players. After an error, the room is as at a fresh start.
-fn restore(candidate: &Candidate, lesson: &LessonOutline, room: &Room, app: &mut App) -> Result<(), LessonMismatch> {
-    let Candidate { saved, old_beats, .. } = candidate;
+fn restore(candidate: &Candidate<'_>, room: &Room, app: &mut App) -> Result<(), LessonMismatch> {
+    let Candidate { saved, edit, .. } = candidate;
     let snapshot = &saved.state;
 
     // Move the host's position and the votes to their places in the current lesson.
-    let mut host_position = snapshot.host.clone();
-    let has_same_pages = matches!(&saved.lesson, SavedLesson::Outline(outline) if outline == lesson);
-    if !has_same_pages {
-        host_position.follow_moved_pages(old_beats, app.lesson_state());
-    }
+    let host_position = edit.moved_checkpoint(&snapshot.host).ok_or(LessonMismatch)?;
+    let dropped_questions = edit.dropped_questions(&snapshot.host);
     let mut votes = Votes::new();
     for (old_round, choices) in &snapshot.votes {
-        let round = old_beats.moved_round(*old_round, &lesson.question_beats).ok_or(LessonMismatch)?;
-        votes.insert(round, choices.clone());
+        if !dropped_questions.iter().any(|question| question.rounds.contains(old_round)) {
+            votes.insert(edit.moved_round(*old_round).ok_or(LessonMismatch)?, choices.clone());
+        }
     }
 
     // Restore the votes first, because `resume_workshop` reopens the quizzes, which count their votes.

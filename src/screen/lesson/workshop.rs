@@ -70,12 +70,6 @@ impl Checkpoint {
     pub fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
         questions.has_every_asked_question(&self.lesson)
     }
-
-    /// Updates the saved page number after pages were added to `lesson` or removed from it. `saved` says where the
-    /// questions were before that edit.
-    pub fn follow_moved_pages(&mut self, saved: &QuestionBeats, lesson: &LessonState) {
-        self.lesson.follow_moved_pages(saved, lesson);
-    }
 }
 
 /// A notice for the host, for example that a saved workshop has resumed. It appears on the screen that tells the

@@ -1,5 +1,6 @@
 //! The real program is ended in the middle of a workshop, and started again with the same command.
 
+mod edits;
 mod sequences;
 mod upgrades;
 
@@ -273,20 +274,24 @@ fn state_that_cannot_be_used_is_set_aside_with_its_reason() {
     };
     let long_ago = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs() - 12 * 3_600 - 60;
 
-    for (text, reason) in [
+    let cases = [
         (saved[..saved.len() / 2].to_owned(), "damaged."),
         (changed("/state/host/lesson/page", json!(3)), "damaged."),
         (changed("/state/host/quizzes/0/polls/0/hands", json!([])), "damaged."),
-        (changed("/version", json!(3)), "another version"),
+        (changed("/version", json!(4)), "another version"),
         (changed("/savedAt", json!(long_ago)), "12 hours old."),
-    ] {
-        fs::write(host.state_file(), &text).unwrap();
+    ];
+    for (text, reason) in &cases {
+        fs::write(host.state_file(), text).unwrap();
         host.start_again();
         host.wait_for(&format!("set aside, {reason}"));
         host.press(FORWARD);
         host.wait_for("1/3");
-        assert_eq!(fs::read_to_string(host.state_file().with_extension("set-aside.json")).unwrap(), text);
         host.end_by(Signal::KILL);
+    }
+    for ((text, _), suffix) in cases.iter().zip(["", "-2", "-3", "-4", "-5"]) {
+        let copy = host.state_file().with_extension(format!("set-aside{suffix}.json"));
+        assert_eq!(fs::read_to_string(copy).unwrap(), *text);
     }
 }
 
@@ -425,6 +430,28 @@ fn the_first_screen_names_a_forgotten_option() {
     host.end_by(Signal::KILL);
     host.start_with(&[OWN_LESSON, &["--short"]].concat());
     host.wait_for("has resumed. It ran with --bind 127.0.0.1.");
+}
+
+#[test]
+fn the_first_quiz_is_about_the_task_of_the_lesson_even_after_a_restart() {
+    let mut host = Host::prepared("quiz-task", |home| {
+        let path = home.join("lesson.json");
+        let mut lesson: Value = serde_json::from_str(&fs::read_to_string(&path).unwrap()).unwrap();
+        let effect = json!({ "noun": "postcard", "plural": "postcards", "verb": "sends", "done": "sent" });
+        lesson["task"] = json!({ "id": "trip-7", "tool": "send_card", "args": { "to": "Lisbon" }, "effect": effect });
+        fs::write(path, lesson.to_string()).unwrap();
+    });
+    let mut phone = Phone::joined(host.address);
+
+    host.turn_to(QUIZ_AFTER, 1);
+    assert!(!state(&mut phone)["premise"].to_string().contains("postcard"));
+    host.turn_to(FORWARD, 2);
+    host.turn_to(QUIZ_BEFORE, 1);
+    assert!(state(&mut phone)["premise"].to_string().contains("postcard"));
+    host.end_by(Signal::TERM);
+    host.start_again();
+
+    assert!(state(&mut phone)["premise"].to_string().contains("postcard"));
 }
 
 #[test]

@@ -109,12 +109,13 @@ pub(super) fn add_answer(text: &mut TextBlock, input: &PageInput<'_>, question: 
     // One option gets feedback: the user's pick, or the option with the most votes. If that option is right, and the
     // page has a headline, the feedback is left out, because the headline already explains the answer.
     let option_with_feedback = match lesson.option_to_explain(question) {
-        Some(chosen) if chosen.right && has_headline => None,
+        Some(chosen) if chosen.right && has_headline && lesson.previewed_option.is_none() => None,
         chosen => chosen,
     };
     text.add(SectionPriority::Required, round_labels(input, columns));
     for (index, option) in question.options.iter().enumerate() {
-        let is_listed = option.right || is_picked_by_user(lesson, index) || shows_votes(lesson);
+        let is_previewed = lesson.previewed_option == Some(index);
+        let is_listed = option.right || is_previewed || is_picked_by_user(lesson, index) || shows_votes(lesson);
         if !is_listed {
             continue;
         }

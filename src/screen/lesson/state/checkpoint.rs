@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::LessonState;
-use super::poll::{FIRST_ROUND, HANDS_MAX, SECOND_ROUND};
+use super::poll::{FIRST_ROUND, HANDS_MAX, Poll, SECOND_ROUND};
 use super::saved::SavedResults;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,6 +36,17 @@ struct PollCheckpoint {
     hands: Vec<[u16; 2]>,
 }
 
+impl PollCheckpoint {
+    fn of(poll: &Poll) -> Self {
+        Self {
+            is_closed: poll.is_closed,
+            is_second_round: poll.is_second_round(),
+            is_shown: poll.is_shown,
+            hands: poll.hands.clone(),
+        }
+    }
+}
+
 impl LessonCheckpoint {
     /// Whether `lesson` has the same number of questions as this checkpoint, each with the same number of options.
     pub(crate) fn has_same_option_counts_as(&self, lesson: &LessonState) -> bool {
@@ -52,16 +63,35 @@ impl LessonCheckpoint {
     pub(super) fn revealed_question_count(&self) -> usize {
         self.polls.iter().take_while(|poll| poll.is_closed).count()
     }
+
+    /// The raised hands of both rounds.
+    pub(super) fn hands_on_question(&self, index: usize) -> usize {
+        let hands = self.polls.get(index).into_iter().flat_map(|poll| poll.hands.iter().flatten());
+        hands.map(|count| usize::from(*count)).sum()
+    }
+
+    /// This checkpoint with a poll for each question of the newly opened `lesson`. `matches` has the new index of each
+    /// saved question that is still there. `None` if it lists another number of questions than were saved.
+    pub(super) fn with_matched_polls(&self, matches: &[Option<usize>], lesson: &LessonState) -> Option<Self> {
+        if matches.len() != self.polls.len() {
+            return None;
+        }
+        let mut polls = lesson.checkpoint().polls;
+        for (poll, new_index) in self.polls.iter().zip(matches) {
+            if let Some(new_index) = new_index {
+                polls.get_mut(*new_index)?.clone_from(poll);
+            }
+        }
+
+        // After the ending, phones can save the lesson, which would give the answer to a new question away.
+        let has_new_question = matches.iter().flatten().count() < polls.len();
+        Some(Self { polls, has_reached_ending: self.has_reached_ending && !has_new_question, ..self.clone() })
+    }
 }
 
 impl LessonState {
     pub(crate) fn checkpoint(&self) -> LessonCheckpoint {
-        let polls = self.questions_with_polls().map(|(.., poll)| PollCheckpoint {
-            is_closed: poll.is_closed,
-            is_second_round: poll.is_second_round(),
-            is_shown: poll.is_shown,
-            hands: poll.hands.clone(),
-        });
+        let polls = self.questions_with_polls().map(|(.., poll)| PollCheckpoint::of(poll));
         LessonCheckpoint {
             page: self.page_index,
             shows_answers: self.is_reviewing_quiz(),

@@ -2,14 +2,27 @@
 
 use std::ops::Range;
 
+use retryscope_core::internal::lesson::{headline_while_playing, stop_of};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::{MarkedRun, ResolvedQuestion, Staging, View};
 use retryscope_core::model::{Text, Time};
 
-use super::{LessonState, PageKind};
+use super::{LessonState, PageKind, Poll, QuestionBeats, QuestionIdentity};
 
-/// The words of a question and of its options. Votes belong to these words, whatever else is edited.
+/// The words of a question and of its options.
 type QuestionWording<'a> = (&'a str, Vec<&'a str>);
+
+/// The part of a page that an edit has changed, by the moment at which it is on screen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum EditedPart {
+    /// The sentence that shows while the page plays.
+    Setup,
+    Stop,
+    /// The feedback of the option with this index, which an answer page shows only to those who chose it.
+    Feedback(usize),
+    /// Anything else.
+    FinishedPage,
+}
 
 /// What the audience and the speaker see of one page.
 #[derive(PartialEq)]
@@ -43,6 +56,31 @@ impl LessonState {
         None
     }
 
+    /// What has changed on the page of `edited` that has this index. If the finished page has other words, they win.
+    pub(crate) fn edited_part_of(&self, edited: &Self, index: usize) -> EditedPart {
+        let page = edited.pages[index];
+        let Some(old_page) = self.pages.get(index).copied() else { return EditedPart::FinishedPage };
+        if old_page.kind != page.kind || self.text_with_question(old_page) != edited.text_with_question(page) {
+            return EditedPart::FinishedPage;
+        }
+
+        let (old, new) = (self.content_of(index), edited.content_of(index));
+        let setup = headline_while_playing(new.staging);
+        if setup.is_some() && setup != headline_while_playing(old.staging) {
+            return EditedPart::Setup;
+        }
+        let stop = stop_of(new.staging);
+        let has_same_run = old.run_and_end_time == new.run_and_end_time;
+        if stop.is_some() && stop != stop_of(old.staging) && has_same_run {
+            return EditedPart::Stop;
+        }
+
+        let (Some(old_answer), Some(new_answer)) = (old.answer, new.answer) else { return EditedPart::FinishedPage };
+        let mut options = old_answer.options.iter().zip(&new_answer.options);
+        let edited_option = options.position(|(old, new)| old.why != new.why || old.see != new.see);
+        edited_option.map_or(EditedPart::FinishedPage, EditedPart::Feedback)
+    }
+
     /// The pages of the main lesson, and those of the advanced chapters.
     fn parts(&self) -> [Range<usize>; 2] {
         [0..self.main_page_count(), self.main_page_count()..self.pages.len()]
@@ -72,14 +110,23 @@ impl LessonState {
         self.questions_with_polls().map(|(_, question, _)| wording_of(question)).collect()
     }
 
-    /// Keeps the page's number as far as that page exists, and the answers to the questions that are worded as before.
+    /// The polls of the questions that `edited` no longer has.
+    pub(crate) fn polls_dropped_by(&self, edited: &Self) -> impl Iterator<Item = &Poll> {
+        let polls = self.questions_with_polls().map(|(.., poll)| poll).zip(self.questions_in(edited));
+        polls.filter(|(_, new_index)| new_index.is_none()).map(|(poll, _)| poll)
+    }
+
+    /// The index of each question among those of `edited`, if it is still there.
+    fn questions_in(&self, edited: &Self) -> Vec<Option<usize>> {
+        QuestionIdentity::matches(&QuestionIdentity::all_of(self), &QuestionIdentity::all_of(edited))
+    }
+
+    /// Keeps the page's number as far as that page exists, and the answers to the questions that are still there.
     pub(crate) fn adopt_edited(&mut self, mut edited: Self) {
-        let mut old_polls: Vec<_> =
-            self.questions_with_polls().map(|(_, question, poll)| (wording_of(question), poll)).collect();
-        for (beat, poll) in edited.lesson.beats.iter().zip(&mut edited.polls) {
-            let Some(wording) = beat.question.as_ref().map(wording_of) else { continue };
-            if let Some(index) = old_polls.iter().position(|(old_wording, _)| *old_wording == wording) {
-                poll.clone_from(old_polls.remove(index).1);
+        let QuestionBeats(new_beats) = QuestionBeats::of(&edited);
+        for ((.., poll), new_index) in self.questions_with_polls().zip(self.questions_in(&edited)) {
+            if let Some(new_index) = new_index {
+                edited.polls[new_beats[new_index]].clone_from(poll);
             }
         }
 

@@ -1,15 +1,17 @@
-//! Resumes a saved workshop after its lesson has been edited, so that the pages have moved. The save file has the votes
-//! and a [checkpoint](super::checkpoint). Pages and beats count from 0.
+//! Resumes a saved workshop after its lesson has been edited. The save file has the votes and a
+//! [checkpoint](super::checkpoint). Pages and beats count from 0.
 //!
-//! The questions are still the same, so they serve as landmarks. For example, a workshop was saved at its third
-//! question on page 15, and an earlier page is then deleted. It resumes on page 14, where that question now is.
+//! The [unchanged questions](super::question_identity) keep their votes, and serve as landmarks. For example, a workshop
+//! was saved at its third question on page 15, and an earlier page is then deleted. It resumes on page 14, where that
+//! question now is.
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::{LessonCheckpoint, LessonState};
+use super::{FIRST_ROUND, LessonCheckpoint, LessonState, PageKind, SECOND_ROUND};
 use crate::lesson::voting::{beat_of_round, round_number};
+use crate::lesson::workshop::Checkpoint;
 
 /// The index of each question among the lesson's beats.
 ///
@@ -22,19 +24,6 @@ impl QuestionBeats {
     pub fn of(lesson: &LessonState) -> Self {
         let beats = &lesson.lesson.beats;
         Self((0..beats.len()).filter(|beat| beats[*beat].question.is_some()).collect())
-    }
-
-    /// The number under which a round's votes belong after the questions have moved from `self` to `new_beats`. `None`
-    /// if either list lacks the round's question.
-    ///
-    /// For example, if the questions move from `[2, 5]` to `[2, 4]`, the round numbers 10 and 11 become 8 and 9.
-    pub fn moved_round(&self, old_number: u32, new_beats: &Self) -> Option<u32> {
-        // The rounds of a quiz belong to no beat of the lesson, and keep their numbers.
-        let Some((old_beat, first_or_second)) = beat_of_round(old_number) else { return Some(old_number) };
-        let question_index = self.0.binary_search(&old_beat).ok()?;
-        let new_beat = *new_beats.0.get(question_index)?;
-        let workshop_quiz = None;
-        Some(round_number(workshop_quiz, new_beat, first_or_second))
     }
 
     /// The page of each question. Every earlier question adds the page of its answer.
@@ -80,24 +69,100 @@ impl QuestionBeats {
     }
 }
 
-impl LessonCheckpoint {
-    /// Moves the saved page to its place in the edited `lesson`. `saved` has the questions' beats before the edit.
-    pub(crate) fn follow_moved_pages(&mut self, saved: &QuestionBeats, lesson: &LessonState) {
-        let current = QuestionBeats::of(lesson);
+/// How the open lesson differs from the one with which a workshop was saved.
+#[derive(Debug)]
+pub struct LessonEdit<'a> {
+    pub lesson: &'a LessonState,
+    /// The number of beats before the edit. `None` if the save file does not say.
+    pub old_beat_count: Option<usize>,
+    /// Where the questions were before the edit.
+    pub old_beats: QuestionBeats,
+    /// For each question before the edit, its index among the questions of `lesson`, if it is still there.
+    pub matches: Vec<Option<usize>>,
+}
 
-        // The saved page moves as far as its landmark, the last question that the talk had reached. If that question
-        // has moved from page 15 to 14, a checkpoint on page 17 moves to 16. Without a landmark, the page stays.
-        let old_and_new_pages = saved.pages().zip(current.pages());
-        let reached_questions = old_and_new_pages.take_while(|(old_page, _)| *old_page <= self.page);
+/// A question of a saved workshop that the edited lesson no longer has.
+#[derive(Clone, Copy, Debug)]
+pub struct DroppedQuestion {
+    /// The numbers under which its phone votes were saved.
+    pub rounds: [u32; 2],
+    /// The raised hands that the host had counted.
+    pub hands: usize,
+}
+
+impl LessonEdit<'_> {
+    /// The number under which a round's votes belong after the edit. `None` if the lesson lacks the round's question.
+    ///
+    /// For example, if a question moves from beat 5 to beat 4, the round numbers 10 and 11 become 8 and 9.
+    pub fn moved_round(&self, old_number: u32) -> Option<u32> {
+        // The rounds of a quiz belong to no beat of the lesson, and keep their numbers.
+        let Some((old_beat, first_or_second)) = beat_of_round(old_number) else { return Some(old_number) };
+        let old_index = self.old_beats.0.binary_search(&old_beat).ok()?;
+        let new_index = (*self.matches.get(old_index)?)?;
+        let new_beat = *QuestionBeats::of(self.lesson).0.get(new_index)?;
+        let workshop_quiz = None;
+        Some(round_number(workshop_quiz, new_beat, first_or_second))
+    }
+
+    pub fn dropped_questions(&self, saved: &Checkpoint) -> Vec<DroppedQuestion> {
+        let workshop_quiz = None;
+        let mut dropped = Vec::new();
+        for (index, (beat, new_index)) in self.old_beats.0.iter().zip(&self.matches).enumerate() {
+            if new_index.is_none() {
+                let rounds = [FIRST_ROUND, SECOND_ROUND].map(|round| round_number(workshop_quiz, *beat, round));
+                dropped.push(DroppedQuestion { rounds, hands: saved.lesson.hands_on_question(index) });
+            }
+        }
+        dropped
+    }
+
+    /// The host's position in the edited lesson. `None` if `saved` does not fit the lesson before the edit.
+    pub fn moved_checkpoint(&self, saved: &Checkpoint) -> Option<Checkpoint> {
+        let mut lesson = saved.lesson.with_matched_polls(&self.matches, self.lesson)?;
+        if self.has_moved_pages() {
+            // If pages after the landmark were deleted, the page may be too far on. Stop at the first question whose
+            // answer is still hidden, or at the end of the *main* lesson, before the optional chapters.
+            let last_main_page = self.lesson.main_page_count() - 1;
+            let first_unrevealed = QuestionBeats::of(self.lesson).pages().nth(lesson.revealed_question_count());
+            let limit = first_unrevealed.unwrap_or(last_main_page).min(last_main_page);
+            lesson.page = self.page_by_landmark(saved.lesson.page).min(limit);
+        }
+        if self.is_other_answer(saved.lesson.page, lesson.page) {
+            lesson.page -= 1;
+        }
+        Some(Checkpoint { lesson, ..saved.clone() })
+    }
+
+    /// A question that is only reworded moves no page.
+    fn has_moved_pages(&self) -> bool {
+        let has_reordered_questions =
+            self.matches.iter().enumerate().any(|(old, new)| new.is_some_and(|new| new != old));
+        self.old_beat_count != Some(self.lesson.lesson.beats.len())
+            || self.old_beats != QuestionBeats::of(self.lesson)
+            || has_reordered_questions
+    }
+
+    /// A page moves as far as its landmark, the last unchanged question up to it. If that question has moved from page
+    /// 15 to 14, page 17 moves to 16. Without a landmark, the page stays.
+    fn page_by_landmark(&self, old_page: usize) -> usize {
+        let reached_questions = self.pages_of_unchanged_questions().take_while(|(old, _)| *old <= old_page);
         let (old_landmark, new_landmark) = reached_questions.last().unwrap_or((0, 0));
-        let moved_page = new_landmark.saturating_add(self.page - old_landmark);
+        new_landmark.saturating_add(old_page - old_landmark)
+    }
 
-        // If pages after the landmark were deleted, `moved_page` may be too far on. Stop at the first question whose
-        // answer is still hidden, or at the end of the *main* lesson, before the optional chapters.
-        let last_main_page = lesson.main_page_count() - 1;
-        let first_unrevealed_question_page =
-            current.pages().nth(self.revealed_question_count()).unwrap_or(last_main_page);
-        self.page = moved_page.min(first_unrevealed_question_page).min(last_main_page);
+    /// Whether `new_page` is an answer, and not the one that was on `old_page`. The room may never have seen it, even
+    /// if its question is closed, because a jump to the next chapter closes the questions that it skips.
+    fn is_other_answer(&self, old_page: usize, new_page: usize) -> bool {
+        let is_answer = self.lesson.pages.get(new_page).is_some_and(|page| page.kind == PageKind::Answer);
+        let mut answers = self.pages_of_unchanged_questions().map(|(old, new)| (old.saturating_add(1), new + 1));
+        is_answer && !answers.any(|pages| pages == (old_page, new_page))
+    }
+
+    /// The page of each unchanged question before the edit, and after it.
+    fn pages_of_unchanged_questions(&self) -> impl Iterator<Item = (usize, usize)> {
+        let new_pages: Vec<usize> = QuestionBeats::of(self.lesson).pages().collect();
+        let old_pages = self.old_beats.pages().zip(&self.matches);
+        old_pages.filter_map(move |(old_page, new_index)| Some((old_page, *new_pages.get((*new_index)?)?)))
     }
 }
 

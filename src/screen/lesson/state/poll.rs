@@ -137,7 +137,7 @@ impl LessonState {
     pub(crate) fn option_to_explain<'a>(&self, question: &'a ResolvedQuestion) -> Option<&'a Choice> {
         let poll = self.poll();
         let chosen = if self.has_voting_audience() { poll.favourite() } else { poll.picked };
-        question.options.get(chosen.unwrap_or(question.right))
+        question.options.get(self.previewed_option.or(chosen).unwrap_or(question.right))
     }
 
     pub fn poll(&self) -> &Poll {

@@ -11,7 +11,7 @@ use crate::lesson::workshop::{CorrectAnswer, WorkshopQuiz, round_numbers_of};
 
 pub(in crate::lesson) fn round_number(workshop_quiz: Option<WorkshopQuiz>, beat: usize, round: usize) -> u32 {
     let offset = round_numbers_of(workshop_quiz).start;
-    offset.saturating_add(u32::try_from(beat * 2 + round).unwrap_or(u32::MAX))
+    offset.saturating_add(u32::try_from(beat.saturating_mul(2).saturating_add(round)).unwrap_or(u32::MAX))
 }
 
 /// The beat and the round of a [`round_number`], such as `(3, 1)` for 7. `None` if it belongs to a workshop's quiz.

@@ -1,8 +1,9 @@
 //! A workshop resumes although the program or the lesson's file has changed.
 //!
-//! In both workshops that 6a7b9910 saved, three phones have voted on the first question of the first quiz, and on every
-//! question of the lesson up to the open one. In that of 8bba9724, they have voted on the whole first quiz, the
-//! lesson's first question and half of the second quiz. Ctrl-C then saved the two files of results.
+//! 6a7b9910 saved the first format, and 8bba9724 and 4dd6dff7 the second. In the workshops of 6a7b9910 and 4dd6dff7,
+//! three phones have voted on the first question of the first quiz, and on every question of the lesson up to the open
+//! one. In that of 8bba9724, they have voted on the whole first quiz, the lesson's first question and half of the second
+//! quiz. Ctrl-C then saved the two files of results.
 
 use std::fs;
 
@@ -120,33 +121,54 @@ fn the_page_and_the_votes_follow_their_question_through_edits() {
         (|beats| _ = beats.remove(2), 4),
         (|beats| beats.insert(0, beats[0].clone()), 6),
     ];
-    let (mut host, mut phone) = upgraded("edits", "6a7b9910-lesson-file");
-    let mut option = 1;
-    for (edit, page) in edits {
-        write_edited_lesson(&host, edit);
-        host.start_again();
-        host.wait_for(&format!("at page {page} of the lesson,"));
-        let asked = state(&mut phone);
-        assert!(asked["ask"] == "What does the agent report?" && asked["mine"] == option, "{asked}");
-        option = (option + 1) % 3;
-        assert_eq!(phone.vote(round_of(&asked), option), 200);
-        interrupt(&mut host);
+    for workshop in ["6a7b9910-lesson-file", "4dd6dff7-lesson-file"] {
+        let (mut host, mut phone) = upgraded(&format!("edits-{workshop}"), workshop);
+        let mut option = 1;
+        for (edit, page) in edits {
+            write_edited_lesson(&host, edit);
+            host.start_again();
+            host.wait_for(&format!("at page {page} of the lesson,"));
+            let asked = state(&mut phone);
+            assert!(asked["ask"] == "What does the agent report?" && asked["mine"] == option, "{asked}");
+            option = (option + 1) % 3;
+            assert_eq!(phone.vote(round_of(&asked), option), 200);
+            interrupt(&mut host);
+        }
     }
 }
 
 #[test]
-fn moved_pages_never_lead_past_a_hidden_answer_and_other_options_make_another_lesson() {
+fn the_second_format_resumes_after_an_edited_question_only_once_this_version_has_opened_it() {
+    let (mut host, mut phone) = upgraded("second-format", "4dd6dff7-lesson-file");
+    let reword = |beats: &mut Vec<Value>| beats[1]["question"]["ask"] = json!("How many are there?");
+    write_edited_lesson(&host, reword);
+    host.start_again();
+    host.wait_for("with another lesson is still saved,");
+    host.end_by(Signal::KILL);
+
+    write_edited_lesson(&host, |beats| _ = beats.remove(2));
+    host.start_again();
+    host.wait_for("at page 4 of the lesson, and 3 had joined.");
+    assert_eq!(state(&mut phone)["mine"], 1);
+    host.end_by(Signal::KILL);
+
+    write_edited_lesson(&host, |beats| {
+        reword(beats);
+        beats.remove(2);
+    });
+    host.start_again();
+    host.wait_for("at page 4 of the lesson, 3 votes on 1 question");
+    assert_eq!(state(&mut phone)["mine"], 1);
+}
+
+#[test]
+fn moved_pages_never_lead_past_a_hidden_answer() {
     let mut host = Host::new("hidden");
     host.end_by(Signal::KILL);
     write_edited_lesson(&host, |beats| *beats = [&beats[..1], &beats[..1], &beats[..]].concat());
     host.start_again();
     host.press(&FORWARD.repeat(3));
     host.wait_for("3/9");
-    interrupt(&mut host);
-
-    write_edited_lesson(&host, |beats| beats[1]["question"]["options"][1]["text"] = json!("Three"));
-    host.start_again();
-    host.wait_for("with another lesson is still saved,");
     interrupt(&mut host);
 
     write_edited_lesson(&host, |_| {});

@@ -4,13 +4,13 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use retryscope::lesson::Talk;
+use retryscope::lesson::{Talk, warnings};
 use retryscope::tui::Program as _;
 use retryscope::tui::app::App;
 use retryscope::tui::ballot::Phones;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::runtime::Runtime;
-use retryscope_screen::internal::{app_of, host_workshop, with_watched_lesson};
+use retryscope_screen::internal::{ReloadedLesson, app_of, host_workshop, with_watched_lesson};
 use serde_json::{Value, json};
 
 use super::{page, start};
@@ -49,7 +49,7 @@ impl Author {
         ));
         fs::write(&path, file.to_string()).unwrap();
 
-        let runtime = Runtime::new(start(read(&path).unwrap()), |_, _| Ok(String::new()));
+        let runtime = Runtime::new(start(read(&path).unwrap().lesson), |_, _| Ok(String::new()));
         Self { runtime: with_watched_lesson(runtime, &path, read), path, file, saved_at: SystemTime::now() }
     }
 
@@ -81,8 +81,10 @@ impl Drop for Author {
     }
 }
 
-fn read(path: &Path) -> Result<LessonState, String> {
-    Talk::from_json(&fs::read_to_string(path).unwrap()).map(LessonState::of_talk).map_err(|errors| errors.to_string())
+fn read(path: &Path) -> Result<ReloadedLesson, String> {
+    let text = fs::read_to_string(path).unwrap();
+    let lesson = Talk::from_json(&text).map(LessonState::of_talk).map_err(|errors| errors.to_string())?;
+    Ok(ReloadedLesson { lesson, warnings: warnings(&text).iter().map(ToString::to_string).collect() })
 }
 
 #[test]
@@ -102,6 +104,69 @@ fn a_save_opens_the_changed_page_finished() {
         assert_eq!(page(author.app()), expected_page, "{pointer}");
         assert!(author.shows("<[ step back"), "{pointer}");
     }
+}
+
+#[test]
+fn a_save_opens_the_moment_that_shows_the_edited_words() {
+    let stop = json!({ "at": { "event": "timed-out" }, "say": "Wait." });
+    let summary_stop = json!({ "at": { "event": "reported" }, "say": "Wait." });
+    let summary = json!({ "screen": "summary", "setup": "All.", "stop": summary_stop, "say": "Done." });
+    let chat = json!({ "at": "end", "setup": "Talk.", "chat": { "user": "Hi", "agent": "Done", "records": "Bill" }, "say": "Two." });
+    for pointer in [
+        "1/beats/0/setup",
+        "1/beats/0/stop/say",
+        "1/beats/1/setup",
+        "1/beats/1/stop/say",
+        "1/beats/2/setup",
+        "2/beats/0/setup",
+        "2/beats/0/stop/say",
+        "2/beats/0/question/reveal/stop/say",
+        "2/beats/0/question/options/0/why",
+        "2/beats/0/question/options/1/why",
+    ] {
+        let mut author = Author::new();
+        let chapters = &mut author.file["chapters"];
+        for chapter in [1, 2] {
+            chapters[chapter]["beats"][0]["at"] = json!("end");
+            chapters[chapter]["beats"][0]["setup"] = json!("Watch.");
+            chapters[chapter]["beats"][0]["stop"] = stop.clone();
+        }
+        chapters[1]["beats"].as_array_mut().unwrap().extend([summary.clone(), chat.clone()]);
+        chapters[2]["beats"][0]["question"]["reveal"] = json!({ "headline": "Two.", "stop": stop });
+        author.save();
+
+        author.edit(&format!("/chapters/{pointer}"), "Melon");
+        author.runtime.advance(Duration::from_secs(60));
+
+        assert!(author.shows("Melon"), "{pointer}\n{}", screen(author.app()));
+    }
+}
+
+#[test]
+fn edited_feedback_is_shown_only_until_the_page_turns_and_picks_no_answer() {
+    let mut author = Author::new();
+    author.edit("/chapters/2/beats/0/question/options/0/why", "Melon");
+    assert!(author.shows("Melon"));
+
+    press(author.app(), "PgUp End");
+
+    assert_eq!(page(author.app()), 4);
+    assert!(!author.shows("Melon"));
+    assert!(author.app().lesson_state().poll().is_unanswered());
+}
+
+#[test]
+fn a_save_shows_its_first_warning_and_counts_the_others() {
+    let mut author = Author::new();
+
+    author.edit(RUN, "One.\nTwo.");
+    assert!(author.shows("Warning: chapters[1].beats[0].say: a line break"));
+    author.edit(ASK, "How\nmany?");
+    assert!(author.shows("Warning (and 1 other): chapters[1].beats[0].say"));
+
+    author.edit(RUN, "One.");
+    author.edit(ASK, "How many?");
+    assert!(!author.shows("Warning"));
 }
 
 #[test]
@@ -206,7 +271,7 @@ fn hands_a_quiz_and_the_lock_keep_the_lesson_and_say_so_once() {
 }
 
 #[test]
-fn a_workshop_warns_about_its_votes_only_if_a_question_has_changed() {
+fn a_workshop_warns_about_its_votes_only_if_a_question_with_votes_has_changed() {
     let mut author = Author::new();
     author.app().open_room(Phones::new(NoServer, String::new(), ""));
     host_workshop(author.app(), NoServer);
@@ -216,6 +281,9 @@ fn a_workshop_warns_about_its_votes_only_if_a_question_has_changed() {
     assert!(author.shows("A restart loads it."));
 
     author.edit(ASK, "How often?");
-    assert!(author.shows("loses the votes"));
+    assert!(author.shows("loses the votes on changed questions"));
     assert!(author.shows("How many?"));
+
+    author.edit("/title", "Another");
+    assert!(author.shows("as another lesson"));
 }
