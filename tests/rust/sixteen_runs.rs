@@ -151,7 +151,7 @@ fn the_exercises_wait_and_lookup_passes_the_four_faults_but_explore_refutes_it()
     assert_eq!(failed_cases(&output, "mine"), [REWORDING, OTHER_AMOUNT, OUTAGE]);
     assert!(output.contains("7 of 20 runs"), "{output}");
 
-    assert_eq!(blocks("sh")[1], "cargo run -- explore mine.json");
+    assert_eq!(blocks("sh")[1], "cargo run -- explore wait-and-look.json");
     let file: Value = serde_json::from_str(&blocks("json")[0]).unwrap();
     let (status, report) = support::run_on_file("explore", &file);
     assert!(status == 1 && report.contains("the first request takes 122.001 s to arrive"), "{report}");
