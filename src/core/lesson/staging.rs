@@ -215,7 +215,7 @@ pub struct Listing {
 pub struct RecipeDecision {
     /// The kind of response, such as "A success".
     pub after: Text,
-    /// More words that continue `after`, which a narrow screen leaves out.
+    /// More words that continue `after`, which a narrow screen leaves out, unless `then` is `resend`.
     #[serde(default)]
     pub detail: Text,
     /// What follows.

@@ -11,6 +11,7 @@
 //! ```
 //!
 //! A tall page adds blank rows. A short page leaves out the box, and may shorten the steps to `1 Save  2 Send`.
+//! A step appears only if its number is in the code.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
@@ -95,10 +96,16 @@ impl<'a> Listing<'a> {
         let has_box = self.boxed_rows() <= area.height
             && self.code_fits(area.width.saturating_sub(CODE_INDENT + BOX_SIDE_COLUMNS));
         let spacing = Spacing::within(area.height.saturating_sub(self.boxed_rows()), self);
+        let code_area = without_left_margin(area);
         let code_rows = if has_box {
-            self.draw_boxed(frame, without_left_margin(area), spacing)
+            self.draw_boxed(frame, code_area, spacing)
+        } else if let Some(lines) = self.unboxed_lines(code_area) {
+            write_all(frame, code_area, &lines);
+            capped_u16(lines.len())
         } else {
-            self.draw_unboxed(frame, without_left_margin(area))
+            // This can hide more lines and scroll. It has no numbers, so the steps would have nothing to point at.
+            let height = area.height.min(capped_u16(self.code.lines.len() + TITLE_ROWS));
+            return code::draw(frame, Rect { height, ..code_area }, self.appearance, self.code);
         };
 
         // The numbers line up with those in the code, if that leaves room for the text.
@@ -125,35 +132,26 @@ impl<'a> Listing<'a> {
         height
     }
 
-    /// Draws the code without a box, and returns its height. The steps keep at most half of the area.
-    fn draw_unboxed(&self, frame: &mut Frame<'_>, area: Rect) -> u16 {
-        let free_rows = area.height - capped_u16(self.explanation_rows()).min(area.height / 2);
-        let area = Rect { height: free_rows.min(capped_u16(self.code.lines.len() + TITLE_ROWS)), ..area };
-        // Without steps there are no numbers to show, so the ordinary listing is enough.
+    /// The numbered code without a box. `None` if there are no steps to number, or if the code is too tall even though
+    /// the steps keep at most half of the area.
+    fn unboxed_lines(&self, area: Rect) -> Option<Vec<Line<'static>>> {
         if self.steps.is_empty() {
-            code::draw(frame, area, self.appearance, self.code);
-            return area.height;
+            return None;
         }
+        let free_rows = usize::from(area.height - capped_u16(self.explanation_rows()).min(area.height / 2));
 
-        let title = code::full_title(self.code);
-        let mut lines = vec![Line::styled(title, self.appearance.style(StyleRole::Dim))];
-        lines.extend(self.code_lines(area.width));
-
-        // If the code is too tall, drop its blank lines, and then its comment lines.
-        if lines.len() > area.height.into() {
+        // If the code is too tall, drop its blank lines, then its comment lines, and last its title.
+        let mut lines = self.code_lines(area.width);
+        if TITLE_ROWS + lines.len() > free_rows {
             lines.retain(has_text);
         }
-        if lines.len() > area.height.into() {
+        if TITLE_ROWS + lines.len() > free_rows {
             lines.retain(|line| !line.to_string().trim_start().starts_with("# "));
         }
-
-        // `code::draw` can hide more lines and scroll, but it does not show the steps' numbers.
-        if lines.len() > area.height.into() {
-            code::draw(frame, area, self.appearance, self.code);
-        } else {
-            write_all(frame, area, lines);
+        if TITLE_ROWS + lines.len() <= free_rows {
+            lines.insert(0, Line::styled(code::full_title(self.code), self.appearance.style(StyleRole::Dim)));
         }
-        area.height
+        (lines.len() <= free_rows).then_some(lines)
     }
 
     fn code_fits(&self, columns: u16) -> bool {

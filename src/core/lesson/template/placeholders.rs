@@ -73,7 +73,7 @@ fn vocabulary(task: &Task) -> Placeholders {
         ("a noun", words(&effect.noun_with_article())),
         // As in: The service creates a second charge.
         ("creates", words(&fit(creates, WORD_COLUMNS, "…"))),
-        // As in: The service sees two keys, so it makes two charges.
+        // As in: The service has never seen the second key, so it makes a second charge.
         ("makes", words(&fit(makes, WORD_COLUMNS, "…"))),
         // As in: Create a second charge
         ("Create", words(&capital(&fit(&create, WORD_COLUMNS, "…")))),

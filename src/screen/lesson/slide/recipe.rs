@@ -23,7 +23,7 @@ use crate::lesson::page;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::geometry;
 use crate::widgets::lines::{
-    LineBuilder, capped_u16, skip_rows, width_inside_margins, without_left_margin, write_all, write_line,
+    LineBuilder, capped_u16, skip_rows, width_inside_margins, without_left_margin, wrap, write_all, write_line,
     write_paragraph,
 };
 use crate::widgets::outcome::outcome_style;
@@ -36,6 +36,8 @@ const COLUMNS_MAX: u16 = 100;
 /// The three columns of `" 1 "` before a step's verb, plus one blank column before the rest of its sentence.
 const NUMBER_COLUMNS: usize = 4;
 const BORDER_ROWS: usize = 2;
+/// The border and a space on each side of the table.
+const BOX_COLUMNS: u16 = 4;
 /// The colours of the verbs, in order. Each is the colour that other screens give to the subject of that step.
 const VERB_ROLES: [StyleRole; 4] = [
     StyleRole::Title,   // An operation ID
@@ -46,6 +48,8 @@ const VERB_ROLES: [StyleRole; 4] = [
 
 /// A next step starts with its glyph, which has a space on each side.
 const GLYPH_COLUMNS: usize = 3;
+/// Sets the further lines of a response apart from the next decision.
+const INDENT: &str = "  ";
 const GAP_MIN: usize = 1;
 const GAP_MAX: usize = 5;
 
@@ -69,8 +73,14 @@ pub(super) fn draw(
     page::add_sentences(&mut sentences, input, input.lesson.narration(), StyleRole::Text, columns);
 
     let step_rows: usize = steps.iter().map(Vec::len).sum();
-    // Without its box, the table needs a row for the title and one for each decision.
-    let table_rows = 1 + decisions.len();
+    let table_columns = without_left_margin(area).width.saturating_sub(BOX_COLUMNS);
+    let decisions = decision_lines(appearance, decisions, table_columns.into());
+    // Without its box, the table needs one more row, for its title.
+    let table_rows = 1 + decisions.iter().map(Vec::len).sum::<usize>();
+    // If the speaker's notes leave too few rows, the headline makes way for the conditions in the table.
+    if headline.required_rows() + step_rows + table_rows > usize::from(area.height) {
+        headline = TextBlock::default();
+    }
     let needed = headline.required_rows() + step_rows + table_rows + sentences.required_rows();
     let spacing = Spacing::within(usize::from(area.height).saturating_sub(needed), steps.len(), decisions.len());
     headline.fit_to_height(capped_u16(headline.required_rows() + spacing.around_headline));
@@ -84,7 +94,7 @@ pub(super) fn draw(
         upper_lines.extend(lines);
     }
     let rest = write_paragraph(frame, skip_rows(area, spacing.above_all), &upper_lines);
-    let rest = draw_decisions(frame, skip_rows(rest, spacing.above_decisions), appearance, decisions, spacing);
+    let rest = draw_decisions(frame, skip_rows(rest, spacing.above_decisions), appearance, &decisions, spacing);
     write_paragraph(frame, rest, &sentences.lines().cloned().collect::<Vec<_>>());
 }
 
@@ -119,23 +129,25 @@ fn draw_decisions(
     frame: &mut Frame<'_>,
     area: Rect,
     appearance: Appearance,
-    decisions: &[RecipeDecision],
+    decisions: &[Vec<Line<'static>>],
     spacing: Spacing,
 ) -> Rect {
     let inside = without_left_margin(area);
+    let text_rows: usize = decisions.iter().map(Vec::len).sum();
     if !spacing.has_box {
         write_line(frame, inside, &Line::styled(format!("{TITLE}:"), appearance.style(StyleRole::Dim)));
-        write_all(frame, skip_rows(inside, 1), decision_lines(appearance, decisions, inside.width.into()));
-        return skip_rows(area, decisions.len() + 1);
+        write_all(frame, skip_rows(inside, 1), decisions.iter().flatten());
+        return skip_rows(area, text_rows + 1);
     }
 
     let padding = spacing.between_decisions;
-    let height = decisions.len() * (1 + padding) + padding + BORDER_ROWS;
+    let height = text_rows + (decisions.len() + 1) * padding + BORDER_ROWS;
     let inner = PaneBorder::new(appearance, TITLE)
         .draw(frame, Rect { height: capped_u16(height), ..inside }.intersection(area));
-    let inner = inner.inner(Margin::new(1, capped_u16(padding)));
-    for (index, line) in decision_lines(appearance, decisions, inner.width.into()).iter().enumerate() {
-        write_line(frame, skip_rows(inner, index * (1 + padding)), line);
+    let mut rest = inner.inner(Margin::new(1, capped_u16(padding)));
+    for lines in decisions {
+        write_all(frame, rest, lines);
+        rest = skip_rows(rest, lines.len() + padding);
     }
     skip_rows(area, height)
 }
@@ -203,14 +215,17 @@ impl SpareRows {
 /// ```
 ///
 /// In a narrow box, the next steps are shortened first. Then the details go, and last the responses are truncated.
-fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns: usize) -> Vec<Line<'static>> {
+/// A response that leads to a resend is the exception. Its words are the conditions for safety, so it takes more lines.
+fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns: usize) -> Vec<Vec<Line<'static>>> {
     let layout = RowLayout::measure(decisions, columns);
-    decisions.iter().map(|decision| layout.line(appearance, decision)).collect()
+    decisions.iter().map(|decision| layout.lines(appearance, decision)).collect()
 }
 
 /// The measurements that all rows share.
 struct RowLayout {
     response_columns: usize,
+    /// The most columns that a response could take.
+    response_limit: usize,
     gap_columns: usize,
     has_long_steps: bool,
 }
@@ -224,9 +239,7 @@ impl RowLayout {
 
         // The responses take what they need, but leave room for the short next steps.
         let response_limit = text_columns.saturating_sub(short_step_columns);
-        let widest_response = widest(
-            decisions.iter().map(|decision| width(&decision.after) + width(fitting_detail(decision, response_limit))),
-        );
+        let widest_response = widest(decisions.iter().map(|decision| first_line_width(decision, response_limit)));
         let response_columns = widest_response.min(response_limit);
 
         let has_long_steps = widest_response + long_step_columns <= text_columns;
@@ -235,19 +248,42 @@ impl RowLayout {
         // The gap gets half of the remaining columns.
         let spare_columns = text_columns.saturating_sub(response_columns + step_columns);
         let gap_columns = (GAP_MIN + spare_columns / 2).min(GAP_MAX);
-        Self { response_columns, gap_columns, has_long_steps }
+        Self { response_columns, response_limit, gap_columns, has_long_steps }
     }
 
-    fn line(&self, appearance: Appearance, decision: &RecipeDecision) -> Line<'static> {
+    fn lines(&self, appearance: Appearance, decision: &RecipeDecision) -> Vec<Line<'static>> {
+        let detail = fitting_detail(decision, self.response_columns);
+        let is_whole = width(&decision.after) <= self.response_columns && detail == &*decision.detail;
+        if is_whole || decision.then != NextStep::Resend {
+            return vec![self.first_line(appearance, &decision.after, detail, decision.then)];
+        }
+
+        let (punctuation, detail) = split_detail(decision);
+        let mut response = wrap(&format!("{}{punctuation}", decision.after), self.response_columns).into_iter();
+        let first = self.first_line(appearance, &response.next().unwrap_or_default(), "", decision.then);
+        let further = response.map(|text| (StyleRole::Title, text)).chain(
+            wrap(detail, self.response_limit.saturating_sub(INDENT.len()))
+                .into_iter()
+                .map(|text| (StyleRole::Text, text)),
+        );
+
+        let mut lines = vec![first];
+        for (role, text) in further.filter(|(_, text)| !text.is_empty()) {
+            lines.push(Line::styled(format!("{INDENT}{text}"), appearance.style(role)));
+        }
+        lines
+    }
+
+    fn first_line(&self, appearance: Appearance, after: &str, detail: &str, next_step: NextStep) -> Line<'static> {
         let response = LineBuilder::new(appearance)
-            .truncated_text(StyleRole::Title, &decision.after, self.response_columns)
-            .text(StyleRole::Text, fitting_detail(decision, self.response_columns).to_owned())
+            .truncated_text(StyleRole::Title, after, self.response_columns)
+            .text(StyleRole::Text, detail.to_owned())
             .text(StyleRole::Text, " ");
         let dots = (self.response_columns + self.gap_columns).saturating_sub(response.width());
 
-        let [long_label, short_label] = decision.then.long_and_short_label();
+        let [long_label, short_label] = next_step.long_and_short_label();
         let label = if self.has_long_steps { long_label } else { short_label };
-        let (role, glyph) = next_step_style(decision.then);
+        let (role, glyph) = next_step_style(next_step);
         response
             .text(StyleRole::Dim, appearance.glyph(Glyph::Dot).repeat(dots))
             .text(StyleRole::Text, " ")
@@ -260,6 +296,19 @@ impl RowLayout {
 /// The decision's detail, or nothing if it would make the response wider than `columns`.
 fn fitting_detail(decision: &RecipeDecision, columns: usize) -> &str {
     if width(&decision.after) + width(&decision.detail) <= columns { &decision.detail } else { "" }
+}
+
+/// The width of a response in the line that has its next step.
+fn first_line_width(decision: &RecipeDecision, columns: usize) -> usize {
+    let detail = fitting_detail(decision, columns);
+    let wraps = decision.then == NextStep::Resend && detail.is_empty();
+    let (punctuation, _) = split_detail(decision);
+    width(&decision.after) + width(if wraps { punctuation } else { detail })
+}
+
+/// Splits `, retries left` into the comma, which stays in the response's line, and the words that may follow below it.
+fn split_detail(decision: &RecipeDecision) -> (&str, &str) {
+    decision.detail.split_once(' ').unwrap_or((&decision.detail, ""))
 }
 
 fn widest(widths: impl Iterator<Item = usize>) -> usize {

@@ -4,13 +4,14 @@ use retryscope::lesson::{Talk, full_text};
 use retryscope::model::Task;
 use retryscope::tui::app::App;
 use retryscope::tui::lesson::LessonState;
+use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::what_if::WhatIfQuestion;
 use serde_json::{Value, json};
 
-use super::{each_page, lesson, start};
+use super::{each_page, lesson, present, start};
 use crate::support::text::{assert_contains, assert_lacks};
-use crate::tui::paint::{paint, press, screen, text, words};
+use crate::tui::paint::{paint, press, sampled, screen, text, words};
 
 const SIZES: [(u16, u16); 5] = [(60, 18), (80, 24), (100, 30), (120, 40), (200, 55)];
 
@@ -68,7 +69,7 @@ fn without_keys_the_harness_blocks_the_models_repeat() {
 
 #[test]
 fn the_recipe_shows_its_steps_and_decisions() {
-    let decisions = ["A success", "rejected as invalid", "5xx, key not expired", "Anything else", "ask a person"];
+    let decisions = ["A success", "rejected as invalid", "409/429/5xx", "Anything else", "ask a person"];
     let steps =
         recipe::STEPS.map(|step| step.split_once(' ').map(|(verb, rest)| format!("{} {rest}", verb.to_uppercase())));
     let steps: Vec<&str> = steps[1..].iter().flatten().map(String::as_str).collect();
@@ -90,11 +91,60 @@ fn the_recipe_shows_its_code_on_request() {
     assert_eq!(screen(&app), page);
 }
 
-#[test]
-fn a_detail_that_is_too_long_does_not_hide_the_condition_for_resending() {
-    let app = turn_to("The recipe", lesson());
+/// The words of the decision that leads to a resend, without its next step.
+fn conditions_for_resending(shown: &str) -> String {
+    let rows =
+        shown.lines().skip_while(|row| !row.contains(" resend")).take_while(|row| !row.contains("Anything else"));
+    let responses = rows.map(|row| row.split(['·', '▷']).next().unwrap_or_default().replace('│', ""));
+    words(&responses.collect::<Vec<_>>().join(" "))
+}
 
-    assert_contains(&screen(&app), "key not expired, retries left");
+#[test]
+fn the_conditions_for_resending_are_whole_at_every_size_and_for_every_task() {
+    let long_id = "order-5521-for-the-warehouse-in-the-north";
+    let talks = vec![
+        lesson(),
+        shipment(&json!({ "orderId": "order-5521", "carrier": "DHL" }), "order-5521"),
+        shipment(&json!({ "destinationWarehouseIdentifier": long_id }), long_id),
+    ];
+    let narrow = (60..=104).flat_map(|columns| [18, 19, 24].map(|rows| (columns, rows)));
+    let tall = (18..=55).flat_map(|rows| [60, 80, 200].map(|columns| (columns, rows)));
+    for app in talks.into_iter().map(|app| turn_to("The recipe", app)) {
+        for size in sampled(narrow.clone().chain(tall.clone()), 7).chain(SIZES) {
+            let shown = text(&paint(&app, size));
+
+            let expected = "Timeout/409/429/5xx, API honours keys, key not expired, retries left";
+            assert_eq!(conditions_for_resending(&shown), expected, "\n{shown}");
+            assert_contains(&shown, "Anything else");
+        }
+    }
+}
+
+#[test]
+fn the_smallest_window_keeps_the_conditions_beside_the_notes_and_in_the_code() {
+    for (key, condition) in [("n", "key not expired, retries left"), ("C", "API honours the key and retries remain")] {
+        let mut app = turn_to("The recipe", lesson());
+
+        press(&mut app, key);
+
+        assert_contains(&text(&paint(&app, (60, 18))), condition);
+    }
+}
+
+#[test]
+fn a_speakers_own_conditions_for_resending_wrap_instead_of_being_cut() {
+    let after = "Any timeout, or an overloaded service";
+    let detail = " if it has promised to honour our keys, and the key is less than a day old";
+    let decisions = json!([
+        { "after": after, "detail": detail, "then": "resend" },
+        { "after": "Anything else", "then": "unknown" }
+    ]);
+    let code = json!({ "lines": ["send()"], "steps": [{ "line": 1, "text": "Send it." }], "decisions": decisions });
+    let app = present(&json!([{ "screen": "code", "code": code }]), Appearance::default());
+
+    for size in SIZES {
+        assert_eq!(conditions_for_resending(&text(&paint(&app, size))), format!("{after}{detail}"), "{size:?}");
+    }
 }
 
 #[test]

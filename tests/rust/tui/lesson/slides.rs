@@ -2,12 +2,13 @@
 
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::style::Color;
+use regex_lite::Regex;
 use retryscope::tui::app::App;
 use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::recipe;
 use serde_json::{Value, json};
 
-use super::{each_page, forward, page, page_named, present};
+use super::{EXPLORE, each_page, forward, page, page_named, present};
 use crate::tui::paint::{SIZE, paint, press, press_unchecked, sampled, screen, selected_run, text, words};
 use crate::tui::sizes::APPEARANCES;
 
@@ -39,7 +40,7 @@ fn text_and_code_pages_appear_on_screen_and_in_the_notes() {
         let shown = text(&paint(&app, size)).replace([' ', '\n', '█', '▀', '▄'], "");
         assert!(shown.contains(&format!("Thankyou.https://example.com/{}end", "long/".repeat(15))), "{shown}");
     }
-    press(&mut app, "Esc");
+    press(&mut app, EXPLORE);
     assert_eq!(selected_run(&app), "naive retry × lost-ack");
 }
 
@@ -214,4 +215,38 @@ fn a_list_stays_a_list_above_long_code_and_in_the_export() {
 
     assert!(screen(&app).contains("\n - Save it\n - Send it\n"), "{}", screen(&app));
     assert!(html.replace(" dir=\"auto\"", "").contains("<ul><li>Save it</li><li>Send it</li></ul>"));
+}
+
+#[test]
+fn a_step_appears_only_if_its_number_is_in_the_code() {
+    let number = Regex::new(r"(?m)^[ │]+([1-9])  ").expect("a pattern");
+    let numbers_on = |app: &App, size| {
+        let shown = text(&paint(app, size));
+        let numbers: String = number.captures_iter(&shown).map(|found| found[1].to_owned()).collect();
+        (numbers, shown)
+    };
+
+    let page = page_named("Pin the key in code");
+    for size in (18..=24).map(|rows| (60, rows)).chain([SIZE]) {
+        let (numbers, shown) = numbers_on(&page, size);
+        assert_eq!(numbers, "123123", "\n{shown}");
+    }
+
+    each_page(super::lesson(), |app| {
+        if app.slide().is_some() {
+            let (numbers, shown) = numbers_on(app, (60, 18));
+            assert!(shown.contains("The recipe") || numbers == numbers_on(app, (120, 40)).0, "{shown}");
+        }
+    });
+
+    for count in [4, 12, 13, 40] {
+        let lines: Vec<String> = (1..=count).map(|n| format!("statement_{n}();")).collect();
+        let steps = json!([{ "line": 1, "text": "Begin." }, { "line": count, "text": "Finish." }]);
+        let app =
+            present(&json!([{ "screen": "code", "code": { "lines": lines, "steps": steps } }]), Appearance::default());
+
+        let (numbers, shown) = numbers_on(&app, (60, 18));
+
+        assert_eq!(numbers, if count < 40 { "1212" } else { "" }, "\n{shown}");
+    }
 }

@@ -8,8 +8,8 @@ use retryscope::tui::theme::Appearance;
 use retryscope_screen::internal::{page_schedule, show_position};
 use serde_json::{Value, json};
 
-use super::{each_page, forward, lesson, page_named, present};
-use crate::tui::paint::{SIZE, find, paint, press, screen};
+use super::{each_page, forward, is_question, lesson, page_named, page_where, present};
+use crate::tui::paint::{SIZE, find, paint, press, screen, text};
 use crate::tui::stage::Stage;
 
 const SIZES: [(u16, u16); 5] = [(60, 18), SIZE, (100, 30), (120, 40), (200, 55)];
@@ -211,5 +211,20 @@ fn a_gauge_separates_every_countdown_from_a_sentence() {
             }
         }
         assert!(gauges > 0);
+    }
+}
+
+#[test]
+fn the_request_that_a_question_names_is_in_view() {
+    let mut app = page_where(|lesson| is_question(lesson) && &*lesson.beat().title == "A late request");
+    for keys in ["", "v 1"] {
+        press(&mut app, keys);
+        for size in (18..=24).flat_map(|rows| [(60, rows), (80, rows)]) {
+            let shown = text(&paint(&app, size));
+
+            assert!(shown.contains("Request 1 is slow"), "{shown}");
+            assert!(shown.lines().any(|row| row.contains("attempt 1") && row.contains("request 1")), "{shown}");
+            assert!(shown.lines().any(|row| row.contains("00:39") && row.contains("completed")), "{shown}");
+        }
     }
 }
