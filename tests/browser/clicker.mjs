@@ -7,6 +7,7 @@ const WHOLE_PAGE_MS = 15_000;
 /** @type {(address: string) => Promise<void>} */
 export async function clicker(address) {
   for (const size of [DESKTOP, PHONE]) await wholeTalk(address, size);
+  await strayEscape(address);
   await oneStop(address);
   await openingAndSummary(address);
 }
@@ -39,6 +40,38 @@ async function wholeTalk(address, size) {
   }
   same('every stop waits for one press', stopped.join(), expected.join());
   check('the talk is over', await page.isDisabled('#forward'));
+  await page.close();
+}
+
+/**
+ * A clicker's start button sends Esc. It also sends F5, which the player leaves to the browser.
+ * @type {(address: string) => Promise<void>}
+ */
+async function strayEscape(address) {
+  const page = await openWithFakeClock(address);
+  const state = async () => [
+    await shownId(page), await page.textContent('#clock'), await isPlaying(page), await sentence(page),
+    await page.locator('[aria-pressed="true"]').allTextContents(),
+  ].join();
+  const tryEscape = async (/** @type {string} */ moment) => {
+    const before = await state();
+    await press(page, 'Escape');
+    await press(page, 'Escape');
+    same(`Esc leaves ${moment} page ${await shownId(page)} alone`, await state(), before);
+  };
+
+  await press(page, 'r');
+  for (;;) {
+    await page.clock.fastForward(500);
+    await tryEscape('playing');
+    await page.clock.fastForward(WHOLE_PAGE_MS);
+    const isUnanswered = await page.locator('.shown [aria-pressed="true"]').count() === 0;
+    if (isUnanswered && await page.locator('.shown [aria-pressed]:visible').count() > 0) await press(page, '1');
+    await tryEscape('waiting');
+    if (await page.isDisabled('#forward')) break;
+    await press(page, 'PageDown');
+  }
+  same('every page has been tried', await shownId(page), String(await page.locator('#progress a').count()));
   await page.close();
 }
 

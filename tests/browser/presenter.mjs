@@ -8,8 +8,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { TIMEOUT_MS } from './browser.mjs';
 
 export const RIGHT = '\u001b[C';
-/** Turns the page, and shows it finished by F5. The key in between also keeps two quick presses from counting as a held key. */
-export const NEXT_PAGE = `${RIGHT}\u001b[15~`;
+/** Unlike `RIGHT`, it also turns a question that `FINISH_PAGE` has left paused. */
+export const PAGE_DOWN = '\u001b[6~';
+/** Steps through more events than any page has. F5 then clears the message that the page ends there. */
+export const FINISH_PAGE = `${']'.repeat(30)}\u001b[15~`;
+/** Turns the page, and finishes it. The keys in between also keep two quick presses from counting as a held key. */
+export const NEXT_PAGE = PAGE_DOWN + FINISH_PAGE;
 export const DOWN = '\u001b[B';
 export const LEFT = '\u001b[D';
 export const HOME = '\u001b[H';

@@ -1,6 +1,6 @@
 // Phone voting end to end: two phones, and the lesson in a pseudo-terminal.
 import { audit, check, phone, results, same } from './browser.mjs';
-import { HOME, LEFT, NEXT_PAGE, RIGHT, pauseBeforeKey, present, turnToQuestion } from './presenter.mjs';
+import { HOME, LEFT, NEXT_PAGE, PAGE_DOWN, RIGHT, pauseBeforeKey, present, turnToQuestion } from './presenter.mjs';
 import { CODE, LINK, NOT_A_WEB_LINK, TITLE, ownLesson } from './talk.mjs';
 
 /** Clearing the answers resets a phone's vote, even if the same question stays open. */
@@ -174,7 +174,7 @@ export async function room() {
     await one.waitForSelector('#count:not([hidden])');
     same('the second round starts empty', await pressed(one), -1);
     await pauseBeforeKey();
-    press(RIGHT);
+    press(PAGE_DOWN);
     await one.waitForFunction(() => document.querySelectorAll('#options button').length === 0);
     for (const [page, verdict] of [[one, 'Not quite.'], [other, 'You did not vote.']]) {
       await page.waitForSelector('#options .right');

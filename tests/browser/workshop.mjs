@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TIMEOUT_MS, audit, check, phone, run, same, stageText } from './browser.mjs';
-import { DOWN, END, HOME, LEFT, NEXT_PAGE, RIGHT, pauseBeforeKey, present, turnToQuestion, voter } from './presenter.mjs';
+import { DOWN, END, FINISH_PAGE, HOME, LEFT, NEXT_PAGE, RIGHT, pauseBeforeKey, present, turnToQuestion, voter } from './presenter.mjs';
 import { says, settled, tap, winLevels } from './seats.mjs';
 import { twoSummaries } from './talk.mjs';
 
@@ -80,7 +80,7 @@ async function giveTalk({ host, player, listener }) {
   const { ask } = await voter(host.address);
   let text = '';
   let pictures = 0;
-  host.press(`${menu('lesson')}\u001b[15~`);
+  host.press(`${menu('lesson')}${FINISH_PAGE}`);
   for (let number = 1; ; number += 1) {
     await listener.waitForFunction((id) => still?.id === id, `${number}-end`);
     await checkLegible(`page ${number}`, listener);

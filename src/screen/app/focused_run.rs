@@ -115,7 +115,7 @@ impl App {
         }
     }
 
-    /// Opens a screen on which the user can explore what the lesson page shows. Esc on a page does this.
+    /// Opens a screen on which the user can explore what the lesson page shows.
     ///
     /// | The page | The new screen shows |
     /// |---|---|
@@ -129,7 +129,7 @@ impl App {
         let restarts = self.lesson_or_quiz.is_title_page() || summary_has_cursor;
 
         let place = self.new_place_for_focused_run(if opens_summary { PlaceView::Summary } else { PlaceView::Run });
-        self.push_place(place.opened_by(PlaceOrigin::EscapeFromPage));
+        self.push_place(place.opened_by(PlaceOrigin::ExploredPage));
         if restarts {
             self.pause_at(Time::ZERO);
         }

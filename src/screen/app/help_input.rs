@@ -51,6 +51,12 @@ impl App {
         {
             left.help = "go back";
         }
+        // The page keys are no aliases of `]` and `[` while they return to a lesson page.
+        if self.page_keys_lead_back() {
+            for binding in listed.iter_mut().filter(|binding| matches!(binding.action, Action::JumpToEvent(_))) {
+                binding.keys = binding.main_key();
+            }
+        }
         listed
     }
 

@@ -1,7 +1,8 @@
 //! Tells a held key from deliberate presses.
 //!
 //! A held key arrives as a series of presses, so only the gaps between them give it away. Its first repeat comes after
-//! a delay: 500 ms on macOS and GNOME, and 660 ms on X11. Fast repeats follow.
+//! a delay: by default 500 ms on macOS and GNOME, and 660 ms on X11. The shortest setting of macOS or Windows gives
+//! about 250 ms. Fast repeats follow.
 
 use std::time::Duration;
 
@@ -11,8 +12,8 @@ use crossterm::event::{KeyCode, KeyEvent};
 const READ_TOGETHER_WITHIN: Duration = Duration::from_millis(5);
 /// The fast repeats of a held key are at most this far apart.
 const HELD_WITHIN: Duration = Duration::from_millis(100);
-/// A *double press* is quicker than this, and so quicker than a held key's first repeat.
-const DOUBLE_PRESS_WITHIN: Duration = Duration::from_millis(400);
+/// A *double press* is quicker than this, and so quicker than a held key's first repeat, even at a delay of 200 ms.
+const DOUBLE_PRESS_WITHIN: Duration = Duration::from_millis(180);
 /// A gap this long is a *pause*. It is too long for any repeat, so the key has been released.
 const PAUSE_MIN: Duration = Duration::from_millis(700);
 

@@ -110,6 +110,7 @@ impl App {
         // A prepared answer, and the screens between it and the talk, refer to the old pages.
         self.close_screens_above(self.places.depth_without_quiz_or_prepared_answer());
         self.return_to_lesson();
+        self.load_page_at_end();
         self.lesson_or_quiz.adopt_edited(edited);
 
         // If the page is in an advanced chapter, this opens it over the talk, to which Esc then returns.

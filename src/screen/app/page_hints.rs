@@ -4,7 +4,7 @@
 //! ```text
 //! playing    → skip  ← page  <> tick  space pause  m menu  ? help
 //! paused     ←→ tick  [] event  space play  1-4 strategy  c compare  ? help
-//! finished   → next  ← page  <[ step back  r replay  x what if  1-4 strategy  m menu  ? help
+//! finished   → next  ← page  <[ step back  r replay  c compare  x what if  1-4 strategy  m menu  ? help
 //! ```
 //!
 //! A key that does not work at the moment is left out.
@@ -60,6 +60,9 @@ impl Bar<'_> {
         if let Some(digits) = self.usual_hint(ANY_DIGIT, Core) {
             self.hints.push(KeyHint { label: "pick a strategy and a fault", ..digits });
         }
+        if !self.page.phase.has_more_to_play() {
+            self.add_usual(&[Compare], Screen);
+        }
         self.add_usual(&[Summary, Menu], Important);
     }
 
@@ -87,7 +90,8 @@ impl Bar<'_> {
             if self.lesson.is_on_recipe() {
                 self.add_usual(&[Code], Core);
             }
-            self.add_usual(&[Replay, PreparedAnswers], Important);
+            self.add_usual(&[Replay], Extra);
+            self.add_usual(&[Compare, PreparedAnswers], Important);
             self.add_usual(&[WhatIf], Screen);
             self.add_usual(&[ANY_DIGIT], Extra);
         }

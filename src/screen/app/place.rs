@@ -66,8 +66,8 @@ pub(super) enum PlaceView {
 #[derive(Debug)]
 pub(super) enum PlaceOrigin {
     Ordinary,
-    /// Opened by Esc on a lesson page. That may be an accident, so `PgDn` and `PgUp` return to the page.
-    EscapeFromPage,
+    /// Opened to explore a lesson page, by a digit, `f` or the menu. `PgDn` and `PgUp` return to the page.
+    ExploredPage,
     /// Opened by a question on the "What if" screen. Esc returns to the unchanged run.
     WhatIfQuestion,
     /// Opened by an edit of the run. Esc discards the edit, after a confirmation.
@@ -87,8 +87,8 @@ pub(super) enum PlaceOrigin {
 }
 
 impl PlaceOrigin {
-    pub(super) const fn is_escape_from_page(&self) -> bool {
-        matches!(self, Self::EscapeFromPage)
+    pub(super) const fn is_explored_page(&self) -> bool {
+        matches!(self, Self::ExploredPage)
     }
 
     pub(super) const fn is_prepared_answer(&self) -> bool {
@@ -143,13 +143,6 @@ impl Place {
         self.playhead = contents.playhead;
         self.run_state = contents.run_state;
         self.has_moved_summary_cursor = contents.has_moved_summary_cursor;
-    }
-
-    /// If Esc on a page opened this place, records that this was no accident, so the page keys stop leading back.
-    pub(super) fn forget_escape_from_page(&mut self) {
-        if self.origin.is_escape_from_page() {
-            self.origin = PlaceOrigin::Ordinary;
-        }
     }
 }
 

@@ -112,10 +112,6 @@ impl<'a> ViewInput<'a> {
     pub(crate) const fn is_lesson_page(&self) -> bool {
         self.presentation.is_some()
     }
-
-    pub(crate) fn end_of_run(&self) -> Time {
-        self.clock.live_end.unwrap_or_else(|| self.trace().end())
-    }
 }
 
 /// The simulated clock, which all runs on screen share.

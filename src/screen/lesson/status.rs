@@ -69,6 +69,12 @@ pub(crate) struct SummaryCursor {
 }
 
 impl SummaryCursor {
+    /// Whether the table has no further cell in the arrow's direction.
+    pub(crate) fn is_at_edge(self, arrow: Direction) -> bool {
+        let position = (self.cell.strategy, self.cell.fault);
+        arrow.step(position, (self.columns, self.rows)) == position
+    }
+
     /// Whether an arrow may leave the table, instead of moving the cursor. A speaker whose remote control sends only
     /// arrows must be able to pass a summary like any other page.
     pub(crate) const fn lets_arrow_leave(self, arrow: Direction) -> bool {

@@ -25,8 +25,9 @@ const LIST_HEADLINES: [&str; 3] =
 
 const TAP: Duration = Duration::from_millis(800);
 const BURST: Duration = Duration::from_millis(120);
-/// The delay before the first repeat of a held key, and between the others, on macOS, GNOME and X11.
-const KEY_REPEATS_MS: [(u64, u64); 3] = [(500, 83), (500, 30), (660, 40)];
+/// The delay before the first repeat of a held key, and between the others, on macOS, GNOME and X11. The last
+/// three are short delays that a user may have set.
+const KEY_REPEATS_MS: [(u64, u64); 6] = [(500, 83), (500, 30), (660, 40), (350, 30), (250, 30), (200, 15)];
 
 /// A room without a server, in which nobody has a phone. The host adds hands instead.
 #[derive(Debug)]
@@ -313,7 +314,7 @@ proptest! {
 /// The run of the lesson's first page, after an edit.
 fn edited_run() -> Host {
     let mut host = Host::alone();
-    host.tap("Esc i");
+    host.tap("m ↓ Enter i");
     let before = host.app.trace().scenario().clone();
     host.tap("↓ ↓ → Esc");
     assert!(host.app.screen == Screen::Run && *host.app.trace().scenario() != before);
@@ -381,15 +382,52 @@ fn a_confirmation_names_its_key_and_needs_a_pause() {
 
 #[test]
 fn a_held_key_confirms_nothing_and_the_prompt_says_why_once() {
-    for name in ["q", "End", "Home"] {
+    for (name, repeats) in
+        KEY_REPEATS_MS.into_iter().flat_map(|repeats| ["q", "End", "Home"].map(|name| (name, repeats)))
+    {
         let mut host = Start::Talk(0).open();
-        for (index, pause) in Timing::Held(KEY_REPEATS_MS[0]).pauses().into_iter().enumerate() {
+        for (index, pause) in Timing::Held(repeats).pauses().into_iter().enumerate() {
             assert_eq!(host.press(name, pause), ControlFlow::Continue);
             let reasons = screen(&host.app, 60, 18).matches("came too soon").count();
             assert_eq!(reasons, usize::from(index > 0), "press {index} of {name}");
             assert!(host.is_asking() && host.is_on_question());
         }
         assert!(host.tap(name) != ControlFlow::Continue || !host.is_on_question(), "{name}");
+    }
+}
+
+#[test]
+fn a_held_key_does_not_confirm_a_prompt_that_one_of_its_repeats_has_opened() {
+    for repeats in KEY_REPEATS_MS {
+        let mut host = edited_run();
+        host.tap("?");
+
+        // The press closes the help, and the first repeat asks.
+        host.stroke("Esc", Timing::Held(repeats));
+
+        assert!(host.shows("discard your edits"), "{repeats:?}");
+    }
+}
+
+#[test]
+fn a_double_press_quits_while_hands_are_counted() {
+    let mut host = Start::Talk(0).open();
+
+    assert_eq!(host.stroke("q", Timing::Burst(2)), ControlFlow::Quit(0));
+}
+
+#[test]
+fn under_the_lock_the_vertical_arrows_turn_a_question_and_keep_its_votes() {
+    for (arrow, back) in [("↓", "↑"), ("↑", "↓")] {
+        let mut host = Start::Talk(0).open();
+        let question = host.page();
+
+        host.tap(&format!("Ctrl-L {arrow}"));
+        assert_ne!(host.page(), question, "{arrow}");
+
+        host.tap(back);
+        assert_eq!(host.page(), question, "{arrow}");
+        assert_eq!(host.app.lesson_state().poll().voted(), 1, "{arrow}");
     }
 }
 

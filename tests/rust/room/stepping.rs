@@ -29,7 +29,7 @@ const OTHER_KEYS: [&str; 12] = ["}", "{", "space", "space", "r", "r", "PgDn", "P
 const WAITS_MS: [u64; 8] = [0, 30, 200, 699, 700, 1_000, 2_500, 20_000];
 const REST_MS: u64 = 700;
 /// The keys that open another screen or a popup, or that jump.
-const VISITS: [&str; 15] = ["c", "x", "w", "s", "d", "m", "?", ".", "o", "f", "2", "Esc", "A 2", "End", "Home"];
+const VISITS: [&str; 14] = ["c", "x", "w", "s", "d", "m", "?", ".", "o", "f", "2", "A 2", "End", "Home"];
 
 /// What the room's server has been told to show on phones.
 #[derive(Clone, Debug, Default)]
@@ -306,12 +306,11 @@ fn esc_restores_the_page_the_clock_and_the_pause_after_a_visit() {
                 speaker.press_after(0, "space");
                 continue;
             }
-            // A key that closes a quiz or a prepared answer is no visit.
+            // A key that closes a prepared answer is no visit.
             let leaves_answer =
                 speaker.app.lesson_state().is_advanced() && matches!(visit, "s" | "A 2" | "End" | "Home");
-            let leaves_quiz = visit == "Esc" && speaker.key_bar_says("Esc");
             let is_vote = visit == "2" && page.is_some_and(|page| page.kind == PageKind::Question);
-            if leaves_quiz || is_vote || leaves_answer {
+            if is_vote || leaves_answer {
                 continue;
             }
 

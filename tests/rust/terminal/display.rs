@@ -155,7 +155,7 @@ fn an_idle_screen_neither_wakes_nor_writes() {
             wait_for("the animation to end", has_ended);
         }
         if steps >= 2 {
-            session.send(b"\x1b");
+            session.send(b"m\x1b[B\r");
             wait_for("free exploration", || session.screen().contains("space play"));
         }
         assert_idle(&session);

@@ -2,7 +2,7 @@
 
 use rustix::process::Signal;
 
-use crate::terminal::session::{CTRL_C, CTRL_Z, FRAME_END, RIGHT, Session, each_at_once, wait_for};
+use crate::terminal::session::{CTRL_C, CTRL_Z, FRAME_END, Session, each_at_once, wait_for};
 
 /// The replies of a terminal with this name, whose line in double size ends in this one of 120 columns.
 fn replies(name: &str, last_column: u16) -> Vec<u8> {
@@ -103,9 +103,9 @@ fn another_page_or_screen_leaves_no_doubled_row_behind() {
     }
 
     for page in 2..=5 {
-        // F5 finishes the page, so that the arrow turns it.
-        session.send(b"\x1b[15~");
-        session.send(RIGHT);
+        // The steps reach the end of the page, where space turns it.
+        session.send(&[b']'; 20]);
+        session.send(b" ");
         wait_for("the next page", || session.title_bar().contains(&format!(" {page}/")));
         if !session.doubled_rows().is_empty() {
             assert_ne!(wait_for_double_size(&session), headline);

@@ -150,12 +150,13 @@ impl Session {
         session
     }
 
-    /// Shows the opening page finished, so that tests can compare its frames. F5 reopens the current page.
+    /// Shows the opening page finished, so that tests can compare its frames. Home finishes it, and F5 forgets
+    /// that jump.
     fn skip_opening(&mut self) {
         let is_playing =
             |session: &Self| session.title_bar().contains(" 1/27 ") && !session.screen().contains("2 charges");
         if is_playing(self) {
-            self.send(b"\x1b[15~");
+            self.send(b"\x1b[H\x1b[15~");
             wait_for("the finished page", || !is_playing(self) && self.count(FRAME) == self.count(FRAME_END));
         }
     }

@@ -69,7 +69,7 @@ fn switching_strategy_shows_no_line_of_the_previous_one() {
 fn leaving_the_page_of_the_pinned_key_shows_its_name_and_its_lines() {
     let mut app = page_named("Pin the key");
     let taught = page_named("Pin the key in code").code().expect("code").lines;
-    press(&mut app, "Esc");
+    press(&mut app, EXPLORE);
     assert_eq!(selected_run(&app), "pinned key × none");
     let own = app.code().expect("code").lines;
     for call in ["op = pin(", "send(op.key, op.args)"] {

@@ -87,7 +87,7 @@ fn at_the_end_of_a_run_the_arrow_names_where_it_leads() {
     assert_eq!(app.screen, Screen::Summary);
 
     let mut talk = playing_page();
-    press(&mut talk, "PgDn PgDn PgDn Esc");
+    press(&mut talk, "PgDn PgDn PgDn m ↓ Enter");
     assert!(bar(&talk).starts_with(" → lesson  "), "{}", bar(&talk));
     press(&mut talk, "→");
     assert!(talk.lesson().is_some());

@@ -224,7 +224,7 @@ fn a_wrong_answer_is_explained_and_cannot_be_changed_afterwards() {
     let score = app.lesson_state().score();
     assert_eq!((score.answered, score.right, score.skipped), (1, 0, 0), "a revealed answer is final");
     // Only two consecutive presses of Home clear the answers.
-    for keys in ["Home", "→ Home", "→ . . Esc l Home"] {
+    for keys in ["Home", "→ Home", "→ . . s l Home"] {
         press(&mut app, keys);
         assert_eq!((page(&app), app.lesson_state().score().answered), (1, 1), "one press clears nothing");
     }
@@ -421,7 +421,7 @@ fn a_locked_lesson_ignores_all_but_the_presentation_keys() {
     press(&mut app, &"{ ".repeat(chapter + 1));
     assert_eq!(page(&app), 1);
     assert!(!screen(&app).contains("Esc"), "the title page offers no disabled key: {}", screen(&app));
-    press(&mut app, "Ctrl-L Esc");
+    press(&mut app, "Ctrl-L 2");
     assert_eq!(app.key_context(), KeyContext::Run);
 }
 

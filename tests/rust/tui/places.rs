@@ -11,7 +11,7 @@ use retryscope::tui::why::Why;
 use retryscope_screen::internal::{Seat, SeatInput, SeatTemplate, Spawner};
 
 use crate::support::effort::sampled;
-use crate::tui::lesson::{forward, lesson};
+use crate::tui::lesson::{EXPLORE, forward, lesson};
 use crate::tui::paint::{SIZE, drawn, find, opened, press, press_in_vain, press_unchecked, screen, text};
 use crate::tui::sample::staggered;
 
@@ -43,7 +43,7 @@ type Route = (fn() -> App, &'static str, &'static [&'static str]);
 const ROUTES: [Route; 23] = [
     (lesson, "", &["Lesson"]),
     (mid_talk, "", &["Lesson"]),
-    (mid_talk, "Esc", &["Lesson", "Explore"]),
+    (mid_talk, EXPLORE, &["Lesson", "Explore"]),
     (mid_talk, "s", &["Lesson", "Summary"]),
     (mid_talk, "x 2 Enter", &["Lesson", "Explore"]),
     // The summary replaces a prepared answer.

@@ -60,7 +60,8 @@ fn every_run_can_be_selected_stepped_through_and_left() {
 #[test]
 fn a_clicker_pages_back_whatever_is_selected() {
     let last = page(&last_page());
-    for keys in ["PgUp", "← ← ← ←", "↑ ↑", "Back", "← ← ↓ PgUp", "← Enter ] Esc PgUp", "z PgUp PgUp", "Esc PgUp PgUp"]
+    for keys in
+        ["PgUp", "← ← ← ←", "↑ ↑", "Back", "← ← ↓ PgUp", "← Enter ] Esc PgUp", "z PgUp PgUp", "m ↓ Enter PgUp PgUp"]
     {
         let mut app = last_page();
         press(&mut app, keys);
@@ -72,10 +73,12 @@ fn a_clicker_pages_back_whatever_is_selected() {
 }
 
 #[test]
-fn the_key_bar_says_whether_the_left_arrow_selects_or_leaves() {
+fn the_key_bar_offers_exactly_the_arrows_that_move_the_cursor() {
     let starts = [(lesson as fn() -> App, "End"), (lesson, "→ s"), (opened, "s"), (opened, "End →")];
     for (start, opening) in starts {
-        for keys in ["", "↓", "↓ →", "↓ → →", "↓ 1", "↓ 4"] {
+        let moves = ["", "↓", "↓ →", "↓ → →", "↓ 1", "↓ 4", "↓ ↓ ↓ 2", "2 ↑ ↑"];
+        for (keys, arrow) in moves.into_iter().flat_map(|keys| ["←", "↑", "↓", "→"].map(|arrow| (keys, arrow)))
+        {
             let mut app = start();
             press_unchecked(&mut app, &format!("{opening} {keys}"));
             let before = screen(&app);
@@ -83,14 +86,16 @@ fn the_key_bar_says_whether_the_left_arrow_selects_or_leaves() {
             assert!(app.screen == Screen::Summary && bar.contains(" select"), "{opening} {keys}\n{before}");
 
             let is_last_page = is_on_last_page(&app);
-            press_unchecked(&mut app, "←");
+            let cursor = app.grid().choice;
+            press_unchecked(&mut app, arrow);
             let has_stayed = app.screen == Screen::Summary;
             assert_eq!(
-                bar.split("  ").any(|hint| hint.contains('←') && hint.ends_with(" select")),
-                has_stayed,
-                "{opening} {keys}\n{before}"
+                bar.split("  ").any(|hint| hint.contains(arrow) && hint.ends_with(" select")),
+                has_stayed && app.grid().choice != cursor,
+                "{opening} {keys} {arrow}\n{before}"
             );
-            assert!(has_stayed || !is_last_page || bar.contains("← page"), "{opening} {keys}\n{before}");
+            let has_turned_back = is_last_page && arrow == "←" && !has_stayed;
+            assert!(!has_turned_back || bar.contains("← page"), "{opening} {keys}\n{before}");
         }
     }
 }

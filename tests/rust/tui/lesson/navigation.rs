@@ -7,7 +7,7 @@ use retryscope::tui::theme::Appearance;
 use serde_json::json;
 
 use super::{
-    first_question, forward, is_question, lesson, page, page_named, page_where, present, right, start, turn_until,
+    EXPLORE, first_question, forward, lesson, page, page_named, page_where, present, right, start, turn_until,
 };
 use crate::tui::paint::{SIZE, opened, paint, press, press_in_vain, press_unchecked, sampled, screen, text};
 
@@ -60,14 +60,14 @@ fn screens_opened_over_a_page_return_to_it() {
 }
 
 #[test]
-fn leaving_explores_the_same_run_and_f5_resumes_the_page() {
+fn explore_opens_the_same_run_and_f5_resumes_the_page() {
     let mut app = page_named("Naive retry");
     let page_before = page(&app);
     let at = app.at();
     let before = screen(&app);
-    press(&mut app, "Esc");
+    press(&mut app, EXPLORE);
     assert_eq!((app.key_context(), app.at()), (KeyContext::Run, at), "the same run at the same clock");
-    press(&mut app, "End 4 f");
+    press(&mut app, "4 f End");
     press(&mut app, "F5");
     assert_eq!((page(&app), app.at(), screen(&app)), (page_before, at, before.clone()));
     // A clicker sends F5 to start a presentation.
@@ -80,21 +80,12 @@ fn a_clicker_alone_gives_the_whole_lesson() {
     let mut app = lesson();
     while !app.lesson_state().is_at_end() {
         let before = page(&app);
-        // A question refuses Esc.
-        let strays: &[&str] = if is_question(app.lesson_state()) { &[] } else { &["Esc", "Esc . . Esc Esc"] };
-        for strayed in strays {
-            press_unchecked(&mut app, strayed);
-            assert_ne!(app.key_context(), KeyContext::Lesson, "page {before}, {strayed:?}");
-            press_unchecked(&mut app, "PgDn");
-            assert_eq!((page(&app), app.lesson().is_some()), (before, true), "the next button goes back to the page");
-        }
+        press_unchecked(&mut app, "F5 Esc . . Esc F5 Esc");
         forward(&mut app);
         assert_eq!(page(&app), before + 1);
     }
     let shown = screen(&app);
     assert!(shown.contains("Pin the key") && !shown.contains("You got"), "nobody was asked to predict: {shown}");
-    press(&mut app, "Esc → PgDn");
-    assert_eq!(app.key_context(), KeyContext::Run, "any other key starts exploring");
 }
 
 #[test]

@@ -35,12 +35,12 @@ fn the_summary_has_the_talks_runs_and_questions_however_it_is_reached() {
     let ways = [
         "s",
         "End",
-        "Esc s",
-        "Esc 1 End →",
-        "Esc p p s",
+        "m ↓ Enter s",
+        "m ↓ Enter 1 End s",
+        "m ↓ Enter p p s",
         "x 2 Enter s",
         "x s",
-        "Esc c s",
+        "m ↓ Enter c s",
         "m o s",
         "End Enter p Esc Esc",
     ];
@@ -58,7 +58,7 @@ fn the_summary_has_the_talks_runs_and_questions_however_it_is_reached() {
 
 #[test]
 fn esc_returns_from_the_summary_to_the_page_or_the_explored_run() {
-    for keys in ["", "Esc", "Esc p", "x 2 Enter"] {
+    for keys in ["", "m ↓ Enter", "m ↓ Enter p", "x 2 Enter"] {
         let mut app = mid_talk();
         press(&mut app, keys);
         let before = (app.lesson().is_some(), app.trace().scenario().clone(), app.at());
@@ -100,7 +100,7 @@ fn q_asks_first_after_the_first_page() {
         assert_eq!(press_unchecked(&mut app, "q"), ControlFlow::Quit(0), "{keys}");
     }
     let mut app = mid_talk();
-    assert_eq!(press_unchecked(&mut app, "Esc q → q"), ControlFlow::Continue, "another key withdraws the question");
+    assert_eq!(press_unchecked(&mut app, "q → q"), ControlFlow::Continue, "another key withdraws the question");
     assert_eq!(press_unchecked(&mut app, "Ctrl-C"), ControlFlow::Quit(130));
 }
 

@@ -119,7 +119,7 @@ fn the_sentence_of_a_stop_gives_way_to_the_caption_in_the_frame_of_the_next_effe
 }
 
 #[test]
-fn no_page_plays_for_long_or_moves_its_stage_or_has_more_than_eight_keys() {
+fn no_page_plays_for_long_or_moves_its_stage_or_has_more_than_nine_keys() {
     let mut app = lesson();
     let stage_row = |shown: &str| shown.lines().position(|line| line.contains('╭'));
     while !app.lesson_state().is_at_end() {
@@ -136,7 +136,7 @@ fn no_page_plays_for_long_or_moves_its_stage_or_has_more_than_eight_keys() {
         assert!(is_answer || stage_row(&start) == stage_row(&end), "{start}\n{end}");
         assert!(!app.is_stepped(), "{end}");
         let bar = row(&paint(&app, (120, 24)), 23);
-        assert!(bar.trim().split("  ").count() <= 8, "{end}");
+        assert!(bar.trim().split("  ").count() <= 9, "{end}");
     }
 }
 

@@ -8,7 +8,7 @@ use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::lesson::has_progress_bar;
 use serde_json::json;
 
-use super::{each_page, present, start, turn_until};
+use super::{EXPLORE, each_page, present, start, turn_until};
 use crate::support;
 use crate::tui::paint::{SIZE, find, paint, press, sampled, text, words};
 use crate::tui::sizes::APPEARANCES;
@@ -71,7 +71,7 @@ fn focus_highlights_its_column_in_every_theme() {
             app.look = appearance;
             assert_eq!(highlighted(&app), [pane], "{appearance:?}");
         }
-        press(&mut app, "Esc");
+        press(&mut app, EXPLORE);
         assert_eq!(highlighted(&app), [], "exploring highlights nothing");
     }
 }

@@ -141,19 +141,37 @@ fn keys_that_are_read_together_are_separate_presses_unless_the_key_was_held() {
 }
 
 #[test]
-fn the_bar_of_a_finished_page_drops_the_strategies_and_then_what_if() {
+fn the_bar_of_a_finished_page_keeps_compare_at_every_width() {
     let mut app = playing_page();
     play_out(&mut app);
 
-    for (columns, middle) in [(80, "x what if  1-4 strategy  "), (79, "x what if  "), (60, "")] {
-        let expected = format!(" → next  ← page  <[ step back  r replay  {middle}m menu  ? help");
+    for (columns, middle) in [
+        (100, "r replay  c compare  x what if  1-4 strategy"),
+        (80, "r replay  c compare  x what if"),
+        (60, "c compare"),
+    ] {
+        let expected = format!(" → next  ← page  <[ step back  {middle}  m menu  ? help");
         assert_eq!(row(&paint(&app, (columns, 24)), 23), expected);
     }
 }
 
 #[test]
+fn every_finished_page_with_a_run_offers_compare_unless_it_asks_a_question() {
+    each_page(lesson(), |app| {
+        let has_run = app.screen == Screen::Run && app.slide().is_none();
+        let offers_compare = has_run && !super::is_question(app.lesson_state());
+        // The opening page needs a narrow bar for its ways to start.
+        let widths: &[u16] = if app.lesson_state().is_title_page() { &[120] } else { &[60, 80, 120] };
+        for columns in widths {
+            let bar = row(&paint(app, (*columns, 24)), 23);
+            assert_eq!(bar.contains("c compare"), offers_compare, "{}\n{bar}", screen(app));
+        }
+    });
+}
+
+#[test]
 fn a_moment_is_kept_across_strategies_faults_and_the_comparison() {
-    for to_timeout in ["→", "→ [ ]", "→ Esc"] {
+    for to_timeout in ["→", "→ [ ]", "→ m ↓ Enter"] {
         for switches in ["1 2 3 4", "f", "c", "2 c", "F f"] {
             let mut app = playing_page();
             press(&mut app, to_timeout);
@@ -168,20 +186,20 @@ fn a_moment_is_kept_across_strategies_faults_and_the_comparison() {
 
 #[test]
 fn the_bar_says_where_the_arrow_leads_from_a_run_that_ends_before_the_kept_moment() {
-    for (switches, hint, is_page) in [("F", " → lesson  ", true), ("1 F", " → summary  ", false)] {
+    for switches in ["F", "1 F"] {
         let mut app = playing_page();
         press(&mut app, &format!("→ {switches}"));
-        assert!(key_bar(&app).starts_with(hint), "{}", key_bar(&app));
+        assert!(key_bar(&app).starts_with(" → lesson  "), "{}", key_bar(&app));
 
         press(&mut app, "→");
 
-        assert_eq!(app.lesson().is_some(), is_page);
+        assert!(app.lesson().is_some(), "{switches}");
     }
 }
 
 #[test]
 fn the_opening_page_comes_back_finished_from_a_run() {
-    for visit in ["2", "f", "c", "Esc"] {
+    for visit in ["2", "f", "c", "m ↓ Enter"] {
         let mut app = lesson();
         let finished = screen(&app);
 
@@ -307,7 +325,7 @@ fn stepping_lands_on_an_end_between_two_ticks() {
 
 #[test]
 fn the_arrows_step_after_another_screen_or_a_jump() {
-    for keys in ["x Esc", "space x Esc", "space Esc Esc", "End Esc", "space Home Esc", "2 Esc", "space F5"] {
+    for keys in ["x Esc", "space x Esc", "space m ↓ Enter Esc", "End Esc", "space Home Esc", "2 Esc", "space F5"] {
         let mut app = playing_page();
         let left_at = app.at();
         press_unchecked(&mut app, keys);

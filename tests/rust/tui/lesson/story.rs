@@ -11,7 +11,7 @@ use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::lesson::fold_statement;
 use serde_json::json;
 
-use super::{each_page, first_question, forward, is_question, lesson, page_named, page_where, present, start};
+use super::{EXPLORE, each_page, first_question, forward, is_question, lesson, page_named, page_where, present, start};
 use crate::tui::paint::{SIZE, built_in_lesson, open, paint, press, press_unchecked, row, sampled, screen, text};
 use crate::tui::stage::Stage;
 
@@ -187,7 +187,8 @@ fn exploring_shows_the_code_of_the_side_that_was_switched_last() {
     let contract = json!({ "name": "check-then-act", "inProgress": "both-run", "processing": "40s" });
     let run = json!({ "strategy": "pinned-intent-key", "fault": "none", "contract": contract });
     let mut app = present(&json!([code_page("service", &run)]), Appearance::default());
-    for (keys, title, subtitle) in [("Esc", "Service code", ""), ("1", "Harness code", ""), ("p", "Service code", "")] {
+    for (keys, title, subtitle) in [(EXPLORE, "Service code", ""), ("1", "Harness code", ""), ("p", "Service code", "")]
+    {
         press(&mut app, keys);
         let code = app.code().expect("code");
         assert_eq!((&*code.title, &*code.subtitle), (title, subtitle), "{keys}");
@@ -200,7 +201,7 @@ fn a_contract_is_named_only_outside_the_lesson() {
     let mut app = page_where(|lesson| lesson.beat().scenario.contract != Contract::default());
     let label = format!("service: {}", app.trace().scenario().contract.name);
     assert!(!screen(&app).contains(&label), "{}", screen(&app));
-    press(&mut app, "Esc");
+    press(&mut app, EXPLORE);
     assert!(screen(&app).contains(&label), "{}", screen(&app));
 
     let [strategy, ..] = Strategy::presets();

@@ -1,10 +1,15 @@
 //! One stray key costs nothing: Esc or a page key returns to the page.
 
+use std::fmt::Debug;
+use std::time::Duration;
+
 use retryscope::tui::ControlFlow;
 use retryscope::tui::app::{App, Screen};
+use retryscope::tui::lesson::LessonState;
+use retryscope_screen::internal::enable_animation;
 
-use super::{each_page, forward, lesson};
-use crate::tui::paint::{press, press_unchecked, sampled, screen};
+use super::{EXPLORE, each_page, first_question, forward, is_question, lesson, page, play_out};
+use crate::tui::paint::{press, press_in_vain, press_unchecked, sampled, screen};
 use crate::tui::sample::staggered;
 
 const NAMED: &str =
@@ -42,8 +47,105 @@ fn after_any_key_esc_or_a_page_key_returns_to_the_page() {
     }
 }
 
+const SECOND: Duration = Duration::from_secs(1);
+const NOWHERE_TO_GO: &str = " Nothing to go back to. m opens the menu.";
+
+/// Everything that Esc and F5 must leave alone. Only the key bar may differ.
+fn page_clock_and_votes(app: &App) -> impl PartialEq + Debug + use<> {
+    let shown = screen(app);
+    let (above_key_bar, _) = shown.trim_end().rsplit_once('\n').expect("a key bar");
+    let votes: Vec<_> = app.lesson_state().items().map(|(.., poll)| (poll.picked, poll.hands.clone())).collect();
+    (app.lesson().map(LessonState::page), app.at(), app.player, votes, above_key_bar.to_owned())
+}
+
 #[test]
-fn arrows_after_a_stray_esc_never_show_the_ending() {
+fn esc_and_f5_in_any_order_leave_every_page_its_clock_and_its_votes_alone() {
+    // These have all eight orders of three presses.
+    let presses = "Esc Esc Esc F5 Esc F5 F5 F5 Esc Esc".split(' ');
+    let mut playing_pages = 0;
+    let mut check = |app: &mut App| {
+        playing_pages += usize::from(app.is_animating());
+        let before = page_clock_and_votes(app);
+        for key in presses.clone() {
+            assert_eq!(press_unchecked(app, key), ControlFlow::Continue);
+            assert_eq!(page_clock_and_votes(app), before, "{key}");
+        }
+    };
+
+    let mut app = lesson();
+    enable_animation(&mut app);
+    loop {
+        // The page plays for the first time, waits at any stop, has finished, and is paused.
+        app.advance(SECOND / 2);
+        check(&mut app);
+        app.advance(60 * SECOND);
+        check(&mut app);
+        play_out(&mut app);
+        if is_question(app.lesson_state()) {
+            let counts_hands = app.lesson_state().items().any(|(.., poll)| poll.voted() > 0);
+            press(&mut app, if counts_hands { "1 2 2" } else { "v 1 2 2" });
+        }
+        check(&mut app);
+        press_unchecked(&mut app, "<");
+        check(&mut app);
+
+        press_unchecked(&mut app, ">");
+        app.advance(SECOND);
+        if app.lesson_state().is_at_end() {
+            break;
+        }
+        press(&mut app, "PgDn");
+    }
+    assert_eq!(page(&app), 27);
+    assert!(playing_pages > 20, "{playing_pages}");
+}
+
+#[test]
+fn the_key_bar_says_for_a_moment_that_esc_has_nothing_to_go_back_to() {
+    for open in [lesson, || on_page(5), first_question] {
+        let mut app = open();
+        let before = screen(&app);
+
+        press_in_vain(&mut app, "Esc");
+        app.advance(SECOND);
+        assert_eq!(screen(&app).lines().last().map(str::trim_end), Some(NOWHERE_TO_GO));
+
+        app.advance(app.wake().expect("a timer"));
+        assert_eq!(screen(&app), before);
+        assert_eq!(app.wake(), None);
+    }
+}
+
+#[test]
+fn a_later_message_does_not_go_with_that_of_esc() {
+    let mut app = on_page(5);
+
+    press_in_vain(&mut app, "Esc q");
+    app.advance(60 * SECOND);
+
+    assert!(screen(&app).contains("Press q again"), "{}", screen(&app));
+}
+
+#[test]
+fn a_clicker_leaves_a_run_that_was_opened_from_a_page_however_it_was_used() {
+    for opening in ["2", "f", EXPLORE] {
+        for using in ["", "space", "3 f ] <"] {
+            for way_back in ["PgDn", "PgUp", "F5", "Esc", "End →"] {
+                let mut app = on_page(5);
+                let before = screen(&app);
+
+                press_unchecked(&mut app, &format!("{opening} {using}"));
+                assert!(app.page_keys_resume(), "{opening} {using}");
+                press_unchecked(&mut app, way_back);
+
+                assert_eq!(screen(&app), before, "{opening} {using} {way_back}");
+            }
+        }
+    }
+}
+
+#[test]
+fn arrows_on_the_run_of_a_page_never_show_the_ending() {
     let mut pages = 0;
     each_page(lesson(), |page| {
         let (number, all) = page.lesson_state().progress();
@@ -51,10 +153,7 @@ fn arrows_after_a_stray_esc_never_show_the_ending() {
             return;
         }
         let mut app = App::with_lesson(page.lesson_state().clone(), page.look).expect("short runs");
-        if super::is_question(app.lesson_state()) {
-            return crate::tui::paint::press_in_vain(&mut app, "Esc");
-        }
-        press(&mut app, "Esc");
+        press(&mut app, EXPLORE);
         while app.lesson().is_none() {
             assert_eq!(app.screen, Screen::Run, "page {number}");
             press_unchecked(&mut app, "→");
@@ -98,6 +197,7 @@ fn esc_undoes_a_jump_only_as_the_next_key() {
     let mut app = on_page(5);
     press(&mut app, "End");
     assert!(screen(&app).contains("Esc back"), "{}", screen(&app));
-    press(&mut app, "↓ Esc");
-    assert_eq!((app.lesson().is_none(), app.screen), (true, Screen::Run));
+    press(&mut app, "↓");
+    press_in_vain(&mut app, "Esc");
+    assert!(app.lesson().is_some_and(LessonState::is_at_end));
 }

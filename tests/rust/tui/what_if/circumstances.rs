@@ -10,7 +10,7 @@ use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::spec::{HasSpec as _, KeySource, Policy, RunSpec};
 
 use super::ask;
-use crate::tui::lesson::{each_page, lesson, page_where};
+use crate::tui::lesson::{EXPLORE, each_page, lesson, page_where};
 use crate::tui::paint::{app, case, open, open_spec, paint, press, press_unchecked, screen, text};
 
 fn charges(app: &App) -> Vec<usize> {
@@ -32,7 +32,7 @@ fn reworded_retry() -> App {
 #[test]
 fn the_lessons_rewording_happens_to_every_strategy() {
     let mut app = reworded_retry();
-    press(&mut app, "Esc");
+    press(&mut app, EXPLORE);
     for strategy in ["1", "3", "4", "5"] {
         press(&mut app, strategy);
         press_unchecked(&mut app, "End");
@@ -53,7 +53,7 @@ fn the_pinned_keys_page_keeps_its_rewording_although_nothing_new_is_sent() {
         press(&mut app, "→");
     }
     press_unchecked(&mut app, "> <");
-    press(&mut app, "Esc 5");
+    press(&mut app, "5");
     assert!(*app.trace().spec().key_source() == KeySource::Hashed);
     assert_eq!(charges(&app), [2]);
 }
@@ -108,7 +108,7 @@ fn another_amount_is_no_rewording_and_compare_says_which_run_has_it() {
 #[test]
 fn the_hashed_key_loses_a_second_purchase() {
     let mut app = reworded_retry();
-    press(&mut app, "Esc 4");
+    press(&mut app, &format!("{EXPLORE} 4"));
     ask(&mut app, 6);
     assert_eq!(charges(&app), [2]);
     press(&mut app, "5");

@@ -265,7 +265,7 @@ fn it_opens_from_every_page_except_an_open_question_and_esc_returns_there() {
 
 #[test]
 fn no_way_into_it_reveals_the_answer_to_an_open_question() {
-    for keys in ["x", "m x", "Esc x", "Esc m x"] {
+    for keys in ["x", "m x", "m ↓ Enter x", "m ↓ Enter m x"] {
         let mut app = first_question();
         press_unchecked(&mut app, keys);
         assert_ne!(app.screen, Screen::WhatIf, "{keys}");
