@@ -16,10 +16,11 @@ use std::io::{ErrorKind, Write as _, stderr, stdout};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::slice;
 
-use retryscope_core::model::SimDuration;
 use retryscope_core::model::scenario::Expect;
 use retryscope_core::model::text::cause;
-use retryscope_outside::internal::lab::client_start_error;
+use retryscope_core::model::{SimDuration, Text};
+use retryscope_outside::internal::lab::{client_start_error, root_certificate};
+use serde_json::json;
 
 use self::countdown::Countdown;
 pub use self::options::{LabFormat, LabOptions};
@@ -33,6 +34,7 @@ use crate::lab::event_log::EventLog;
 use crate::lab::save::RecordFile;
 use crate::lab::session::{Session, SessionOptions, Signals, follow};
 use crate::lab::summary::RunSummary;
+use crate::report::json;
 
 /// The default time limit for each run of the client under `--faults`, and for the rerun without a fault.
 const CLIENT_TIMEOUT: SimDuration = SimDuration::secs(120);
@@ -71,7 +73,7 @@ fn listen(options: &LabOptions, setup: Setup) -> Result<Lab, String> {
     let address = SocketAddr::new(ip, options.port);
     Lab::open_with(address, setup, options.upstream()?, options.engine_options()?).map_err(|error| {
         let reason = match error.kind() {
-            // The proxy could not be set up, as with an unusable CA file. The address is not the problem.
+            // The proxy or HTTPS could not be set up, as with an unusable CA file. The address is not the problem.
             ErrorKind::InvalidData => return error.to_string(),
             ErrorKind::AddrInUse => "the port is taken; --port 0 picks a free one".to_owned(),
             ErrorKind::AddrNotAvailable => "this machine has no such address".to_owned(),
@@ -80,6 +82,15 @@ fn listen(options: &LabOptions, setup: Setup) -> Result<Lab, String> {
         };
         format!("cannot listen on {address}: {reason}")
     })
+}
+
+/// The file that a client must trust under `--https`.
+pub(super) fn root_certificate_path(lab: &Lab) -> Option<String> {
+    root_certificate(lab).map(|path| path.to_string_lossy().into_owned())
+}
+
+pub(super) fn root_certificate_line(path: &str) -> String {
+    format!("Root certificate: {}", Text::new(path))
 }
 
 /// Shows a single run in the TUI, or prints its events as they happen and then its summary.
@@ -136,7 +147,11 @@ fn run_printing_events(
 ) -> Result<RunSummary, Failure> {
     let is_json = options.format == Some(LabFormat::Json);
     let mut log = EventLog::new(is_json, stdout(), setup.scenario);
-    print(&log.address(&lab.url()))?;
+    match root_certificate_path(lab) {
+        Some(root) if is_json => print(&json::line(&json!({ "serves": lab.url(), "rootCertificate": root })))?,
+        Some(root) => print(&format!("{}{}\n", log.address(&lab.url()), root_certificate_line(&root)))?,
+        None => print(&log.address(&lab.url()))?,
+    }
 
     let has_client = !options.session.client.is_empty();
     let is_stdout_closed = Cell::new(false);

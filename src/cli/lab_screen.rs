@@ -6,8 +6,9 @@ use std::slice;
 
 use retryscope_core::model::{Fault, Time};
 use retryscope_core::trace::Trace;
+use retryscope_outside::internal::lab::certificate_notice;
 
-use super::lab::{LabOptions, fault_free};
+use super::lab::{LabOptions, fault_free, root_certificate_line, root_certificate_path};
 use super::output::{EXIT_FAILED, EXIT_OK, Failure, print};
 use super::terminal::{self, appearance, runtime_with_saving};
 use crate::lab::Lab;
@@ -24,6 +25,7 @@ use crate::tui::live::Feed;
 const CURL: &str = if cfg!(windows) { "curl.exe" } else { "curl" };
 /// The sample command has no quotes, so that it pastes into any shell.
 const SAMPLE_OPTIONS: &str = "-m 3 --retry 1 -d amountCents=4900";
+const USE_THIS_URL: &str = "Point your client at this URL instead of your service.";
 
 /// Runs the TUI until the user quits, and returns the exit status.
 pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<RecordFile>) -> Result<u8, Failure> {
@@ -34,7 +36,7 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     session.save = save;
     let session = Rc::new(RefCell::new(session));
 
-    let feed = LabFeed { session: Rc::clone(&session), signals };
+    let feed = LabFeed { session: Rc::clone(&session), signals, root_certificate: root_certificate_path(lab) };
     let trace = lab.engine.inspect(|live, _| live.trace().clone());
     let mut app = App::showing(trace, LessonState::built_in(), appearance(display));
     app.go_live(Box::new(feed));
@@ -79,6 +81,24 @@ fn has_finished_by_itself(session: &mut Session) -> bool {
 struct LabFeed {
     session: Rc<RefCell<Session>>,
     signals: Signals,
+    /// The path of the file that a client must trust. `None` without `--https`.
+    root_certificate: Option<String>,
+}
+
+impl LabFeed {
+    /// How to send a request to the lab, for a user who gave no client command.
+    fn connection_hint(&self, session: &Session) -> String {
+        // The lab knows the contract of its own mock, but not that of a real service.
+        let is_mock = session.engine.inspect(|live, _| live.trace().knows_contract());
+        let sample = format!("{CURL} {}/charges {SAMPLE_OPTIONS}", session.url);
+        match &self.root_certificate {
+            // With `--cacert` and the path instead of `-k`, the command would wrap, and could not be pasted.
+            Some(root) if is_mock => format!("{sample} -k\n{}", root_certificate_line(root)),
+            Some(root) => format!("{USE_THIS_URL}\n{}", root_certificate_line(root)),
+            None if is_mock => sample,
+            None => USE_THIS_URL.to_owned(),
+        }
+    }
 }
 
 impl Feed for LabFeed {
@@ -113,21 +133,22 @@ impl Feed for LabFeed {
         if let Some(left) = session.engine.countdown() {
             return format!("{address} (delayed request arrives in {} s)", left.as_ms().div_ceil(1000));
         }
-        // The lab knows the contract of its own mock, but not that of a real service.
-        let is_mock = session.engine.inspect(|live, _| live.trace().knows_contract());
         match session.last_client_line() {
             Some(line) => format!("{address}   client: {line}"),
             None if session.runs_client() => address,
-            None if is_mock => format!("{address}\n{CURL} {}/charges {SAMPLE_OPTIONS}", session.url),
-            None => format!("{address}\nPoint your client at this URL instead of your service."),
+            None => format!("{address}\n{}", self.connection_hint(&session)),
         }
     }
 
-    /// The problem to show: an error of the lab, or else unreadable requests, or else requests that matched nothing.
+    /// The problem to show: an error of the lab, a rejected certificate, unreadable requests, or unmatched ones.
     fn trouble(&self) -> Option<String> {
         let session = self.session.borrow();
         let engine = &session.engine;
-        let trouble = session.trouble.clone().or_else(|| engine.error());
+        let trouble = session
+            .trouble
+            .clone()
+            .or_else(|| engine.error())
+            .or_else(|| certificate_notice(engine).map(str::to_owned));
         trouble.or_else(|| engine.refused().message()).or_else(|| engine.unmatched_warning())
     }
 }

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `body`, `buffer`, `error` | Read bodies within limits, and build responses |
 //! | `listener`, `connection`, `broken` | Accept connections, detect disconnects, and break off responses |
+//! | `certificate` | Make the certificate of an HTTPS server |
 //! | `client`, `tls` | Send requests |
 //! | `encoding`, `zstd`, `form`, `multipart`, `sse` | Decode bodies |
 //! | `key`, `reference`, `syntax` | Read idempotency keys, relative URLs, and HTTP on the command line |
@@ -11,6 +12,7 @@
 mod body;
 pub(crate) mod broken;
 pub(crate) mod buffer;
+pub(crate) mod certificate;
 pub mod client;
 pub(crate) mod connection;
 mod deprecated;

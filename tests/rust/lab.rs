@@ -5,6 +5,7 @@ mod bounds;
 mod broken_response;
 mod command;
 mod gateway;
+mod https;
 mod key_place;
 mod load;
 mod mcp;

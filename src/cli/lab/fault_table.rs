@@ -13,7 +13,7 @@ use std::ops::ControlFlow;
 use retryscope_outside::internal::lab::client_start_error;
 use retryscope_outside::internal::lab::early_reset::{has_streamed_call, stop_streaming};
 
-use super::{LabFormat, LabOptions, fault_free, run_for_summary_only};
+use super::{LabFormat, LabOptions, fault_free, root_certificate_line, root_certificate_path, run_for_summary_only};
 use crate::cli::output::{EXIT_FAILED, EXIT_OK, Failure, print};
 use crate::lab::engine::Setup;
 use crate::lab::session::Signals;
@@ -23,6 +23,9 @@ use crate::lab::{Lab, table};
 /// Each of `setups` configures the lab for one row of the table. Returns the exit status.
 pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u8, Failure> {
     let signals = &Signals::capture();
+    if let Some(root) = root_certificate_path(lab) {
+        _ = writeln!(stderr(), "{}", root_certificate_line(&root));
+    }
 
     let baseline_index = setups.iter().position(|setup| setup.scenario.fault.plan.is_empty());
     let mut first_round: Vec<Setup> =

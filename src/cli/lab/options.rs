@@ -119,6 +119,13 @@ pub struct LabOptions {
     /// The lab has no authentication, so anyone who can reach the address can use it.
     #[arg(long, value_name = "ADDRESS", help_heading = SERVICE)]
     pub(super) bind: Option<IpAddr>,
+    /// Serve HTTPS, for a client that retries only https:// URLs
+    ///
+    /// The lab makes a certificate at each start, and prints the path of its root. The client command trusts that root
+    /// through SSL_CERT_FILE, REQUESTS_CA_BUNDLE, CURL_CA_BUNDLE and NODE_EXTRA_CA_CERTS.
+    #[arg(long, conflicts_with_all = ["mcp_stdio", "watch"], help_heading = SERVICE)]
+    #[expect(clippy::doc_markdown, reason = "the help is plain text")]
+    https: bool,
     /// How the mock treats keys [default: keyed, which stores them]
     #[arg(long, value_name = "CONTRACT", value_parser = contract_parser(), help_heading = SERVICE)]
     contract: Option<Contract>,

@@ -1,4 +1,4 @@
-//! A client's TCP connection, wrapped so that the lab can do three things that hyper's server cannot:
+//! A client's connection, wrapped so that the lab can do three things that hyper's server cannot:
 //!
 //! - Send an *interim* response, such as `102 Processing`, before the final one.
 //! - Wait until hyper has flushed a part of a response.
@@ -6,19 +6,20 @@
 
 mod half_close;
 mod sent_ahead;
+mod stream;
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
 use std::sync::{Arc, Weak};
-use std::task::{Context, Poll, Waker};
+use std::task::{Context, Poll, Waker, ready};
 use std::time::Instant;
 
 use hyper::{HeaderMap, StatusCode};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::TcpStream;
 
 use self::sent_ahead::SentAhead;
+pub(crate) use self::stream::{ClientStream, HandshakeError};
 
 /// Clones share the socket. [`Self::run_until_disconnect`] detects disconnects, so hyper must not close the connection
 /// itself. Set it to `half_close(true)`.
@@ -27,7 +28,7 @@ pub(crate) struct Connection(Arc<Mutex<Socket>>);
 
 #[derive(Debug)]
 struct Socket {
-    stream: TcpStream,
+    stream: ClientStream,
     /// The bytes that go out before hyper's next response, without hyper's knowledge.
     sent_ahead: SentAhead,
     /// The number of the current request on this connection, from 1.
@@ -58,7 +59,7 @@ pub(crate) struct InterimSender {
 }
 
 impl Connection {
-    pub(crate) fn new(stream: TcpStream) -> Self {
+    pub(crate) fn new(stream: ClientStream) -> Self {
         let socket = Socket {
             stream,
             sent_ahead: SentAhead::default(),
@@ -69,6 +70,10 @@ impl Connection {
             flush_waker: None,
         };
         Self(Arc::new(Mutex::new(socket)))
+    }
+
+    pub(crate) fn is_tls(&self) -> bool {
+        self.0.lock().stream.is_tls()
     }
 
     pub(crate) fn begin_request(&self) -> InterimSender {
@@ -98,7 +103,7 @@ impl Connection {
 
     /// Makes closing the connection send a TCP reset.
     pub(crate) fn reset_on_close(&self) {
-        _ = self.0.lock().stream.set_zero_linger();
+        self.0.lock().stream.reset_on_close();
     }
 }
 
@@ -150,8 +155,9 @@ impl AsyncWrite for Connection {
     }
 
     /// hyper flushes only after it has written all that it had buffered.
-    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+    fn poll_flush(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let mut socket = self.0.lock();
+        ready!(Pin::new(&mut socket.stream).poll_flush(context))?;
         socket.is_flushed = true;
         socket.flushes += 1;
         if let Some(waker) = socket.flush_waker.take() {

@@ -10,7 +10,7 @@ use retryscope_core::model::Text;
 use retryscope_core::model::text::reason;
 use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use tokio_rustls::rustls::client::{WebPkiServerVerifier, verify_server_name};
-use tokio_rustls::rustls::crypto::ring;
+use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::server::ParsedCertificate;
@@ -58,13 +58,17 @@ pub(super) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'stati
     Ok(certificates)
 }
 
+#[expect(deprecated, reason = "ring lacks post-quantum key exchange, but builds much faster than aws-lc")]
+pub(super) fn provider() -> Arc<CryptoProvider> {
+    Arc::new(ring::default_provider())
+}
+
 /// Trusts the system's root certificates and `trusted`.
 pub(super) fn config(trusted: Vec<CertificateDer<'static>>) -> Result<Arc<ClientConfig>, BoxError> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     roots.add_parsable_certificates(trusted.clone());
-    #[expect(deprecated, reason = "ring lacks post-quantum key exchange, but builds much faster than aws-lc")]
-    let provider = Arc::new(ring::default_provider());
+    let provider = provider();
     let standard = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider)).build()?;
     let verifier = Arc::new(Verifier { standard, trusted });
     let config = ClientConfig::builder_with_provider(provider)

@@ -1,11 +1,15 @@
 //! The parts of the lab that only the `lab` command uses. They are functions, because a method of a public type
 //! would become part of the API.
 
+use std::path::PathBuf;
+
 use retryscope_core::model::Fault;
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use crate::evidence::secrets::Masker;
+pub use crate::http::certificate::certificate_pem;
+use crate::lab::Lab;
 pub use crate::lab::config::contract::{KEYED_ANY_BODY, keyed_any_body};
 use crate::lab::engine::Engine;
 use crate::lab::options::{MatchOption, Options};
@@ -16,6 +20,8 @@ pub struct CommandOptions {
     /// Whether a run can pass although a task had no effect (`--at-most-once`). The client must still report the result
     /// truthfully.
     pub at_most_once: bool,
+    /// Whether the lab serves HTTPS (`--https`).
+    pub https: bool,
     /// The body of injected errors (`--error-body`).
     pub error_body: Option<String>,
     /// Whether the command line had `--match`. `None` if the lab is used as a library.
@@ -40,6 +46,7 @@ impl CommandOptions {
     /// Copies these settings into the private fields of `options`.
     pub fn apply_to(self, options: &mut Options) {
         options.at_most_once = self.at_most_once;
+        options.https = self.https;
         options.error_body = self.error_body;
         options.match_option = match self.has_match_option {
             Some(true) => MatchOption::Passed,
@@ -54,6 +61,16 @@ impl CommandOptions {
 /// Why the client's command could not start, if its exit status shows that.
 pub fn client_start_error(engine: &Engine) -> Option<String> {
     engine.client_start_error()
+}
+
+/// The PEM file of the root certificate that a client must trust. `None` without `--https`.
+pub fn root_certificate(lab: &Lab) -> Option<PathBuf> {
+    lab.trust.as_ref().map(|trust| trust.root_file())
+}
+
+/// A sentence to show during the run, if a client has rejected the lab's certificate.
+pub fn certificate_notice(engine: &Engine) -> Option<&'static str> {
+    engine.certificate_notice()
 }
 
 /// Whether a fault breaks off the body of an HTTP response.

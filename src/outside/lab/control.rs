@@ -125,7 +125,8 @@ pub(super) async fn respond(request: Request<Incoming>, peer: IpAddr, engine: &E
 }
 
 async fn execute(request: Request<Incoming>, peer: IpAddr, engine: Engine) -> Result<Value, ControlError> {
-    access::check(peer, request.headers()).map_err(|reason| ControlError::new(StatusCode::FORBIDDEN, reason))?;
+    access::check(peer, engine.options().scheme(), request.headers())
+        .map_err(|reason| ControlError::new(StatusCode::FORBIDDEN, reason))?;
     let command = parse(request).await?;
 
     // Commands wait for in-flight requests, which this thread has to keep serving. So they run on another thread.

@@ -24,6 +24,7 @@ mod aim;
 mod attempts;
 mod baseline;
 mod diagnostics;
+mod distrust;
 mod invalid;
 mod retry;
 pub(super) mod suite;
@@ -56,6 +57,7 @@ pub(super) use self::attempts::{AttemptHandle, PendingWrite, RetryDifference};
 pub(super) use self::baseline::Baseline;
 use self::call::Call;
 pub use self::deprecated::aliases::*;
+pub(super) use self::distrust::CertificateDistrust;
 pub use self::hooks::CallHooks;
 pub use self::invalid::InvalidRequests;
 pub(super) use self::judgement::{Judgement, NEVER_RETRIED, TRY_RESET, is_mock};
@@ -229,6 +231,7 @@ impl Engine {
         let (respond, response) = oneshot::channel();
         let Ticket { run, call: call_number } =
             self.update(|state| state.add_call(call, hooks, respond)).map_err(CallError::Full)?;
+        self.record_ids_if_copied(run, call_number);
         let _guard =
             DisconnectGuard { engine: self, run, on_drop: |state: &mut EngineState| state.disconnect(call_number) };
         match response.await {

@@ -1,20 +1,25 @@
-//! Runs a lab on its own thread, which serves HTTP and drives the engine's clock until the lab is dropped.
+//! Runs a lab on its own thread, which serves HTTP or HTTPS and drives the engine's clock until the lab is dropped.
 
 mod router;
+mod trust;
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 
+use retryscope_core::model::text::cause;
 use tokio::runtime::Builder;
 use tokio::sync::oneshot;
+use tokio_rustls::rustls::ServerConfig;
 
+pub(super) use self::trust::Trust;
 use super::config::options::Options;
 use super::config::upstream::Upstream;
 pub use super::deprecated::server::*;
 use super::engine::{Engine, Setup};
 use super::proxy::Proxy;
+use crate::http::certificate::ServerCertificate;
 pub use crate::http::listener::{DeferredEof, HEAD_TIMEOUT, accept, defer_eof, listen};
 
 /// A running lab. Dropping it stops the server.
@@ -24,6 +29,8 @@ pub struct Lab {
     pub engine: Engine,
     /// The address that it listens on.
     pub address: SocketAddr,
+    /// `None` without `--https`.
+    pub(crate) trust: Option<Arc<Trust>>,
     _server_thread: ServerThread,
 }
 
@@ -51,20 +58,33 @@ impl Lab {
 
         let listener = listen(address)?;
         let address = listener.local_addr()?;
+        let https = engine.options().https.then(|| prepare_https(address.ip())).transpose()?;
+        let (tls, trust) = https.unzip();
         let server_thread = start_thread(engine.clone(), move |engine| {
             if let Some(proxy) = proxy.clone() {
                 // The engine asks this task for the final count of each run.
                 tokio::spawn(proxy.serve_count_requests());
             }
-            tokio::spawn(router::serve(listener, engine.clone(), proxy));
+            tokio::spawn(router::serve(listener, engine.clone(), proxy, tls));
         })?;
-        Ok(Self { engine, address, _server_thread: server_thread })
+        Ok(Self { engine, address, trust, _server_thread: server_thread })
     }
 
     /// The base URL for clients.
     pub fn url(&self) -> String {
-        format!("http://{}", self.address)
+        format!("{}://{}", self.engine.options().scheme(), self.address)
     }
+}
+
+/// Makes the lab's certificate, and the files through which its clients trust it.
+fn prepare_https(ip: IpAddr) -> io::Result<(Arc<ServerConfig>, Arc<Trust>)> {
+    let unusable = |problem: String| io::Error::new(io::ErrorKind::InvalidData, format!("--https: {problem}"));
+    let certificate =
+        ServerCertificate::generate(ip).map_err(|error| unusable(format!("cannot make a certificate: {error}")))?;
+    let trust = Trust::create(&certificate).map_err(|error| {
+        unusable(format!("cannot save the root certificate in the temporary folder: {}", cause(&error)))
+    })?;
+    Ok((certificate.server, Arc::new(trust)))
 }
 
 /// The server thread. Dropping it stops the thread, and any MCP server that its tasks have started.

@@ -29,7 +29,7 @@ use super::engine::Engine;
 use super::engine::suite::Suite;
 use super::report::result::LabResult;
 use super::report::save::RecordFile;
-use super::server::Lab;
+use super::server::{Lab, Trust};
 use crate::process::StartError;
 
 /// How often a session checks for new events.
@@ -59,6 +59,8 @@ pub struct Session {
     /// The file that records the runs.
     pub save: Option<RecordFile>,
     options: SessionOptions,
+    /// `None` unless the lab serves HTTPS.
+    trust: Option<Arc<Trust>>,
     /// Whether the client's output is passed on to standard error, or kept off the terminal.
     output: Output,
     child: Option<Child>,
@@ -68,6 +70,20 @@ pub struct Session {
     kill_now: Arc<AtomicBool>,
     /// Alive while the closing thread is stopping the client. `wait_for_client_exit` waits until it is dropped.
     stopping_client: Weak<()>,
+}
+
+/// How a client reaches the lab.
+struct LabAddress {
+    url: String,
+    /// `None` unless the lab serves HTTPS.
+    trust: Option<Arc<Trust>>,
+}
+
+impl LabAddress {
+    /// The host and the port, as in `127.0.0.1:4242`.
+    fn authority(&self) -> &str {
+        self.url.split_once("://").map_or(&self.url, |(_scheme, authority)| authority)
+    }
 }
 
 #[derive(Debug)]
@@ -84,7 +100,12 @@ type ClosingThread = io::Result<JoinHandle<LabResult>>;
 impl Session {
     /// Starts the client, if there is one.
     pub fn start(lab: &Lab, options: SessionOptions, output: Output) -> Result<Self, String> {
-        let mut session = Self { url: lab.url(), output, ..Self::without_client(lab.engine.clone(), options) };
+        let mut session = Self {
+            url: lab.url(),
+            trust: lab.trust.clone(),
+            output,
+            ..Self::without_client(lab.engine.clone(), options)
+        };
         session.start_client().map_err(|error| error.to_string())?;
         Ok(session)
     }
@@ -97,6 +118,7 @@ impl Session {
             trouble: None,
             save: None,
             options,
+            trust: None,
             output: Output::Passed,
             child: None,
             started: Instant::now(),
@@ -113,9 +135,13 @@ impl Session {
             // A client may remember its write from an earlier run, and skip it this time. Have the engine report
             // such a skipped write.
             self.engine.expect_earlier_writes_again();
-            self.child = Some(Child::start(&self.options.client, &self.url, self.output)?);
+            self.child = Some(Child::start(&self.options.client, &self.lab_address(), self.output)?);
         }
         Ok(())
+    }
+
+    fn lab_address(&self) -> LabAddress {
+        LabAddress { url: self.url.clone(), trust: self.trust.clone() }
     }
 
     pub const fn runs_client(&self) -> bool {
@@ -128,7 +154,7 @@ impl Session {
         self.kill_now.store(true, Ordering::Relaxed);
         // Dropping the child kills its process.
         if self.child.take().is_some() {
-            drain_requests(&self.engine, &self.url);
+            drain_requests(&self.engine, &self.lab_address());
         }
         self.wait_for_client_exit();
 
@@ -193,13 +219,13 @@ impl Session {
         let kill_now = Arc::clone(&self.kill_now);
         let stopping_client = Arc::new(());
         self.stopping_client = Arc::downgrade(&stopping_client);
-        let url = self.url.clone();
+        let lab = self.lab_address();
         let child = self.child.take();
         let since_client_start = self.started.elapsed();
         // The engine's clock starts at the first request.
         let since_first_request = self.engine.inspect(|_, now| now);
         thread::Builder::new().spawn(move || {
-            let client_end = child.map(|child| stop_client(child, &engine, &url, &kill_now));
+            let client_end = child.map(|child| stop_client(child, &engine, &lab, &kill_now));
             drop(stopping_client);
             // If `restart` has begun another run in the meantime, this does nothing, and nobody reads the result.
             engine.finish(run_number);

@@ -383,6 +383,7 @@ fn invalid_options_exit_with_status_2() {
     {
         refused(&options, "cannot be used with");
     }
+    refused(&["--https", "--mcp-stdio"], "cannot be used with");
     refused(&["--count-command", "echo 1"], "allowed with --upstream");
     refused(&["--error-body", "{}"], "allowed with --upstream or --any-path");
     refused(&["--any-path", "--error-body", "@/no/such/error.json"], "/no/such/error.json");

@@ -206,7 +206,7 @@ fn a_mock_without_keys_is_not_blamed_for_the_networks_copy() {
             let lab = open(setup_as("github-create-issue", fault));
             exchange(&lab, &request("POST", "/charges", headers, ACME)).unwrap();
             let text = one_line(&lab.engine.settle());
-            assert!(text.contains("No client can prevent this"), "{text}");
+            assert!(text.contains("Only the service can stop a copy"), "{text}");
         }
     }
 }

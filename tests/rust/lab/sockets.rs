@@ -2,6 +2,8 @@
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
+use std::path::Path;
+use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -9,7 +11,11 @@ use retryscope::lab::Lab;
 use retryscope::lab::engine::Setup;
 use retryscope::model::scenario::Network;
 use retryscope::model::{Scenario, SimDuration, Strategy};
+use retryscope_outside::internal::lab::root_certificate;
 use serde_json::Value;
+use tokio_rustls::rustls::pki_types::CertificateDer;
+use tokio_rustls::rustls::pki_types::pem::PemObject as _;
+use tokio_rustls::rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
 
 /// A timeout that only a failing test reaches.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
@@ -57,6 +63,32 @@ pub(crate) fn connect(lab: &Lab) -> TcpStream {
     stream
 }
 
+pub(crate) type TlsStream = StreamOwned<ClientConnection, TcpStream>;
+
+/// A TLS client that trusts the PEM file `roots`, and expects the server `name`. Its first use starts the handshake.
+pub(crate) fn start_tls(tcp: TcpStream, roots: &Path, name: &str) -> TlsStream {
+    let mut store = RootCertStore::empty();
+    store.add_parsable_certificates(CertificateDer::pem_file_iter(roots).expect("a file").flatten());
+    #[expect(deprecated, reason = "the provider that the lab uses")]
+    let provider = Arc::new(tokio_rustls::rustls::crypto::ring::default_provider());
+    let versions = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
+    let config = versions.expect("TLS versions").with_root_certificates(store).with_no_client_auth();
+    let session = ClientConnection::new(Arc::new(config), name.to_owned().try_into().expect("a name"));
+    tcp.set_nodelay(true).expect("an option");
+    StreamOwned::new(session.expect("a session"), tcp)
+}
+
+pub(crate) trait Stream: Read + Write {}
+impl<T: Read + Write> Stream for T {}
+
+/// Connects with the scheme of the lab's URL.
+pub(crate) fn connect_to_url(lab: &Lab) -> Box<dyn Stream> {
+    match root_certificate(lab) {
+        Some(root) => Box::new(start_tls(connect(lab), &root, "127.0.0.1")),
+        None => Box::new(connect(lab)),
+    }
+}
+
 /// A response: status, lower-case head, and the body as text and as JSON.
 #[derive(Debug)]
 pub(crate) struct Answer {
@@ -68,7 +100,7 @@ pub(crate) struct Answer {
 
 /// Sends a request and reads the whole response.
 pub(crate) fn exchange(lab: &Lab, bytes: &[u8]) -> std::io::Result<Answer> {
-    let mut stream = connect(lab);
+    let mut stream = connect_to_url(lab);
     stream.write_all(bytes)?;
     let mut all = Vec::new();
     stream.read_to_end(&mut all)?;

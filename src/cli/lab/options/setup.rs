@@ -101,6 +101,7 @@ impl LabOptions {
         // The remaining fields of `Options` are private, and are set through `CommandOptions`.
         let command_options = CommandOptions {
             at_most_once: self.at_most_once,
+            https: self.https,
             error_body: self.error_body.as_deref().map(text_or_file).transpose()?,
             // Whether the user passed `--match`. This is `None` only if the lab is used as a library.
             has_match_option: Some(!self.patterns.is_empty()),

@@ -16,8 +16,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker, ready};
 use std::time::{Duration, Instant};
 
-use tokio::io::ReadBuf;
-
 use super::{Connection, Socket};
 
 /// A half-close follows its request at once. A later end of file means that the client has timed out.
@@ -75,15 +73,13 @@ impl Connection {
     }
 
     fn poll_end_of_file(&self, context: &mut Context<'_>) -> Poll<()> {
-        match ready!(self.0.lock().stream.poll_peek(context, &mut ReadBuf::new(&mut [0]))) {
-            Ok(0) | Err(_) => Poll::Ready(()),
-            // There is unread data. No waker is needed: hyper runs in this task, and wakes it to read that data.
-            Ok(_) => Poll::Pending,
-        }
+        let has_data = ready!(self.0.lock().stream.poll_has_data(context));
+        // Unread data needs no waker: hyper runs in this task, and wakes it to read that data.
+        if has_data { Poll::Pending } else { Poll::Ready(()) }
     }
 
     fn was_reset(&self) -> bool {
-        !matches!(self.0.lock().stream.take_error(), Ok(None))
+        self.0.lock().stream.was_reset()
     }
 }
 

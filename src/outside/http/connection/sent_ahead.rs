@@ -9,7 +9,8 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use tokio::io::AsyncWrite;
-use tokio::net::TcpStream;
+
+use super::ClientStream;
 
 const QUEUED_BYTES_MAX: usize = 64 * 1024;
 const RESPONSE_FIRST_BYTE: &[u8] = b"H";
@@ -23,13 +24,13 @@ pub(super) struct SentAhead {
 }
 
 impl SentAhead {
-    pub(super) fn send_first_byte(&mut self, stream: &TcpStream) {
+    pub(super) fn send_first_byte(&mut self, stream: &mut ClientStream) {
         self.send_or_queue(stream, RESPONSE_FIRST_BYTE);
         self.bytes_to_skip = RESPONSE_FIRST_BYTE.len();
     }
 
     /// Drops the response if the queue has no room for it.
-    pub(super) fn send_interim_response(&mut self, stream: &TcpStream, response: &[u8]) {
+    pub(super) fn send_interim_response(&mut self, stream: &mut ClientStream, response: &[u8]) {
         if self.queue.len() + response.len() <= QUEUED_BYTES_MAX {
             let skipped = std::mem::take(&mut self.bytes_to_skip);
             self.send_or_queue(stream, &response[skipped..]);
@@ -43,7 +44,7 @@ impl SentAhead {
     /// Writes hyper's own bytes, after all the bytes that were sent ahead.
     pub(super) fn poll_write_after(
         &mut self,
-        stream: &mut TcpStream,
+        stream: &mut ClientStream,
         context: &mut Context<'_>,
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
@@ -60,9 +61,9 @@ impl SentAhead {
         Pin::new(stream).poll_write_vectored(context, slices)
     }
 
-    fn send_or_queue(&mut self, stream: &TcpStream, bytes: &[u8]) {
+    fn send_or_queue(&mut self, stream: &mut ClientStream, bytes: &[u8]) {
         self.queue.extend(bytes);
-        let sent = stream.try_write(&self.queue).unwrap_or(0);
+        let sent = stream.try_write(&self.queue);
         self.queue.drain(..sent);
     }
 }

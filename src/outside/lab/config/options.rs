@@ -44,6 +44,8 @@ pub struct Options {
     /// Whether a run can pass although a task had no effect (`--at-most-once`). The client must still report the result
     /// truthfully.
     pub(crate) at_most_once: bool,
+    /// Whether the lab serves HTTPS instead of HTTP (`--https`).
+    pub(crate) https: bool,
     /// The body of injected errors under `--any-path` and `--upstream` (`--error-body`). `{status}` is the status code.
     pub(crate) error_body: Option<String>,
     /// Whether the command line had `--contract keyed` or `keyed-any-body`. Under `--any-path`, the mock then accepts
@@ -73,6 +75,11 @@ impl MatchOption {
 }
 
 impl Options {
+    /// The scheme of the lab's URL.
+    pub(crate) const fn scheme(&self) -> &'static str {
+        if self.https { "https" } else { "http" }
+    }
+
     /// The header or body field that identifies a task, such as `order_id` after `--key order_id`.
     pub(crate) fn task_field(&self) -> Option<&str> {
         self.key.as_deref()

@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use hyper::header::{HOST, HeaderMap, ORIGIN};
 use hyper::http::uri::Authority;
 
-/// Returns the reason if the request must be refused.
-pub(super) fn check(peer: IpAddr, headers: &HeaderMap) -> Result<(), &'static str> {
+/// Returns the reason if the request must be refused. `scheme` is that of the lab's URL.
+pub(super) fn check(peer: IpAddr, scheme: &str, headers: &HeaderMap) -> Result<(), &'static str> {
     if !peer.to_canonical().is_loopback() {
         return Err("the control API accepts loopback callers only");
     }
@@ -15,7 +15,7 @@ pub(super) fn check(peer: IpAddr, headers: &HeaderMap) -> Result<(), &'static st
     if !host.parse::<Authority>().is_ok_and(|authority| is_local(authority.host())) {
         return Err("the Host header must be localhost or a loopback address");
     }
-    let has_other_origin = headers.get_all(ORIGIN).iter().any(|origin| *origin != format!("http://{host}"));
+    let has_other_origin = headers.get_all(ORIGIN).iter().any(|origin| *origin != format!("{scheme}://{host}"));
     // Browsers omit `Origin` from some GET requests, such as an image's.
     let is_from_other_site = headers.get("sec-fetch-site").is_some_and(|site| site != "same-origin" && site != "none");
     if has_other_origin || is_from_other_site {
@@ -39,10 +39,10 @@ mod tests {
     fn only_loopback_peers_are_accepted() {
         let headers = HeaderMap::from_iter([(HOST, "[::1]:4242".parse().unwrap())]);
         for peer in ["127.0.0.1", "::1", "::ffff:127.0.0.1"] {
-            assert_eq!(check(peer.parse().unwrap(), &headers), Ok(()), "{peer}");
+            assert_eq!(check(peer.parse().unwrap(), "http", &headers), Ok(()), "{peer}");
         }
         for peer in ["192.0.2.1", "2001:db8::1"] {
-            assert!(check(peer.parse().unwrap(), &headers).is_err(), "{peer}");
+            assert!(check(peer.parse().unwrap(), "http", &headers).is_err(), "{peer}");
         }
     }
 }

@@ -37,6 +37,8 @@ pub(super) struct RecentAttempts {
     /// A retry without a known idempotency key may still repeat an ID, such as the field `$insert_id`. That ID could be
     /// the vendor's own kind of key. These are the headers or fields that held such IDs, in the first such retry.
     pub repeated_id_places: Vec<KeyPlace>,
+    /// The same for the first request that the network copied. A copy repeats every ID.
+    pub copied_id_places: Vec<KeyPlace>,
 }
 
 /// What the report says about a run's retries. The variants go from least to most serious.
@@ -137,6 +139,15 @@ impl RecentAttempts {
         match self.suspicions.suspicion_to_report(effects) {
             Some(suspicion) => Some(RetryDifference::Defective(suspicion.defect.clone())),
             None => self.complete_retry_difference.clone(),
+        }
+    }
+
+    /// Records the IDs of the request that carried `call`, which the network is going to copy.
+    fn record_copy(&mut self, call: usize, hints: &TaskHints<'_>) {
+        if self.copied_id_places.is_empty()
+            && let Some(entry) = self.entries.iter().find(|entry| entry.call == Some(call))
+        {
+            self.copied_id_places = entry.request.repeated_id_places(&entry.request, hints);
         }
     }
 

@@ -81,7 +81,7 @@ pub(crate) struct Judgement {
 
     // The client's keys.
     pub key_places: KeyPlaces,
-    /// Where a retry without an idempotency key repeated an ID. It is only a guess that one of these is a key.
+    /// Where a retry or a copy without an idempotency key repeated an ID. It is only a guess that one is a key.
     pub repeated_id_places: Vec<KeyPlace>,
     /// The latest refusal of a key by the mock's contract.
     pub key_refusal: Option<Refusal>,
@@ -171,6 +171,12 @@ impl EngineState {
         // If the client failed, and has never run without a fault, nothing has checked that it can complete at all.
         let has_client_failed_without_baseline = self.has_client_failed() && run.earlier_baseline.is_none();
 
+        let repeated_id_places = if ledger.repeated_effect.as_ref().is_some_and(RepeatedEffect::is_copy) {
+            run.http_requests.copied_id_places.clone()
+        } else {
+            run.http_requests.repeated_id_places.clone()
+        };
+
         let is_last_call = |number: u32| number as usize == self.simulator.calls();
         let mut judgement = Judgement {
             assessment,
@@ -184,6 +190,7 @@ impl EngineState {
             has_several_request_kinds,
             side_requests,
             has_stopped_at_injected_error,
+            repeated_id_places,
 
             expectation: ledger.expectation,
             warnings: ledger.warnings,
@@ -203,7 +210,6 @@ impl EngineState {
             has_repeated_put_with_query: self.has_repeated_put_with_query(),
             harmful_count_delay: run.diagnostics.harmful_count_delay,
             key_places: run.key_places.clone(),
-            repeated_id_places: run.http_requests.repeated_id_places.clone(),
             key_refusal: run.key_refusal,
             last_response_was_error: run.last_error_call.is_some_and(is_last_call),
             gave_up_before_response_was_due: run.call_abandoned_before_response_was_due.is_some_and(is_last_call),

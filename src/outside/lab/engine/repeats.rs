@@ -28,6 +28,13 @@ pub(crate) struct RepeatedEffect {
     pub has_same_caller: bool,
 }
 
+impl RepeatedEffect {
+    /// Whether the client sent one request, and the network delivered it twice.
+    pub(crate) const fn is_copy(&self) -> bool {
+        self.first.call == self.second.call
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Repeats {
     /// The calls that the report must not list as tasks of their own, numbered from 0.
@@ -99,7 +106,7 @@ fn repeats_in_trace(simulator: &Live) -> Vec<[&Entry; 2]> {
 }
 
 /// Whether the call's fault is one that delivers a request more than once.
-fn was_redelivered(simulator: &Live, call: u32) -> bool {
+pub(super) fn was_redelivered(simulator: &Live, call: u32) -> bool {
     let fault = simulator.trace().scenario().fault.plan.call(call);
     fault.is_some_and(|fault| matches!(fault.request, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. }))
 }

@@ -17,13 +17,15 @@ use retryscope_core::model::fault::{CallFault, MessageDelivery, RequestDelivery}
 use retryscope_core::sim::live::Live;
 use retryscope_core::trace::{Report, Verdict};
 
-use super::call_index;
 use super::state::EngineState;
+use super::{CertificateDistrust, call_index};
 use crate::evidence::{Assessment, Doubt, Ledger};
 use crate::lab::config::options::Options;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TestShortfall {
+    /// Under `--https`, a request may have stayed unsent because of the lab's certificate.
+    Certificate(CertificateDistrust),
     /// The client does not complete even if no fault is injected.
     FailsWithoutFault,
     /// Under `--any-path`, every task got a success, but the client failed. It probably could not use a response.
@@ -56,6 +58,7 @@ impl TestShortfall {
 
     pub(crate) fn reason(self) -> String {
         match self {
+            Self::Certificate(distrust) => format!("{}, so the run is untested", distrust.reason()),
             Self::FailsWithoutFault => "the client fails even without a fault, so nothing was tested".to_owned(),
             Self::FailsAfterSuccess => {
                 "the client failed after the mock had accepted its requests, so its write may be untested".to_owned()
@@ -96,6 +99,12 @@ impl EngineState {
     /// `None` does not mean a pass. A run also gets `None` if it has a plainer problem, such as a client that sent
     /// nothing.
     pub(super) fn shortfall(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
+        // A duplicate stands, whatever else the client would have sent.
+        if let Some(distrust) = self.certificate_distrust()
+            && assessment.verdict != Some(Verdict::Duplicate)
+        {
+            return Some(TestShortfall::Certificate(distrust));
+        }
         self.client_shortfall(assessment, options).or_else(|| self.fault_shortfall(assessment))
     }
 

@@ -163,9 +163,9 @@ fn lab_location(upstream: &Uri, request: &Parts, target: &str) -> Option<String>
     }
 }
 
-/// Drops or adapts the attributes that would keep a client from returning a cookie to the lab's plain HTTP address.
+/// Drops or adapts the attributes that would keep a client from returning a cookie to the lab's address.
 fn lab_cookie(cookie: &str, upstream: &Uri) -> String {
-    // The lab speaks plain HTTP, so drop `Secure`. The exceptions are `__Host-` and `__Secure-` cookies: browsers
+    // The lab may speak plain HTTP, so drop `Secure`. The exceptions are `__Host-` and `__Secure-` cookies: browsers
     // require the attribute on those, and accept it on loopback.
     let drops_secure = upstream.scheme_str() == Some("https") && !cookie.starts_with("__");
     let mut parts = cookie.split(';');

@@ -27,7 +27,7 @@ use retryscope_core::trace::Refusal;
 use serde::Serialize;
 
 pub(super) use self::context::AdviceContext;
-use self::context::ServiceKind;
+use self::context::{Pinning, ServiceKind};
 use super::problem::Problem;
 use crate::evidence::Doubt;
 use crate::lab::engine::key::Protocol;
@@ -43,6 +43,7 @@ const READS_COUNT_AS_EFFECTS: &str =
 const USE_NEW_OPERATION_ID: &str =
     "If the client stores its results, include the value of RETRYSCOPE_RUN in the operation ID.";
 const DELAY_TOO_SHORT: &str = "The delay ended before the client timed out, or before it looked up the result.";
+const CHECK_RESENDERS: &str = "check that no proxy or queue on the way resends requests";
 const SAME_URL: &str = "Build the URL once, and send every attempt to it.";
 const TEST_ONE_TASK: &str = "Let the client carry out one task per run, with --expect 1. Or leave out --strict.";
 const LABEL_COLUMNS: usize = 13;
@@ -146,19 +147,17 @@ impl Problem {
                 "Each attempt gets a new idempotency key, so the service takes a retry for a new task.",
                 Fix::client(&[PIN_KEY]),
             ),
+            Self::CopiedWithoutKey if may_have_unknown_key => (
+                "The network copied the request, which has no idempotency key under a name that the lab knows.",
+                Fix::client(&[PIN_KEY, &context.keyless_api_hint()]),
+            ),
             Self::CopiedWithoutKey => (
                 "The network copied the request, and without an idempotency key the service cannot recognise a copy.",
-                Fix::client(&[
-                    PIN_KEY,
-                    "If the API has no keys, no client can prevent this, so check that no proxy or queue on the way \
-                     resends requests.",
-                ]),
+                Fix::client(&[PIN_KEY, &context.keyless_api_hint()]),
             ),
             Self::CopiedToKeylessApi => (
                 "The network copied the request, and this API has no idempotency keys by which to recognise a copy.",
-                Fix::other(&[
-                    "No client can prevent this, so check that no proxy or queue on the way resends requests.",
-                ]),
+                Fix::other(&[&format!("Only the service can stop a copy, so {CHECK_RESENDERS}.")]),
             ),
             Self::KeylessApi => (
                 "This API has no idempotency keys, so every retry may repeat the write.",
@@ -171,6 +170,13 @@ impl Problem {
                 Fix::other(&[
                     "If the real API honours that key, pass --contract keyed. If it does not, turn off retries for this \
                      call, also in the SDK, and report unknown.",
+                ]),
+            ),
+            Self::CopiedWithKeysTurnedOff => (
+                "The network copied the request with its key, but with --at-most-once the mock of --any-path ignores keys.",
+                Fix::other(&[
+                    "Only the service can stop a copy. If the real API honours that key, pass --contract keyed.",
+                    &format!("If it does not, {CHECK_RESENDERS}."),
                 ]),
             ),
             // `--key` can select a field that only names a task, such as `order_id`, rather than an idempotency key.
@@ -216,8 +222,8 @@ impl Problem {
                 "A PUT was repeated. Its URL has a query, so it may append instead of overwriting, and the mock counts it again.",
                 Fix::other(&[
                     "To learn which it does, run a test instance of the service, and use --upstream with its URL and \
-                     --count instead of --any-path. If it appends, send a condition that makes a repeat fail, or do not \
-                     resend.",
+                     --count instead of --any-path. If it appends, send a condition that makes a repeat fail.",
+                    if context.is_duplicate_a_copy { "Only the service can stop a copy." } else { "Or do not resend." },
                 ]),
             ),
             Self::SeveralRequestKinds => (READS_COUNT_AS_EFFECTS, Fix::other(&[&context.side_request_hint()])),
@@ -269,7 +275,7 @@ impl Problem {
                     context.check_count_hint(),
                     context.background_writes_hint(),
                     "Report completed only after a success.",
-                    PIN_KEY,
+                    context.pin_key_hint(),
                     REPORT_UNKNOWN,
                 ]),
             ),
@@ -280,17 +286,26 @@ impl Problem {
                 "The service stored the 500 under the key, and replays it to every retry.",
                 Fix::client(&[
                     "More retries cannot help, and a new key may repeat the effect.",
-                    REPORT_UNKNOWN,
+                    context.report_unknown_hint(),
+                    &context.accept_unknown_hint(),
+                ]),
+            ),
+            Self::GaveUp if context.pinning == Pinning::Shown => (
+                "The client retried with the same key, but stopped before an attempt took effect.",
+                Fix::other(&[
+                    "To outlast such a failure, allow more attempts or longer pauses. That cannot help if the service \
+                     replays a stored error.",
+                    context.report_unknown_hint(),
                     &context.accept_unknown_hint(),
                 ]),
             ),
             Self::GaveUp => (
                 "The client does not retry this failure, or the failure lasted longer than its attempts.",
                 Fix::client(&[
-                    PIN_KEY,
+                    context.pin_key_hint(),
                     "Retry timeouts, resets, 429 and 5xx with backoff. That cannot help if the service replays a \
                      stored error.",
-                    REPORT_UNKNOWN,
+                    context.report_unknown_hint(),
                     &context.accept_unknown_hint(),
                 ]),
             ),
@@ -315,7 +330,7 @@ impl Problem {
             ),
             Self::SuccessUnseen => (
                 "The client takes a lost response, a 5xx status or a 409 for a failure, although the task took effect.",
-                Fix::client(&[PIN_KEY, REPORT_UNKNOWN]),
+                Fix::client(&[context.pin_key_hint(), REPORT_UNKNOWN]),
             ),
             Self::AtMostOnceViolation(violation) => violation_advice(violation, context),
 
@@ -481,6 +496,13 @@ fn violation_advice(violation: AtMostOnceViolation, context: &AdviceContext<'_>)
 /// The cause and fix for a run that tested less than its fault promises, as when the fault only hit a login.
 fn shortfall_advice(shortfall: TestShortfall, context: &AdviceContext<'_>) -> (&'static str, Fix) {
     match shortfall {
+        TestShortfall::Certificate(_) => (
+            "The client has root certificates of its own, and does not trust the lab's.",
+            Fix::other(&[
+                "Set the client's CA file to the path in SSL_CERT_FILE, which the lab sets for the command after --. If \
+                 you start the client yourself, use the root certificate whose path the lab printed at its start.",
+            ]),
+        ),
         TestShortfall::FailsWithoutFault | TestShortfall::FailsAfterSuccess => (
             "The client has an error of its own, or the service rejects its request.",
             Fix::other(&[context.check_client_hint()]),

@@ -21,6 +21,8 @@ pub struct EventLog<W> {
     was_dropping_events: bool,
     /// The notice about requests that the lab refused, as it was at the last call of `catch_up`.
     last_refusal_notice: Option<String>,
+    /// Whether a client had rejected the lab's certificate by the last call of `catch_up`.
+    was_certificate_rejected: bool,
 }
 
 impl<W: Write> EventLog<W> {
@@ -35,6 +37,7 @@ impl<W: Write> EventLog<W> {
             printed_events: 0,
             was_dropping_events: false,
             last_refusal_notice: None,
+            was_certificate_rejected: false,
         }
     }
 
@@ -47,13 +50,20 @@ impl<W: Write> EventLog<W> {
         }
     }
 
-    /// Prints the engine's new events. As text, it also prints any new notice about dropped events or refused requests.
+    /// Prints the engine's new events. As text, it also prints any new notice about dropped events, refused requests or
+    /// a rejected certificate.
     pub fn catch_up(&mut self, engine: &Engine) -> io::Result<()> {
         self.follow(|trace, run| engine.catch_up(trace, run))?;
 
         let is_dropping_events = engine.inspect(|simulator, _| simulator.dropped_events() > 0);
         let refusal_notice = engine.refused().message();
+        let certificate_notice = engine.certificate_notice();
         if !self.prints_json {
+            if let Some(notice) = certificate_notice
+                && !self.was_certificate_rejected
+            {
+                writeln!(self.out, "{notice}")?;
+            }
             if is_dropping_events && !self.was_dropping_events {
                 writeln!(self.out, "The event log is full. Effects are still counted.")?;
             }
@@ -65,6 +75,7 @@ impl<W: Write> EventLog<W> {
         }
         self.was_dropping_events = is_dropping_events;
         self.last_refusal_notice = refusal_notice;
+        self.was_certificate_rejected = certificate_notice.is_some();
         self.out.flush()
     }
 

@@ -34,6 +34,8 @@ pub(super) enum Problem {
     CopiedToKeylessApi,
     /// The client resent the same key, but the mock ignored it, as it does under `--any-path --at-most-once`.
     KeysTurnedOff,
+    /// The network copied a request with a key, and the mock ignored that key for the same reason.
+    CopiedWithKeysTurnedOff,
     /// The requests have no idempotency key, and the same operation ID: the `--key` field, such as an order number.
     SameOperationId,
     /// The retry has a new operation ID, and no idempotency key.

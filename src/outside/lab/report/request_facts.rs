@@ -12,7 +12,7 @@ use crate::lab::engine::{Judgement, RetryDefect, RetryDifference};
 pub(super) struct RequestFacts {
     /// Where the requests had their idempotency keys, such as "the Idempotency-Key header".
     key_places: Vec<String>,
-    /// Where a retry without a key repeated an ID, such as `X-Request-Id`. It may be a key under an unknown name.
+    /// Where a retry or a copy without a key repeated an ID, such as `X-Request-Id`, which may be a key.
     repeated_ids: Vec<String>,
     /// `None` if no retry over HTTP was seen.
     #[serde(serialize_with = "serialize_retry_body")]

@@ -135,7 +135,7 @@ impl RunSummary {
         if let Some(judgement) = engine.judgement() {
             summary.add_evidence(&judgement, engine.options());
 
-            let context = AdviceContext::of(engine, &judgement);
+            let context = AdviceContext::of(engine, &judgement, &summary.result);
             if summary.needs_advice() {
                 let problem =
                     engine.inspect(|simulator, _now| Problem::of(&summary, &judgement, simulator, engine.options()));

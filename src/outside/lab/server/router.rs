@@ -17,13 +17,15 @@ use hyper::{Request, StatusCode, Version};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
+use tokio::time::timeout;
+use tokio_rustls::rustls::ServerConfig;
 
 use crate::http::broken::{ResponseBreaker, is_early_close};
-use crate::http::connection::Connection;
+use crate::http::connection::{ClientStream, Connection, HandshakeError};
 use crate::http::listener::{HEAD_TIMEOUT, accept};
 use crate::http::{ApiError, Reply, closing, into_reply, reset};
 use crate::lab::control;
-use crate::lab::engine::Engine;
+use crate::lab::engine::{CertificateDistrust, Engine};
 use crate::lab::error_format::ErrorFormat;
 use crate::lab::mock::{Mock, REPORT_PATH};
 use crate::lab::proxy::Proxy;
@@ -32,10 +34,16 @@ use crate::lab::proxy::tunnel::Tunnel;
 /// The limit on a request's *head*: its URL and headers.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 const HEAD_TOO_LONG: &str = "the request head exceeds 64 KiB";
+const NOT_HTTPS: &str = "the request used http://, but with --https the lab's URL starts with https://";
 const NO_BODY_TO_BREAK: &str = "The response had no body to break off in, so the lab reset the connection instead.";
 
-pub(super) async fn serve(listener: StdListener, engine: Engine, proxy: Option<Arc<Proxy>>) -> io::Result<Infallible> {
-    let router = Router { mock: Mock::new(engine.clone()), engine, proxy };
+pub(super) async fn serve(
+    listener: StdListener,
+    engine: Engine,
+    proxy: Option<Arc<Proxy>>,
+    tls: Option<Arc<ServerConfig>>,
+) -> io::Result<Infallible> {
+    let router = Router { mock: Mock::new(engine.clone()), engine, proxy, tls };
     accept(listener, |stream, peer, has_request| router.clone().serve_connection(stream, peer.ip(), has_request)).await
 }
 
@@ -45,12 +53,14 @@ struct Router {
     engine: Engine,
     mock: Mock,
     proxy: Option<Arc<Proxy>>,
+    /// `None` without `--https`.
+    tls: Option<Arc<ServerConfig>>,
 }
 
 impl Router {
     /// Serves one client until it disconnects. Sets `has_request` to tell the listener that a request has arrived.
     async fn serve_connection(self, stream: TcpStream, peer: IpAddr, has_request: Arc<AtomicBool>) {
-        _ = stream.set_nodelay(true);
+        let Some(stream) = self.open(stream).await else { return };
         let socket = Connection::new(stream);
         // If the real service accepts a WebSocket upgrade, this tunnel relays the rest of the connection.
         let tunnel = Tunnel::default();
@@ -86,6 +96,22 @@ impl Router {
         _ = socket.shutdown().await;
     }
 
+    /// Completes the TLS handshake, if there is one. `None` if the connection ends before it has carried any data.
+    async fn open(&self, tcp: TcpStream) -> Option<ClientStream> {
+        _ = tcp.set_nodelay(true);
+        let Some(config) = self.tls.clone() else { return Some(ClientStream::plain(tcp)) };
+        match timeout(HEAD_TIMEOUT, ClientStream::accept_tls(tcp, config)).await.ok()? {
+            Ok(stream) => return Some(stream),
+            Err(HandshakeError::Silent) => {}
+            Err(HandshakeError::CertificateRejected) => self.engine.record_distrust(CertificateDistrust::Shown),
+            Err(HandshakeError::Abandoned) => self.engine.record_distrust(CertificateDistrust::Suspected),
+            Err(HandshakeError::Incompatible(error)) => {
+                self.engine.record_invalid_request(&format!("the TLS handshake failed ({error})"));
+            }
+        }
+        None
+    }
+
     /// Routes one request, and prepares its reply for sending. An error resets the connection.
     async fn respond(
         &self,
@@ -97,7 +123,7 @@ impl Router {
         // `attach` makes this switch a task-local value while `route` runs. The engine finds it there, and trips it if
         // a fault is to cut the reply's body short.
         let breaker = ResponseBreaker::default();
-        let result = breaker.attach(self.route(request, peer)).await;
+        let result = breaker.attach(self.route(request, peer, socket)).await;
         socket.end_request();
         let mut reply = result?;
 
@@ -111,8 +137,13 @@ impl Router {
         Ok(breaker.wrap_reply(reply, socket.clone()))
     }
 
-    async fn route(&self, request: Request<Incoming>, peer: IpAddr) -> io::Result<Reply> {
+    async fn route(&self, request: Request<Incoming>, peer: IpAddr, socket: &Connection) -> io::Result<Reply> {
         let path = request.uri().path();
+        if self.tls.is_some() && !socket.is_tls() {
+            let not_https = ApiError::other(StatusCode::BAD_REQUEST, NOT_HTTPS);
+            self.engine.record_invalid_write(&not_https);
+            return Ok(into_reply(closing(ErrorFormat::for_path(path).response(&not_https))));
+        }
         if head_bytes(&request) > HEAD_BYTES_MAX {
             let too_long = self.refuse_long_head();
             return Ok(into_reply(closing(ErrorFormat::for_path(path).response(&too_long))));
@@ -145,7 +176,8 @@ impl Router {
             // This call only records the refusal.
             _ = self.refuse_long_head();
         } else if error.is_parse() {
-            self.engine.record_invalid_request(&format!("invalid request ({error}); expected HTTP/1.1 without TLS"));
+            let scheme_hint = if self.tls.is_some() { "" } else { " without TLS, which needs --https" };
+            self.engine.record_invalid_request(&format!("invalid request ({error}); expected HTTP/1.1{scheme_hint}"));
         }
     }
 }

@@ -13,6 +13,7 @@ use parking_lot::Mutex;
 use retryscope_core::model::Text;
 use retryscope_core::trace::Report;
 
+use super::LabAddress;
 use crate::lab::mock::mcp;
 use crate::process::{Process, StartError};
 
@@ -58,13 +59,17 @@ pub enum Output {
 }
 
 impl Child {
-    pub(crate) fn start(command: &[OsString], url: &str, output: Output) -> Result<Self, StartError> {
+    pub(super) fn start(command: &[OsString], lab: &LabAddress, output: Output) -> Result<Self, StartError> {
+        let url = &lab.url;
         let unix_time = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         let mut process = Process::start(command, |process| {
             process.env(RUN_VARIABLE, format!("{:x}-{:x}", unix_time.as_millis(), std::process::id()));
             process.envs(ADDRESS_VARIABLES.map(|name| (name, url)));
             process.env(MCP_VARIABLE, format!("{url}{}", mcp::http::PATH));
-            process.envs(NO_PROXY_VARIABLES.map(|name| (name, no_proxy_hosts(url))));
+            process.envs(NO_PROXY_VARIABLES.map(|name| (name, no_proxy_hosts(lab.authority()))));
+            if let Some(trust) = &lab.trust {
+                trust.set_variables(process);
+            }
             if output == Output::Kept {
                 process.stderr(Stdio::null());
             }
@@ -138,8 +143,8 @@ pub(super) fn start_error(status: i32) -> Option<String> {
 }
 
 /// Adds the lab's host to the environment's `no_proxy` list, so that the client connects to the lab directly.
-fn no_proxy_hosts(url: &str) -> String {
-    let host = url.trim_start_matches("http://").rsplit_once(':').map_or(url, |(host, _)| host);
+fn no_proxy_hosts(authority: &str) -> String {
+    let host = authority.rsplit_once(':').map_or(authority, |(host, _)| host);
     let configured = NO_PROXY_VARIABLES
         .into_iter()
         .filter_map(|name| std::env::var(name).ok())

@@ -5,11 +5,14 @@
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::TcpStream;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
+use tokio_rustls::rustls::{ClientConnection, StreamOwned};
+
 use super::child::{self, Child};
-use super::has_reported;
+use super::{LabAddress, has_reported};
 use crate::lab::engine::Engine;
 use crate::lab::mock::REPORT_PATH;
 
@@ -30,12 +33,12 @@ pub(super) enum ClientEnd {
 }
 
 /// Stops a client and records its report. The client gets a grace period to exit, unless `kill_now` is set.
-pub(super) fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now: &AtomicBool) -> ClientEnd {
+pub(super) fn stop_client(mut child: Child, engine: &Engine, lab: &LabAddress, kill_now: &AtomicBool) -> ClientEnd {
     let exit_status = child.process.exit_status();
     // If the client is a test suite, its exit status is a part of the result.
     engine.lock_suite().command_succeeded = Some(exit_status.is_some_and(|status| status.success()));
     // The client may have sent its report just before exiting.
-    drain_requests(engine, url);
+    drain_requests(engine, lab);
     let has_sent_report = has_reported(engine);
     // The status may show that the client never started. A shell exits with 127 if it cannot find the command.
     if let Some(error) = exit_status.and_then(|status| child::start_error(status.code()?)) {
@@ -60,7 +63,7 @@ pub(super) fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now
 
     child.end(kill_now);
     // The client may have sent more during its grace period.
-    drain_requests(engine, url);
+    drain_requests(engine, lab);
     client_end
 }
 
@@ -68,17 +71,30 @@ pub(super) fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now
 ///
 /// The lab serves connections in order, so this sends a HEAD request and waits for the response. A client's request
 /// with a body takes an extra turn of the event loop, so the first HEAD may overtake it. That is why there are two.
-pub(super) fn drain_requests(engine: &Engine, url: &str) {
-    let round_trip = || {
-        let mut lab = TcpStream::connect(url.trim_start_matches("http://"))?;
-        lab.set_read_timeout(Some(STALL_TIMEOUT))?;
-        write!(lab, "HEAD {REPORT_PATH} HTTP/1.1\r\nhost: lab\r\nconnection: close\r\n\r\n")?;
-        read_while_calls_arrive(lab, || engine.inspect(|simulator, _| simulator.calls()))
-    };
+pub(super) fn drain_requests(engine: &Engine, lab: &LabAddress) {
+    let round_trip = || read_while_calls_arrive(send_head(lab)?, || engine.inspect(|simulator, _| simulator.calls()));
     // After any other error, the lab is unreachable, and there is nothing to wait for.
     if round_trip().and_then(|()| round_trip()).is_err_and(|error| is_timeout(&error)) {
         engine.warn_unknown(NOT_DRAINED);
     }
+}
+
+/// Sends a HEAD request to the lab, and returns the stream of its response.
+fn send_head(lab: &LabAddress) -> io::Result<Box<dyn Read>> {
+    let request = format!("HEAD {REPORT_PATH} HTTP/1.1\r\nhost: lab\r\nconnection: close\r\n\r\n");
+    let mut tcp = TcpStream::connect(lab.authority())?;
+    tcp.set_read_timeout(Some(STALL_TIMEOUT))?;
+    tcp.set_nodelay(true)?;
+    let Some(trust) = &lab.trust else {
+        tcp.write_all(request.as_bytes())?;
+        return Ok(Box::new(tcp));
+    };
+
+    // The request is only buffered here. Reading completes the handshake and sends it.
+    let server_name = tcp.peer_addr()?.ip().into();
+    let mut tls = ClientConnection::new(Arc::clone(&trust.client_config), server_name).map_err(io::Error::other)?;
+    tls.writer().write_all(request.as_bytes())?;
+    Ok(Box::new(StreamOwned::new(tls, tcp)))
 }
 
 /// Reads a response to its end. A timeout counts only if the lab has handled no call meanwhile, because a busy machine

@@ -7,6 +7,7 @@ mod client;
 mod service;
 mod side_requests;
 
+use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 use std::ops::Range;
 use std::sync::atomic::AtomicUsize;
@@ -14,7 +15,7 @@ use std::sync::atomic::AtomicUsize;
 use retryscope::trace::Report;
 use retryscope_outside::internal::lab::CommandOptions;
 
-use self::case::{Case, Change, Defect, Habit, Intent, KeyPolicy, Worker};
+use self::case::{Case, Change, Defect, Habit, Intent, KeyPolicy, Sides, Worker};
 use self::service::Service;
 use super::at_most_once::keeps_promise;
 use super::*;
@@ -41,14 +42,19 @@ struct Comparison {
 
 impl Comparison {
     fn run(seed: u64) -> Self {
-        let case = Case::generate(seed);
-        let fault_free = (case.intent == Intent::FaultFreeRun).then(|| Self::of(&Case { fault: "none", ..case }, None));
+        Self::with_fault_free_run(&Case::generate(seed))
+    }
+
+    /// Runs the case, after a run without a fault if its expectation comes from one.
+    fn with_fault_free_run(case: &Case) -> Self {
+        let fault_free =
+            (case.intent == Intent::FaultFreeRun).then(|| Self::of(&Case { fault: "none", ..*case }, None));
         match fault_free {
             // The table fails with this run, so it is the one to check.
             Some(first) if first.summary.result.verdict != Some(Verdict::ExactlyOnce) => {
                 Self { case: Case { intent: Intent::Inferred, ..first.case }, ..first }
             }
-            _ => Self::of(&case, fault_free.map(|first| first.summary).as_ref()),
+            _ => Self::of(case, fault_free.map(|first| first.summary).as_ref()),
         }
     }
 
@@ -62,7 +68,8 @@ impl Comparison {
         let handler = Arc::clone(&service);
         let server = serve(move |request, stream| handler.handle(request, stream));
         let mut options = Options::default();
-        CommandOptions { at_most_once: report.is_some(), ..CommandOptions::default() }.apply_to(&mut options);
+        CommandOptions { at_most_once: report.is_some(), https: case.is_https, ..CommandOptions::default() }
+            .apply_to(&mut options);
         options.key = case.key_option.map(str::to_owned);
         if case.intent == Intent::Stated {
             options.expect = u32::try_from(case.tasks * case.rows).ok().and_then(NonZeroU32::new);
@@ -70,7 +77,7 @@ impl Comparison {
         // The generated workers run on counts rather than on a clock, so there is nothing to wait for.
         options.settle = Some(Duration::ZERO);
         let count = case.count.map(|request| Count::new(request, "").expect("a count"));
-        let pattern = if case.sides.has_match_option { "POST /orders" } else { "POST /*" };
+        let pattern = if case.sides.has_match_option { "POST /*orders" } else { "POST /*" };
         let lab = open_matching_proxy(
             pattern,
             &server.url(),
@@ -110,8 +117,11 @@ impl Comparison {
         let is_reworded =
             case.key_policy == KeyPolicy::None && matches!(case.change, Change::Field("note" | "wording"));
         // The copy of a request may still be running when the next one arrives.
-        let has_running_copy =
-            matches!(case.fault, "redelivery" | "concurrent") && doubts.contains(&Doubt::Attribution);
+        let has_copies = matches!(case.fault, "redelivery" | "concurrent");
+        let has_running_copy = has_copies && doubts.contains(&Doubt::Attribution);
+        // If that next request is a search, either route may have raised the count.
+        let has_search_beside_copy =
+            has_copies && case.habit == Habit::Searches && doubts.contains(&Doubt::GuessedRoute);
         // The service deduplicates by a field that the lab was not told about.
         let has_unknown_name = case.has_unique_orders && case.key_option.is_none() && !case.is_ordinary();
         let names = |option| doubts.iter().any(|doubt| doubt.to_string().contains(option));
@@ -119,6 +129,8 @@ impl Comparison {
             Case { intent: Intent::Stated, ..*case }
         } else if has_unknown_name && names("--key") {
             Case { key_option: Some("order"), ..*case }
+        } else if has_search_beside_copy && !case.sides.has_match_option && names("--match") {
+            Case { sides: Sides { has_match_option: true, ..case.sides }, ..*case }
         } else {
             return false;
         };
@@ -233,6 +245,33 @@ fn verdicts_agree_with_the_services_own_count() {
 }
 
 #[test]
+fn generated_clients_get_the_same_verdicts_over_both_schemes() {
+    let seeds = seeds(if effort::is_thorough() { DEFAULT_CASES / 4 } else { QUICK_CASES });
+
+    let pairs = on_threads(&seeds, |seed| {
+        // The order of overlapping requests varies from run to run, and the verdict with it.
+        let case = Case { is_concurrent: false, ..Case::generate(seed) };
+        [false, true].map(|is_https| Comparison::with_fault_free_run(&Case { is_https, ..case }))
+    });
+
+    let mut verdicts = BTreeSet::new();
+    for [plain, secure] in &pairs {
+        let context = format!("{:?}\n{}\n{}", plain.case, plain.summary.text(None), secure.summary.text(None));
+        assert_eq!(secure.violation(), None, "{context}");
+        // The network's copies overlap too.
+        if matches!(plain.case.fault, "redelivery" | "concurrent") {
+            continue;
+        }
+        assert_eq!(secure.effects, plain.effects, "{context}");
+        assert_eq!(secure.summary.result.verdict, plain.summary.result.verdict, "{context}");
+        assert_eq!(secure.summary.doubts, plain.summary.doubts, "{context}");
+        assert_eq!(secure.summary.failure(None), plain.summary.failure(None), "{context}");
+        verdicts.insert(secure.summary.result.verdict);
+    }
+    assert!((pairs.len() as u64) < QUICK_CASES || verdicts.len() == 4, "only {verdicts:?}");
+}
+
+#[test]
 fn at_most_once_never_passes_a_duplicate_or_a_false_report() {
     let cases = if effort::is_thorough() { DEFAULT_CASES / 4 } else { DEFAULT_CASES / 10 };
     let passes = AtomicUsize::new(0);
@@ -257,6 +296,17 @@ fn rare_combinations_agree_too() {
     for seed in effort::sampled(HARD_SEEDS, 4) {
         let comparison = Comparison::run(seed);
         assert_eq!(comparison.violation(), None, "{:?}\n{}", comparison.case, comparison.summary.result.line());
+    }
+}
+
+/// Whether the search overlaps with a copy varies from run to run.
+#[test]
+fn a_search_beside_a_running_copy_is_right_or_settled_by_the_advised_option() {
+    for seed in [7_300_902, 7_302_444] {
+        for _ in 0..effort::count(40) {
+            let comparison = Comparison::run(seed);
+            assert_eq!(comparison.violation(), None, "{}", comparison.summary.text(None));
+        }
     }
 }
 

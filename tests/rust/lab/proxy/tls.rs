@@ -1,6 +1,7 @@
 //! HTTPS upstreams.
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
+use retryscope_outside::internal::lab::certificate_pem;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 use tokio_rustls::rustls::{ServerConfig, ServerConnection, StreamOwned};
 
@@ -52,7 +53,7 @@ fn only_a_trusted_current_certificate_for_the_host_is_accepted() {
         ("other host", &other_host, &other_host, 502),
         ("expired", &expired, &expired, 502),
     ] {
-        std::fs::write(&file, format!("\u{feff}{}", trusted.pem())).expect("a file");
+        std::fs::write(&file, format!("\u{feff}{}", certificate_pem(trusted.der()))).expect("a file");
         let mut options = Options::default();
         options.ca_cert = Some(file.clone());
         let server = serve_tls(presented, &key);

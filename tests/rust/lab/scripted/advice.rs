@@ -192,6 +192,68 @@ fn a_duplicate_leads_to_the_recipe_and_its_name_is_explained() {
 }
 
 #[test]
+fn a_copy_by_the_network_is_never_blamed_on_the_client() {
+    let keyless = Policy::careful();
+    let keyed = Policy { has_key: true, ..Policy::careful() };
+    let cases = [
+        (&keyless, ""),
+        (&keyless, "--any-path"),
+        (&keyless, "--any-path --at-most-once"),
+        (&keyless, "--any-path --key customer"),
+        (&keyless, "--contract github-create-issue"),
+        (&keyed, "--any-path --at-most-once"),
+        (&keyed, "--any-path --contract github-create-issue"),
+    ];
+    in_parallel(cases, |(policy, service)| {
+        let options = format!("--faults redelivery,concurrent --expect 1 {service}");
+
+        let run = Run::of(&options.split_whitespace().collect::<Vec<_>>(), policy);
+
+        run.expect(1, "Only the service can stop a copy");
+        for blame in ["client resent", "urn off retries", "not resend"] {
+            assert!(!run.text.contains(blame), "{service}: {}", run.text);
+        }
+    });
+}
+
+#[test]
+fn a_copy_with_an_id_passes_with_the_advised_key() {
+    const ADVISED: &str = "--key batch.messageId --contract keyed";
+    let policy = Policy { stamps_events: true, ..Policy::careful() };
+    for rule in ["", "--at-most-once"] {
+        let run = |more: &str| {
+            let options = format!("--any-path --faults none,redelivery --expect 1 {rule} {more}");
+            Run::of(&options.split_whitespace().collect::<Vec<_>>(), &policy)
+        };
+
+        let first = run("");
+
+        first.expect(1, "Repeated ID, not counted as a key");
+        first.expect(1, "The copy repeated an ID");
+        first.expect(1, &format!("use {ADVISED}."));
+        run(ADVISED).expect(0, "The mock deduplicated");
+    }
+}
+
+#[test]
+fn a_client_with_one_key_is_not_told_to_do_what_it_does() {
+    let sends_once = Policy { has_key: true, ..Policy::careful() };
+    let resends = Policy { resends_after: vec![RESET, 500, 503], ..sends_once.clone() };
+    let rewords = Policy { stamps_events: true, ..resends.clone() };
+    for (policy, advice) in [
+        (&resends, "allow more attempts"),
+        (&sends_once, "Send the same key and arguments with every retry."),
+        (&rewords, recipe::PINNING_SUMMARY),
+    ] {
+        let run = Run::of(&["--any-path", "--faults", "none,outage", "--time-scale", "1"], policy);
+
+        run.expect(1, advice);
+        assert_eq!(run.text.contains("Pin the key"), policy.stamps_events, "{}", run.text);
+        assert!(!run.text.contains(recipe::REPORT_UNKNOWN), "{}", run.text);
+    }
+}
+
+#[test]
 fn a_stored_500_is_not_to_be_retried() {
     for resends_after in [vec![], vec![500]] {
         let policy = Policy { has_key: true, resends_after, ..Policy::default() };

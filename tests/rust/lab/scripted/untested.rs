@@ -109,7 +109,7 @@ fn a_real_service_gets_no_added_run() {
 fn a_client_that_never_retries_is_told_about_https() {
     let mentions_https = |faults: &str, resends_after: &[u16]| {
         let policy = Policy { has_key: true, resends_after: resends_after.to_vec(), ..Policy::default() };
-        Run::of(&["--any-path", "--faults", faults], &policy).text.contains("only for https://")
+        Run::of(&["--any-path", "--faults", faults], &policy).text.contains("pass --https")
     };
     assert!(mentions_https("none,lost-ack,error-after", &[]));
     assert!(!mentions_https("none,lost-ack,error-after", &[500]), "one retry shows that retries apply");

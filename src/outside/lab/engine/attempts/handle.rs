@@ -15,9 +15,10 @@ use super::{AttemptEnding, RecentAttempts};
 use crate::evidence::Expectation;
 use crate::http::Reply;
 use crate::http::broken::is_broken;
-use crate::lab::engine::Engine;
+use crate::lab::engine::repeats::was_redelivered;
 use crate::lab::engine::retry::{SentRequest, TaskCount, TaskHints};
 use crate::lab::engine::state::EngineState;
+use crate::lab::engine::{Engine, call_index};
 
 /// One request, from its head to its response. Dropping the handle records how the request ended. If
 /// [`AttemptHandle::end`] was never called, the client got no response.
@@ -45,6 +46,13 @@ impl Engine {
     pub(crate) fn begin_attempt(&self, head: &Parts) -> AttemptHandle {
         let phase = Phase::Receiving { request: Box::new(SentRequest::new(head)), bytes: 0 };
         AttemptHandle { engine: self.clone(), run_number: self.run_number(), phase, status: None }
+    }
+
+    /// If the fault of a call that was just accepted copies its request, remembers where that request has IDs.
+    pub(in crate::lab::engine) fn record_ids_if_copied(&self, run_number: u32, call: u32) {
+        if self.inspect(|simulator, _| was_redelivered(simulator, call)) {
+            self.update_attempts(run_number, |attempts, hints| attempts.record_copy(call_index(call), hints));
+        }
     }
 
     /// Applies `change` to the requests that a run has recorded. Returns `None` if another run has started since.

@@ -33,8 +33,8 @@ const TASKS_SHOWN: usize = 5;
 const SEVERAL_KINDS: &str = "Without a count, every kind of request is taken for a write, and gets the fault once.";
 pub(in crate::lab) const TRY_RESET: &str = "The client did not resend after a timeout. Many clients resend only after a \
     connection reset, which --lost reset tests.";
-pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The lab's URL starts with http://, so retries \
-    that are configured only for https:// do not apply here. Check that the client has none.";
+pub(in crate::lab) const NEVER_RETRIED: &str =
+    "The client never retried. If its retries apply only to https:// URLs, pass --https.";
 
 impl EngineState {
     /// Removes a warning of the ledger that the lab knows to be wrong, and appends the lab's own warnings.
@@ -65,6 +65,12 @@ impl EngineState {
         if let Some(shortfall) = judgement.shortfall {
             warnings.push(format!("{}.", capital(&shortfall.reason())));
         }
+        // With a duplicate, a rejected certificate is no shortfall, but the client may have had more to send.
+        if let Some(distrust) = self.certificate_distrust()
+            && judgement.shortfall != Some(TestShortfall::Certificate(distrust))
+        {
+            warnings.push(format!("{}.", capital(distrust.reason())));
+        }
         if let Some(violation) = judgement.at_most_once_violation {
             warnings.push(format!("Failed --at-most-once: {}.", violation.reason()));
         }
@@ -85,7 +91,7 @@ impl EngineState {
             if self.should_suggest_reset(judgement) {
                 warnings.push(TRY_RESET.to_owned());
             }
-            if self.may_retry_only_over_https(judgement) {
+            if !options.https && self.may_retry_only_over_https(judgement) {
                 warnings.push(NEVER_RETRIED.to_owned());
             }
         }

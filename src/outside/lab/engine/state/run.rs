@@ -18,7 +18,7 @@ use crate::lab::engine::key::KeyPlaces;
 use crate::lab::engine::masking::Secrets;
 use crate::lab::engine::unmatched::UnmatchedRequests;
 use crate::lab::engine::upstream::StartedDelivery;
-use crate::lab::engine::{Baseline, Dispatch, InvalidRequests, LookupResponse};
+use crate::lab::engine::{Baseline, CertificateDistrust, Dispatch, InvalidRequests, LookupResponse};
 
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
@@ -61,6 +61,8 @@ pub(in crate::lab::engine) struct RunState {
     pub invalid_requests: InvalidRequests,
     /// The requests that passed through without a fault, because they were not selected as writes.
     pub unmatched_requests: UnmatchedRequests,
+    /// The strongest sign that a client did not trust the lab's certificate.
+    pub certificate_distrust: Option<CertificateDistrust>,
 
     // For explaining the result in the report.
     /// The recent HTTP requests, with which each retry is compared.

@@ -4,13 +4,16 @@
 //! counts. The `*_hints` modules choose such sentences from these facts.
 
 use retryscope_core::sim::live::FaultSchedule;
-use retryscope_core::trace::Verdict;
+use retryscope_core::trace::{Report, Verdict};
 
 use crate::evidence::Source;
 use crate::lab::config::options::Options;
 use crate::lab::engine::key::{KeyPlace, Protocol, VendorRule};
-use crate::lab::engine::{AtMostOnceViolation, Engine, Judgement, LossMode, RetryDifference, TestShortfall, is_mock};
+use crate::lab::engine::{
+    AtMostOnceViolation, Engine, Judgement, LossMode, RepeatedEffect, RetryDifference, TestShortfall, is_mock,
+};
 use crate::lab::report::problem::Problem;
+use crate::lab::report::result::{KeyUse, LabResult};
 
 const ERROR_NOT_UNDERSTOOD: &str = "The client stopped at an error that the lab injected, and may not have \
     understood that error's body, whose format can differ from the real service's. Its output shows whether it \
@@ -25,6 +28,33 @@ pub(super) enum ServiceKind {
     AnyPath,
     /// A real service behind the lab's proxy.
     Upstream,
+}
+
+/// How far the requests show that the client pins its idempotency keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Pinning {
+    /// A request had no key, or a retry had another key or other values.
+    Absent,
+    /// Every request had a key, but none was resent.
+    Untested,
+    /// Every retry had the key and the values of its first attempt.
+    Shown,
+}
+
+impl Pinning {
+    fn of(judgement: &Judgement, result: &LabResult) -> Self {
+        // `key_use` takes an operation ID for a key.
+        let has_one_key_per_task =
+            result.key_use == KeyUse::Same && !judgement.assessment.has_operation_ids_but_no_keys;
+        let has_equal_retries = matches!(judgement.retry_difference, None | Some(RetryDifference::Same));
+        if !has_one_key_per_task || !has_equal_retries {
+            Self::Absent
+        } else if judgement.has_resent_task {
+            Self::Shown
+        } else {
+            Self::Untested
+        }
+    }
 }
 
 /// How a run was set up, and the observations that its advice mentions.
@@ -51,8 +81,12 @@ pub(in crate::lab::report) struct AdviceContext<'a> {
     pub(super) routes: Vec<String>,
     /// Whether a retry had other values than its first attempt, such as a new time of sending.
     pub(super) has_changed_retry: bool,
+    pub(super) pinning: Pinning,
+    pub(super) has_reported_unknown: bool,
+    /// Whether the duplicate comes from a copy that the network made, and not from a retry.
+    pub(super) is_duplicate_a_copy: bool,
     verdict: Option<Verdict>,
-    /// The headers and fields in which a retry without an idempotency key repeated an ID, such as `X-Request-Id`.
+    /// The headers and fields in which a retry or a copy without a key repeated an ID, such as `X-Request-Id`.
     pub(super) repeated_id_places: Vec<KeyPlace>,
     /// Whether the client gave up at its first HTTP error, which the lab had injected.
     has_stopped_at_injected_error: bool,
@@ -69,7 +103,7 @@ pub(in crate::lab::report) struct AdviceContext<'a> {
 }
 
 impl<'a> AdviceContext<'a> {
-    pub(in crate::lab::report) fn of(engine: &'a Engine, judgement: &Judgement) -> Self {
+    pub(in crate::lab::report) fn of(engine: &'a Engine, judgement: &Judgement, result: &LabResult) -> Self {
         let options = engine.options();
         let service = if options.any_path.is_some() {
             ServiceKind::AnyPath
@@ -80,6 +114,7 @@ impl<'a> AdviceContext<'a> {
         };
 
         let setup = engine.setup();
+        let report = engine.inspect(|simulator, _| simulator.report_so_far());
         Self {
             protocol: judgement.protocol,
             options,
@@ -93,6 +128,9 @@ impl<'a> AdviceContext<'a> {
             has_fault: !setup.scenario.fault.plan.is_empty(),
             routes: judgement.side_requests.routes.clone(),
             has_changed_retry: matches!(judgement.retry_difference, Some(RetryDifference::Changed(_))),
+            pinning: Pinning::of(judgement, result),
+            has_reported_unknown: matches!(report, Some((_, Report::UnknownEscalate))),
+            is_duplicate_a_copy: judgement.repeated_effect.as_ref().is_some_and(RepeatedEffect::is_copy),
             verdict: judgement.assessment.verdict,
             has_stopped_at_injected_error: judgement.has_stopped_at_injected_error,
             repeated_id_places: judgement.repeated_id_places.clone(),

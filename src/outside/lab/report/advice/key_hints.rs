@@ -12,7 +12,8 @@
 //!
 //! A hint that does not apply is empty or `None`, and is left out of the advice.
 
-use super::context::{AdviceContext, ServiceKind};
+use super::PIN_KEY;
+use super::context::{AdviceContext, Pinning, ServiceKind};
 use crate::lab::config::contract::KEYED_ANY_BODY;
 use crate::lab::engine::key::Protocol;
 use crate::lab::report::problem::Problem;
@@ -21,6 +22,15 @@ const DEDUPLICATES: &str = "If the real API deduplicates by it";
 const ACCEPTS_CHANGES: &str = "If the real API deduplicates by that value even if other values change";
 
 impl AdviceContext<'_> {
+    /// The part of pinning the key that the client's requests do not already show.
+    pub(super) const fn pin_key_hint(&self) -> &'static str {
+        match self.pinning {
+            Pinning::Absent => PIN_KEY,
+            Pinning::Untested => "Send the same key and arguments with every retry.",
+            Pinning::Shown => "",
+        }
+    }
+
     /// For a run in which the lab could not tell a retry from a second task.
     pub(super) const fn name_tasks_hint(&self) -> &'static str {
         if self.options.key.is_some() {
@@ -84,7 +94,7 @@ impl AdviceContext<'_> {
         ]
     }
 
-    /// For a retry that has no key, but repeats an ID, such as in the field `$insert_id`. That field may be an
+    /// For a retry or a copy that has no key, but repeats an ID, as in the field `$insert_id`. That field may be an
     /// idempotency key that the lab does not know, so the hint suggests passing its name to `--key`.
     pub(super) fn repeated_id_hint(&self, problem: Problem) -> Option<String> {
         let place = self.repeated_id_places.first()?;
@@ -114,16 +124,17 @@ impl AdviceContext<'_> {
                 format!("If the service should deduplicate by it, test that with `retryscope probe` and {key}")
             }
         };
-        Some(format!("The retry repeated an ID in {}. {remedy}.", place.describe(Protocol::Http)))
+        let repeat = if self.is_duplicate_a_copy { "copy" } else { "retry" };
+        Some(format!("The {repeat} repeated an ID in {}. {remedy}.", place.describe(Protocol::Http)))
     }
 
     /// Whether the problem might go away if the repeated ID were treated as an idempotency key.
     const fn could_unknown_key_help(&self, problem: Problem) -> bool {
         match problem {
             // The lab saw no idempotency key. At most it saw an operation ID such as `order_id`, which is not a key.
-            Problem::NoKey | Problem::SameOperationId | Problem::NewOperationId => true,
+            Problem::NoKey | Problem::CopiedWithoutKey | Problem::SameOperationId | Problem::NewOperationId => true,
             // The mock supported no keys. Unless the user chose that contract, the real API may still support them.
-            Problem::KeylessApi => self.options.has_default_contract,
+            Problem::KeylessApi | Problem::CopiedToKeylessApi => self.options.has_default_contract,
             _ => false,
         }
     }

@@ -85,9 +85,9 @@ impl Problem {
         if is_keyless_mock(simulator) {
             // With `--at-most-once` and no `--contract`, the lab itself turns off the mock's support for keys.
             if options.at_most_once && options.has_default_contract {
-                return Self::KeysTurnedOff;
+                return if pair.is_copy() { Self::CopiedWithKeysTurnedOff } else { Self::KeysTurnedOff };
             }
-            return if are_copies(pair) { Self::CopiedToKeylessApi } else { Self::KeylessApi };
+            return if pair.is_copy() { Self::CopiedToKeylessApi } else { Self::KeylessApi };
         }
 
         let has_service_failed =
@@ -107,11 +107,11 @@ impl Problem {
     fn of_missing_or_new_key(pair: &RepeatedEffect, simulator: &Live) -> Self {
         // If the API supports no keys, no key would have made a copy or a resend safe.
         if is_keyless_mock(simulator) {
-            return if are_copies(pair) { Self::CopiedToKeylessApi } else { Self::KeylessApi };
+            return if pair.is_copy() { Self::CopiedToKeylessApi } else { Self::KeylessApi };
         }
         match (pair.first.key, pair.second.key) {
             // The advice for this problem covers APIs both with and without keys.
-            (None, None) if are_copies(pair) => Self::CopiedWithoutKey,
+            (None, None) if pair.is_copy() => Self::CopiedWithoutKey,
             (None, _) | (_, None) => Self::NoKey,
             (Some(_), Some(_)) => Self::NewKey,
         }
@@ -153,14 +153,9 @@ impl Problem {
     }
 }
 
-/// Whether the client sent one request, and the network delivered it twice.
-const fn are_copies(pair: &RepeatedEffect) -> bool {
-    pair.first.call == pair.second.call
-}
-
 /// If no request took longer than the normal latency, both copies arrived together.
 fn are_simultaneous_copies(pair: &RepeatedEffect, simulator: &Live) -> bool {
-    are_copies(pair) && simulator.longest_request_delay() <= simulator.trace().scenario().network.latency
+    pair.is_copy() && simulator.longest_request_delay() <= simulator.trace().scenario().network.latency
 }
 
 /// Whether the service is a mock that does not support idempotency keys.

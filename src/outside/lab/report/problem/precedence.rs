@@ -27,6 +27,7 @@ impl Problem {
     ) -> Option<Self> {
         Self::of_interference_by_proxy(summary, judgement)
             .or_else(|| Self::of_bad_retry_or_duplicate(summary, judgement, simulator, options))
+            .or_else(|| Self::of_rejected_certificate(judgement))
             .or_else(|| Self::of_time_limit(&summary.result, judgement))
             .or_else(|| Self::of_refusal_that_prevented_test(summary))
             .or_else(|| Self::of_client_failing_regardless_of_fault(summary, judgement, options))
@@ -66,6 +67,14 @@ impl Problem {
             return Some(Self::of_duplicate(judgement, simulator, options));
         }
         None
+    }
+
+    /// A client that cannot connect also explains a missing write, and a run that lasts until its time limit.
+    const fn of_rejected_certificate(judgement: &Judgement) -> Option<Self> {
+        match judgement.shortfall {
+            Some(shortfall @ TestShortfall::Certificate(_)) => Some(Self::Shortfall(shortfall)),
+            _ => None,
+        }
     }
 
     /// Two limits can cut a run short: the lab's limit for the client (`--for`), and the client's own timeout.

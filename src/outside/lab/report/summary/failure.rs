@@ -20,6 +20,7 @@ use retryscope_core::trace::{OutcomeKind, Verdict};
 
 use super::RunSummary;
 use crate::lab::config::options::Options;
+use crate::lab::engine::TestShortfall;
 use crate::lab::report::result::LabResult;
 
 impl RunSummary {
@@ -58,6 +59,7 @@ impl RunSummary {
     /// Why this one run fails. If there are several reasons, the first one below is returned.
     pub(in crate::lab::report) fn failure_ignoring_suite(&self, scenario_expect: Option<&Expect>) -> Option<String> {
         self.defective_retry_failure(scenario_expect)
+            .or_else(|| self.certificate_failure())
             .or_else(|| self.at_most_once_failure())
             .or_else(|| self.outcome_failure(scenario_expect))
             .or_else(|| self.untested_write_failure())
@@ -81,6 +83,10 @@ impl RunSummary {
         // `--at-most-once` excuses a missing effect, unless the scenario file expects a particular outcome.
         let is_missing_effect_excused = scenario_expect.is_none() && self.passes_at_most_once == Some(true);
         if is_missing_effect_excused { None } else { self.result.failure(scenario_expect) }
+    }
+
+    fn certificate_failure(&self) -> Option<String> {
+        self.shortfall.filter(|shortfall| matches!(shortfall, TestShortfall::Certificate(_))).map(TestShortfall::reason)
     }
 
     fn untested_write_failure(&self) -> Option<String> {

@@ -144,6 +144,7 @@ pub(super) struct Sides {
 }
 
 #[derive(Clone, Copy, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent traits of a case")]
 pub(super) struct Case {
     pub seed: u64,
     pub fault: &'static str,
@@ -151,6 +152,8 @@ pub(super) struct Case {
     pub count: Option<&'static str>,
     pub key_option: Option<&'static str>,
     pub intent: Intent,
+    /// Whether the lab has `--https`. Never generated.
+    pub is_https: bool,
 
     pub defect: Defect,
     pub worker: Worker,
@@ -307,6 +310,7 @@ impl Case {
             base_number: random.pick(&[1, 1_735_126_000_123_456_789]),
             is_concurrent: !is_scripted && random.pick(&[true, false, false]),
             is_overtaken: false,
+            is_https: false,
             sides: Sides::default(),
         };
         case.without_blind_spots()

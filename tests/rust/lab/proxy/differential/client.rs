@@ -5,6 +5,7 @@ use std::time::SystemTime;
 
 use super::case::{Change, Difference, Habit, KeyPlacement, KeyPolicy, Moment, Protocol, Refresh};
 use super::*;
+use crate::lab::sockets::connect_to_url;
 
 const USERS: [&str; 3] = ["ann", "bob", "cat"];
 /// The attempt number of a step that runs again.
@@ -75,7 +76,7 @@ fn send(case: &Case, lab: &Lab, bytes: &[u8]) -> Option<u16> {
     }
 
     let call = lab.engine.inspect(|live, _| live.calls()) + 1;
-    let mut stream = connect(lab);
+    let mut stream = connect_to_url(lab);
     stream.write_all(bytes).expect("the request is sent");
     until(lab, |lab| lab.engine.inspect(|live, _| live.calls()) == call);
     if lab.engine.inspect(|live, _| live.faulted_calls().any(|faulted| faulted as usize == call)) {
@@ -135,7 +136,7 @@ fn attempt(case: &Case, lab: &Lab, service: &Service, task: usize, number: u32) 
         return exchange(lab, &bytes).is_ok_and(|response| (200..300).contains(&response.status));
     }
     // A timeout, without depending on the clock.
-    let mut stream = connect(lab);
+    let mut stream = connect_to_url(lab);
     stream.write_all(&bytes).expect("the request is sent");
     until(lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 1);
     until(lab, |_| case.fault == "late-commit" || service.has_written());

@@ -1,0 +1,120 @@
+//! Makes clients trust the lab's certificate under `--https`, without touching the system's store.
+//!
+//! Most clients read their root certificates from a file that an environment variable names. For each such variable,
+//! the lab writes a *bundle*: the roots that the client would have had, and the lab's own. So a client can still reach
+//! other servers, such as its model's API.
+
+use std::fs::{self, File};
+use std::io::{self, Read as _, Write as _};
+use std::path::{self, Path, PathBuf};
+use std::sync::Arc;
+use std::{env, process};
+
+use retryscope_platform::files::{create_private, ensure_private_dir};
+use sha2::{Digest as _, Sha256};
+use tokio_rustls::rustls::ClientConfig;
+use tokio_rustls::rustls::pki_types::CertificateDer;
+
+use crate::http::certificate::{ServerCertificate, certificate_pem};
+
+const ROOT_FILE: &str = "root.pem";
+const BUNDLE_BYTES_MAX: u64 = 16 * 1024 * 1024;
+
+/// The variables that replace a client's roots: those of OpenSSL and Go, of Python's requests, and of curl.
+const REPLACING_VARIABLES: [&str; 3] = ["SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"];
+/// Node.js adds these roots to its own.
+const NODE_VARIABLE: &str = "NODE_EXTRA_CA_CERTS";
+
+/// The system's bundle on Debian, Fedora, openSUSE, and macOS or Alpine.
+const SYSTEM_BUNDLES: [&str; 4] = [
+    "/etc/ssl/certs/ca-certificates.crt",
+    "/etc/pki/tls/certs/ca-bundle.crt",
+    "/etc/ssl/ca-bundle.pem",
+    "/etc/ssl/cert.pem",
+];
+
+/// The lab's root and the bundles, in a private folder. Dropping it removes the folder. No file holds a key of the lab.
+#[derive(Debug)]
+pub(crate) struct Trust {
+    folder: PathBuf,
+    /// For the requests that the lab sends to itself.
+    pub client_config: Arc<ClientConfig>,
+}
+
+impl Trust {
+    pub(super) fn create(certificate: &ServerCertificate) -> io::Result<Self> {
+        // The root is random, so another user cannot guess this name and take it first.
+        let digest = Sha256::digest(&certificate.root);
+        let name = format!("retryscope-{:08x}", u32::from_be_bytes([digest[0], digest[1], digest[2], digest[3]]));
+        // The client may change its working directory.
+        let folder = path::absolute(env::temp_dir().join(name))?;
+        ensure_private_dir(&folder)?;
+        let trust = Self { folder, client_config: Arc::clone(&certificate.client) };
+
+        let root = certificate_pem(&certificate.root).into_bytes();
+        create_private(&trust.root_file())?.write_all(&root)?;
+        let write_bundle = |variable, earlier: &[u8]| {
+            create_private(&trust.bundle_file(variable))?.write_all(&[earlier, b"\n", &root].concat())
+        };
+        let mut system = None;
+        for variable in REPLACING_VARIABLES {
+            match roots_in_variable(variable) {
+                Some(earlier) => write_bundle(variable, &earlier)?,
+                None => write_bundle(variable, system.get_or_insert_with(system_roots))?,
+            }
+        }
+        write_bundle(NODE_VARIABLE, &roots_in_variable(NODE_VARIABLE).unwrap_or_default())?;
+        Ok(trust)
+    }
+
+    /// The lab's root certificate alone, for a client that reads none of the variables.
+    pub(crate) fn root_file(&self) -> PathBuf {
+        self.folder.join(ROOT_FILE)
+    }
+
+    pub(crate) fn set_variables(&self, client: &mut process::Command) {
+        for variable in REPLACING_VARIABLES.into_iter().chain([NODE_VARIABLE]) {
+            client.env(variable, self.bundle_file(variable));
+        }
+    }
+
+    fn bundle_file(&self, variable: &str) -> PathBuf {
+        self.folder.join(format!("{}.pem", variable.to_ascii_lowercase()))
+    }
+}
+
+impl Drop for Trust {
+    fn drop(&mut self) {
+        _ = fs::remove_dir_all(&self.folder);
+    }
+}
+
+/// The roots that a variable names, or `None` if it is not set. An unreadable file gave its client no roots either.
+fn roots_in_variable(variable: &str) -> Option<Vec<u8>> {
+    let path = PathBuf::from(env::var_os(variable).filter(|path| !path.is_empty())?);
+    // requests also accepts a folder of certificates.
+    if path.is_dir() {
+        return Some(to_bundle(&rustls_native_certs::load_certs_from_paths(None, Some(&path)).certs));
+    }
+    Some(read_bundle(&path).unwrap_or_default())
+}
+
+fn system_roots() -> Vec<u8> {
+    // If either variable is set, `load_native_certs` returns its roots instead of the system's.
+    let is_overridden = ["SSL_CERT_FILE", "SSL_CERT_DIR"].into_iter().any(|name| env::var_os(name).is_some());
+    if is_overridden && let Some(bundle) = SYSTEM_BUNDLES.iter().find_map(|path| read_bundle(Path::new(path)).ok()) {
+        return bundle;
+    }
+    to_bundle(&rustls_native_certs::load_native_certs().certs)
+}
+
+/// The bytes are not parsed, because a client may understand more than the lab, such as OpenSSL's trust settings.
+fn read_bundle(path: &Path) -> io::Result<Vec<u8>> {
+    let mut bundle = Vec::new();
+    File::open(path)?.take(BUNDLE_BYTES_MAX).read_to_end(&mut bundle)?;
+    Ok(bundle)
+}
+
+fn to_bundle(certificates: &[CertificateDer<'_>]) -> Vec<u8> {
+    certificates.iter().flat_map(|certificate| certificate_pem(certificate).into_bytes()).collect()
+}
