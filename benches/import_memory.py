@@ -2,7 +2,8 @@
 
 Usage: import_memory.py PROGRAM [SHAPE...]
 
-Every task in these logs is a timeout and its retry, because findings take the most memory.
+Every task in these logs is a timeout and its retry, or else a call without a result, because findings and open calls
+take the most memory.
 """
 
 import itertools
@@ -71,6 +72,14 @@ def events(attempt: int, arguments: Record, name: str = TASK) -> list[Record]:
     ]
 
 
+def unanswered_event(attempt: int) -> list[Record]:
+    return [{"event": "sent", "at": 0, "call": f"{TASK}-{attempt}", "args": {"order_id": f"{TASK}{attempt}"}}]
+
+
+def unanswered_message(attempt: int) -> list[Record]:
+    return messages(attempt, {"order_id": f"{TASK}{attempt}"})[:1]
+
+
 def runs(attempt: int, error: str) -> list[Record]:
     run = {"id": f"{TASK}-{attempt}", "trace_id": TASK, "run_type": "tool", "name": "create_order", "inputs": ORDER}
     result: Record = {"outputs": {"output": "Created."}} if attempt else {"error": error}
@@ -96,10 +105,12 @@ SHAPES: dict[str, Callable[[int], list[Record]]] = {
     "transcript-long-results": partial(messages, arguments=ORDER, text="遅" * 240),
     "transcript-sessions": sessions,
     "transcript-commands": partial(messages, name="Bash", arguments={"command": "; ".join(REQUESTS)}),
+    "transcript-unanswered": unanswered_message,
     "runs": partial(runs, error=TIMEOUT),
     "runs-long-errors": partial(runs, error=f"{TIMEOUT}\n{LONG * 8}"),
     "events": partial(events, arguments=ORDER),
     "events-long-names": partial(events, arguments={}, name=LONG),
+    "events-unanswered": unanswered_event,
 }
 
 

@@ -9,6 +9,7 @@ use clap::{Args, Subcommand};
 use retryscope_core::model::Text;
 use retryscope_core::model::text::fit;
 use retryscope_outside::guard::{self, Options, Resolution, UnresolvedCall};
+use retryscope_outside::internal::guard_journal_option;
 use serde::Serialize;
 
 use super::input;
@@ -80,7 +81,7 @@ struct ResolutionFlags {
 pub(super) fn run(args: &GuardArgs) -> Result<u8, Failure> {
     let journal = guard::journal_path(args.journal.as_deref()).map_err(|error| error.to_string())?;
     let result = match &args.command {
-        Some(GuardSubcommand::List { format }) => list(&journal, *format),
+        Some(GuardSubcommand::List { format }) => list(&journal, args.journal.is_none(), *format),
         Some(GuardSubcommand::Resolve { ids, flags }) => resolve(&journal, ids, flags),
         None => {
             // From now on, this holds the number of the latest termination signal, such as Ctrl-C.
@@ -93,7 +94,7 @@ pub(super) fn run(args: &GuardArgs) -> Result<u8, Failure> {
     Ok(EXIT_OK)
 }
 
-fn list(journal: &Path, format: Format) -> Result<String, guard::Error> {
+fn list(journal: &Path, is_default_journal: bool, format: Format) -> Result<String, guard::Error> {
     #[derive(Serialize)]
     struct List {
         calls: Vec<UnresolvedCall>,
@@ -111,8 +112,11 @@ fn list(journal: &Path, format: Format) -> Result<String, guard::Error> {
         return Ok("No unresolved calls.\n".to_owned());
     }
     let mut text: String = calls.iter().map(describe).collect();
-    text.push_str(
-        "Check whether each call took effect, then run: retryscope guard resolve ID... --applied|--not-applied\n",
+    // Every journal numbers its calls from 1, so without the option, the command could resolve another journal's call.
+    let option = if is_default_journal { String::new() } else { format!(" {}", guard_journal_option(journal)) };
+    _ = writeln!(
+        text,
+        "Check whether each call took effect, then run: retryscope guard resolve ID...{option} --applied|--not-applied"
     );
     Ok(text)
 }

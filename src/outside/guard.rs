@@ -56,6 +56,7 @@ mod store;
 mod tools;
 
 pub use error::Error;
+pub(crate) use error::journal_option;
 pub use journal::journal_path;
 pub use options::Options;
 pub(crate) use output_schema::pattern::Pattern;

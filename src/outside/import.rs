@@ -22,6 +22,7 @@ mod failure;
 mod file;
 mod finding;
 mod format;
+mod guard_notes;
 mod importer;
 mod input;
 mod limit;

@@ -15,6 +15,11 @@ pub fn mask_secrets(text: &str) -> String {
     crate::evidence::secrets::mask_text(text)
 }
 
+/// The option with which a suggested `guard` command selects this journal.
+pub fn guard_journal_option(journal: &std::path::Path) -> String {
+    crate::guard::journal_option(journal)
+}
+
 /// Whether an import has two writes that may be one operation, although they give no finding.
 pub const fn import_has_doubts(analysis: &crate::import::Analysis) -> bool {
     analysis.summary.doubts > 0

@@ -11,6 +11,16 @@ pub(crate) const CALL_NOT_SENT: &str = "This call was not sent";
 pub(crate) const MESSAGE_NOT_SENT: &str = "This message was not sent";
 pub(crate) const CONFIRMED_BY_PERSON: &str = "took effect, as a person confirmed";
 pub(crate) const REPLAY_NOTE: &str = "The tool ran once, and this is a replay of its result.";
+/// The cause in a warning about a repeat.
+pub(crate) const SAME_AS_EARLIER: &str = "because it is the same as an earlier one";
+pub(crate) const QUOTED_ARGUMENTS: &str = "  Its arguments, quoted as data: ";
+pub(crate) const OTHER_ENVIRONMENT: &str = "It may come from another environment";
+/// How many earlier calls a warning lists. It only counts any others.
+pub(crate) const LISTED_CALLS_MAX: usize = 20;
+/// How many of the listed calls a warning quotes.
+pub(crate) const QUOTED_CALLS_MAX: usize = 3;
+/// The guard cuts the arguments that it quotes, so that they always take fewer bytes than this.
+const QUOTED_BYTES_MAX: usize = 4 << 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum GuardReply<'a> {
@@ -50,6 +60,52 @@ impl<'a> GuardReply<'a> {
         let first_sentence = statement.split(". ").next()?;
         Some(if first_sentence.ends_with(CONFIRMED_BY_PERSON) { Self::ConfirmedByPerson } else { Self::NotSent })
     }
+}
+
+/// An earlier call of the same tool, as a warning describes it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ListedCall {
+    /// Whether the guard says that the call took effect in the client's own environment.
+    pub(crate) has_succeeded: bool,
+    pub(crate) arguments: ListedArguments,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum ListedArguments {
+    SameAsWithheldCall,
+    /// JSON, which ends with `...` if it was cut.
+    Quoted(Box<str>),
+    Unknown,
+}
+
+/// The calls that a reply of the kind [`GuardReply::NotSent`] lists.
+///
+/// Each has a line such as `Call 7 at 2026-03-02T10:00:00Z (12 s ago) succeeded.` Whatever the guard quotes stays on
+/// one indented line, so a tool's output cannot pose as such a line.
+pub(crate) fn listed_calls(warning: &str) -> Vec<ListedCall> {
+    let mut lines = warning.trim().lines();
+    let is_repeat = lines.next().is_some_and(|opening| opening.contains(SAME_AS_EARLIER));
+
+    let mut calls: Vec<ListedCall> = Vec::new();
+    // A call takes up to three lines.
+    for line in lines.take(3 * LISTED_CALLS_MAX) {
+        if let Some(quoted) = line.strip_prefix(QUOTED_ARGUMENTS) {
+            if let Some(call) = calls.last_mut() {
+                let is_excerpt = quoted.len() <= QUOTED_BYTES_MAX;
+                call.arguments =
+                    if is_excerpt { ListedArguments::Quoted(quoted.into()) } else { ListedArguments::Unknown };
+            }
+        } else if let Some((_, outcome)) = line.strip_prefix("Call ").and_then(|line| line.split_once(" ago) ")) {
+            let states_success = outcome.starts_with("succeeded") || outcome.starts_with(CONFIRMED_BY_PERSON);
+            // The guard leaves out the arguments of a repeat, and those of every call after the first few.
+            let is_same = is_repeat && calls.len() < QUOTED_CALLS_MAX;
+            calls.push(ListedCall {
+                has_succeeded: states_success && !outcome.contains(OTHER_ENVIRONMENT),
+                arguments: if is_same { ListedArguments::SameAsWithheldCall } else { ListedArguments::Unknown },
+            });
+        }
+    }
+    calls
 }
 
 pub(crate) fn is_replay_note(line: &str) -> bool {

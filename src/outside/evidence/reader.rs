@@ -13,6 +13,7 @@
 //! - `json` looks for members that report a failure.
 //! - `text` decides whether a message reports an error, partly by its `opening`, and `error` decides which kind.
 //! - `explicit_failure` finds a failure that a message names outright.
+//! - `foreign_field` finds a validator's complaint about a field that the call did not send.
 //! - `status` finds a timeout or the like inside a longer status, such as `queued_timeout`.
 //! - `page` reads the title and the first heading of an HTML page.
 //! - `lines` and `arguments` remove the words that say nothing about the outcome.
@@ -25,6 +26,7 @@ mod content;
 mod context;
 mod error;
 mod explicit_failure;
+mod foreign_field;
 mod graphql;
 mod http;
 mod json;
@@ -216,7 +218,7 @@ pub(crate) enum Reason {
     PartialFailure,
 
     // `ResponseKind::AmbiguousError`.
-    /// A tool could not decode its own API's response, or a gateway says the same. That API may have done the work.
+    /// A tool could not decode or validate its own API's response, or a gateway says the same. That API may have done the work.
     BadUpstreamResponse,
     /// A wrapper has replaced the real error, which may have been a timeout.
     ErrorWithoutCause,

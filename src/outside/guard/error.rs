@@ -43,7 +43,8 @@ impl fmt::Display for Error {
             ErrorKind::Server(error) => error.fmt(f),
             ErrorKind::Journal(path, error) => write!(f, "{}: {error}", printable_path(path)),
             ErrorKind::NoSuchCall(path, id) => {
-                write!(f, "{}: there is no call {id}; see `retryscope guard list`", printable_path(path))
+                let (journal, option) = (printable_path(path), journal_option(path));
+                write!(f, "{journal}: there is no call {id}; see `retryscope guard list {option}`")
             }
             ErrorKind::HadNoEffect(id) => write!(f, "call {id} needs no resolution: the server did not run it"),
         }
@@ -54,6 +55,14 @@ impl std::error::Error for Error {}
 
 pub(super) fn printable_path(path: &Path) -> Text {
     Text::new(&path.to_string_lossy())
+}
+
+/// The option that selects a journal in a suggested command, quoted for the shell.
+pub(crate) fn journal_option(journal: &Path) -> String {
+    let path = printable_path(journal);
+    let is_shell_safe = path.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
+    let path = if is_shell_safe { path.to_string() } else { retryscope_platform::process::quoted(&path) };
+    format!("--journal {path}")
 }
 
 #[derive(Debug)]

@@ -13,6 +13,7 @@ mod unconfirmed;
 pub(super) use self::guard::GuardedEnding;
 pub(super) use self::unconfirmed::ResultConfirmation;
 use super::task::CallOutcome;
+use crate::evidence::arguments::Arguments;
 use crate::evidence::reader::{self, CallInfo, Classification, RawResponse, Reason, ResponseKind};
 
 const UNKNOWN_CALL: CallInfo<'_> = CallInfo { tool: None, arguments: None };
@@ -93,6 +94,12 @@ pub(super) fn outcome_of_error(message: &str) -> CallOutcome {
 /// The outcome of a tool call whose result may report a success or an error.
 pub(super) fn outcome_of_unflagged_result(result: &str) -> CallOutcome {
     to_outcome(classify_result(result))
+}
+
+/// Whether a tool's error may be about the response of the API behind it, and not about the call's `arguments`.
+pub(super) fn may_blame_upstream_response(text: &str, arguments: &Arguments) -> bool {
+    let call = CallInfo { tool: None, arguments: Some(&arguments.to_shown_map().into()) };
+    reader::classify(RawResponse::Logged { text, is_error: true }, call).reason == Reason::BadUpstreamResponse
 }
 
 /// Classifies a text that is known to be an error message.

@@ -113,6 +113,9 @@ pub struct FindingCall {
     pub outcome: String,
     /// The start of its result or error message.
     pub result: Option<Text>,
+    /// Which write in its command line or code the call is.
+    #[serde(skip)]
+    pub(super) index_in_source: Option<u8>,
 }
 
 /// An argument that differs between a call and the one before it. A long value is cut to the part that differs.
@@ -243,7 +246,7 @@ impl Finding {
             effect_source: task.effect_source,
             evidence: Text::new(evidence.trim_end()),
             remedy: advice::how_to_settle(kind, task, weakest_link).as_deref().map(Text::new),
-            prevention: advice::how_to_prevent(kind, task, key),
+            prevention: advice::how_to_prevent(kind, task, key, &calls),
             changed_arguments: changes::between_consecutive(&calls),
             call_count: task.calls.len(),
             calls,
@@ -301,6 +304,7 @@ impl FindingCall {
             arguments: call.arguments.as_ref().map_or(Value::Null, |arguments| arguments.to_shown_map().into()),
             outcome,
             result,
+            index_in_source: call.index_in_source,
         }
     }
 }
@@ -311,6 +315,9 @@ fn effect_evidence(kind: FindingKind, task: &Task) -> String {
     match (kind, task.effect_source) {
         (FindingKind::Missing, _) => "The client saw or reported a success, but the log shows no effect.".to_owned(),
         (FindingKind::Duplicate, Some(Source::Observed)) => format!("The log shows {effects}."),
+        (FindingKind::Duplicate, _) if task.calls.iter().any(|call| call.is_confirmed_by_guard) => {
+            format!("The guard saw a call succeed whose client got no result. With its repeat, that makes {effects}.")
+        }
         // The service logged nothing, so the import made up a *synthetic* delivery for each id in the responses.
         (FindingKind::Duplicate, _) if task.deliveries().all(|delivery| delivery.is_synthetic) => {
             format!("The same request succeeded {} times, with different ids.", task.effect_count())

@@ -6,6 +6,7 @@
 //! | The log ends, or the agent calls `pay_v2` | Open |
 //! | `pay` succeeds under the same idempotency key | Settled, if the service honours that key |
 //! | The guard replays its result to an identical call | Settled |
+//! | A warning of the guard says that it succeeded | Settled |
 //! | The service's spans show whether it wrote | Settled, apart from the next row |
 //! | They show an effect, the client never gets a success, and it makes another write | Open |
 //!
@@ -106,8 +107,8 @@ fn calls_with_unknown_effect(task: &Task) -> Vec<usize> {
 /// another task follows, because the client may have tried again in another way.
 pub(super) fn unseen_effect(task: &Task) -> Option<usize> {
     let index = task.calls.iter().position(|call| call.is_logged_by_client && call.effect_count() > 0)?;
-    let has_seen_success =
-        successes(task).next().is_some() || task.calls.iter().any(|call| call.client_view().outcome.looks_successful());
+    let has_seen_success = successes(task).next().is_some()
+        || task.calls.iter().any(|call| call.is_confirmed_by_guard || call.client_view().outcome.looks_successful());
     (!has_seen_success && may_hide_duplicate(task)).then_some(index)
 }
 
@@ -159,7 +160,7 @@ fn has_unknown_effect(call: &Call) -> bool {
         has_ambiguous_body || last_outcome(call).map_or(call.is_logged_by_client, |end| end.outcome.is_ambiguous());
     let is_settled_by_service =
         !call.deliveries.is_empty() && call.deliveries.iter().all(|delivery| delivery.uncertain_effects == 0);
-    is_ambiguous && !is_settled_by_service
+    is_ambiguous && !is_settled_by_service && !call.is_confirmed_by_guard
 }
 
 fn successes(task: &Task) -> impl Iterator<Item = &Call> {

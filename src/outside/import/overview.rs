@@ -8,12 +8,12 @@ use std::fmt::{self, Display};
 use retryscope_core::model::Text;
 use retryscope_core::model::number::{counted, thousands};
 use retryscope_core::model::text::{fit, width, wrap};
-use serde_json::Value;
 
 use super::analysis::{Analysis, Summary};
 use super::doubt::Doubt;
 use super::finding::{ChangedArgument, Finding, FindingCall, FindingKind};
 use super::open_call::{LocatedCall, OpenCall, OpenCallKind};
+use super::tool;
 
 /// How many findings are printed in full. The rest take one line each. Further open calls are only counted.
 const DETAILED_MAX: usize = 10;
@@ -65,7 +65,7 @@ impl Finding {
 
         add("Evidence", self.evidence.to_string());
         if let Some(first) = self.calls.first().filter(|call| !call.arguments.is_null()) {
-            add("Arguments", arguments_text(&first.arguments));
+            add("Arguments", arguments_text(first));
         }
         for (index, call) in self.calls.iter().enumerate().take(CALLS_MAX) {
             add(&format!("Call {}", index + 1), call.to_string());
@@ -125,7 +125,7 @@ impl Doubt {
         for (index, doubted) in self.calls.iter().enumerate() {
             add(&format!("Call {}", index + 1), format!("{}, {}", doubted.tool, doubted.call));
             if !doubted.call.arguments.is_null() {
-                add("", arguments_text(&doubted.call.arguments));
+                add("", arguments_text(&doubted.call));
             }
         }
         add("Next", self.remedy.to_owned());
@@ -155,7 +155,7 @@ impl OpenCall {
             add("Evidence", evidence.to_owned());
         }
         if !call.arguments.is_null() {
-            add("Arguments", arguments_text(&call.arguments));
+            add("Arguments", arguments_text(call));
         }
         add("Call", call.to_string());
 
@@ -163,7 +163,7 @@ impl OpenCall {
             Some(next) => {
                 add("Then", format!("{} at {}, {}", next.tool, next.location(), next.call));
                 if !next.call.arguments.is_null() {
-                    add("", arguments_text(&next.call.arguments));
+                    add("", arguments_text(&next.call));
                 }
             }
             None => add("Then", "no other write".to_owned()),
@@ -204,13 +204,30 @@ fn trace_suffix(trace: Option<&Text>) -> String {
 /// Shows a command line as text, and other arguments as JSON: `{"command": "git push"}` becomes `git push`.
 ///
 /// A single word does not count as a command line, so `{"command": "create", "path": "a.txt"}` keeps its path.
-fn arguments_text(arguments: &Value) -> String {
+/// If the start of a long script does not reach its write, the write is shown instead.
+fn arguments_text(FindingCall { arguments, index_in_source, .. }: &FindingCall) -> String {
+    let one_line = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     let command = ["command", "cmd"].iter().find_map(|name| arguments[name].as_str());
-    let text = match command {
-        Some(line) if line.contains(' ') => line.split_whitespace().collect::<Vec<_>>().join(" "),
+    let whole = Text::new(&match command {
+        Some(line) if line.contains(' ') => one_line(line),
         _ => arguments.to_string(),
-    };
-    fit(&Text::new(&text), ARGUMENT_COLUMNS, "...")
+    });
+    let start = fit(&whole, ARGUMENT_COLUMNS, "...");
+
+    if width(&whole) > ARGUMENT_COLUMNS
+        && let Some(write) = index_in_source.and_then(|index| tool::text_of_write(arguments, index.into()))
+        && !shows_start_of(&start, &write)
+    {
+        return fit(&Text::new(&format!("... {}", one_line(&write))), ARGUMENT_COLUMNS, "...");
+    }
+    start
+}
+
+/// Only letters and digits are compared, because the two texts may be quoted differently.
+fn shows_start_of(excerpt: &str, write: &str) -> bool {
+    const COMPARED_MAX: usize = 60;
+    let letters = |text: &str, count| text.chars().filter(|it| it.is_alphanumeric()).take(count).collect::<String>();
+    letters(excerpt, usize::MAX).contains(&letters(write, COMPARED_MAX))
 }
 
 fn join_or(items: &[impl Display], if_empty: &str) -> String {

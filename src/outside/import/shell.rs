@@ -15,6 +15,7 @@ mod code;
 mod finder;
 mod hashtable;
 mod http;
+mod origin;
 mod preconditions;
 mod programs;
 mod scripts;
@@ -32,6 +33,7 @@ use self::arguments::ComparedArguments;
 pub(super) use self::arguments::is_ignored_option;
 pub(super) use self::code::string_literals;
 pub(super) use self::http::parse_body;
+use self::origin::WriteOrigin;
 pub(super) use self::preconditions::Preconditions;
 pub(super) use self::programs::is_transport_option;
 use self::syntax::Parser;
@@ -71,6 +73,8 @@ pub(super) struct CommandWrite {
     pub credential_headers: BTreeMap<String, String>,
     /// The place of the write in its command line, which decides whether an error of the line belongs to this write.
     pub place_in_command: PlaceInCommand,
+    /// `None` for a read.
+    pub origin: Option<WriteOrigin>,
 }
 
 impl CommandWrite {
@@ -143,6 +147,7 @@ impl SourceText {
             key_name,
             credential_headers,
             place_in_command: PlaceInCommand::new(ProgramKind::Client),
+            origin: None,
         }
     }
 }

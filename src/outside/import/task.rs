@@ -240,8 +240,8 @@ pub(super) fn split_into_tasks<T>(
         let task = if let Some(&existing_task) = task_of_item.get(first_item) {
             existing_task
         } else {
-            // This item is the first of its task.
-            tasks.push(Vec::new());
+            // This item is the first of its task. Most tasks have one, and an empty list would grow to four at once.
+            tasks.push(Vec::with_capacity(1));
             tasks.len() - 1
         };
         tasks[task].push(item);

@@ -30,7 +30,7 @@ pub(super) use self::key::Payload;
 use self::key::take_key;
 pub(super) use self::outline::WriteOutline;
 pub(super) use self::result::{Receipt, response_with_object_id};
-pub(super) use self::runner::is_same_command;
+pub(super) use self::runner::{is_same_command, text_of_write};
 use super::access::{self, Access};
 use super::failure::command::PlaceInCommand;
 use super::limit::Limit;

@@ -22,6 +22,7 @@ mod conversation_list;
 mod copies;
 mod copilot;
 mod entry;
+mod framing;
 mod messages;
 mod orphans;
 mod responses;

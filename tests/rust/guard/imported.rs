@@ -5,7 +5,7 @@ use proptest::sample::select;
 use serde_json::{Value, json};
 
 use super::harness::{Guard, Setup, failure, mail, success};
-use crate::import::harness::retryscope;
+use crate::import::harness::{analyze, retryscope};
 use crate::support::effort;
 
 /// Every call of a conversation is an attempt at the same task.
@@ -63,8 +63,12 @@ struct Conversation {
 
 impl Conversation {
     fn record(setup: &Setup, steps: &[(&str, Handling)]) -> Self {
+        Self::record_with(setup, &[], steps)
+    }
+
+    fn record_with(setup: &Setup, options: &[&str], steps: &[(&str, Handling)]) -> Self {
         let mut conversation = Self {
-            guard: setup.start(&[]),
+            guard: setup.start(options),
             seen: Vec::new(),
             sent_calls: 0,
             effects: 0,
@@ -140,8 +144,7 @@ impl Conversation {
         self.seen.push((arguments.clone(), result));
     }
 
-    /// The exit status and the report of `import --check --strict`.
-    fn import(&self, tool: &str, style: LogStyle) -> (i32, Value) {
+    fn log(&self, tool: &str, style: LogStyle) -> String {
         let mut log = Vec::new();
         for (id, (arguments, result)) in self.seen.iter().enumerate() {
             let texts = result["content"].as_array().unwrap().iter().map(|block| block["text"].as_str().unwrap());
@@ -154,8 +157,12 @@ impl Conversation {
             log.push(json!({"role": "assistant", "tool_calls": [{"id": id, "function": function}]}));
             log.push(json!({"role": "tool", "tool_call_id": id, "content": content}));
         }
+        json!(log).to_string()
+    }
 
-        let output = retryscope(&["import", "-", "--check", "--strict", "--format", "json"], json!(log).to_string());
+    /// The exit status and the report of `import --check --strict`.
+    fn import(&self, tool: &str, style: LogStyle) -> (i32, Value) {
+        let output = retryscope(&["import", "-", "--check", "--strict", "--format", "json"], self.log(tool, style));
         (output.status, serde_json::from_str(&output.stdout).unwrap())
     }
 }
@@ -180,6 +187,8 @@ proptest! {
         let in_findings: u64 = report["findings"].as_array().unwrap().iter().map(|it| count(&it["effectsMax"])).sum();
         let possible_effects = in_findings + count(&report["summary"]["openCalls"]);
         prop_assert!(status != 0 || !is_unsafe, "a false pass");
+        let proven: u64 = report["findings"].as_array().unwrap().iter().map(|it| count(&it["effectsMin"])).sum();
+        prop_assert!(proven <= conversation.effects, "an effect was made up");
         prop_assert!(possible_effects <= conversation.sent_calls, "an unsent call was counted");
         prop_assert!(count(&report["summary"]["doubts"]) < conversation.sent_calls, "an unsent call was doubted");
     }
@@ -211,4 +220,57 @@ fn an_unusable_response_costs_one_warning() {
 
     assert_eq!(conversation.sent_calls, 2);
     assert_eq!(setup.unresolved(), [] as [Value; 0]);
+}
+
+#[test]
+fn a_warning_that_states_a_success_settles_that_call() {
+    for first in [WORDINGS[0].to_owned(), "A \"long\" report. ".repeat(40)] {
+        let setup = Setup::new();
+        let steps = [(first.as_str(), Handling::SucceedsAfterTimeout), (WORDINGS[2], Handling::Succeeds)];
+
+        let conversation = Conversation::record(&setup, &steps);
+
+        assert_eq!(conversation.effects, 1);
+        for style in LOG_STYLES {
+            assert_eq!(conversation.import("send", *style).0, 0, "{first} {style:?}");
+        }
+    }
+}
+
+#[test]
+fn each_option_that_the_import_recommends_stops_the_repeat() {
+    for (first, wording) in
+        [(Handling::OrdinaryErrorAfterEffect, WORDINGS[0]), (Handling::SucceedsAfterTimeout, WORDINGS[2])]
+    {
+        let steps = [(WORDINGS[0], first), (wording, Handling::Succeeds), (wording, Handling::Succeeds)];
+        let setup = Setup::new();
+        let conversation = Conversation::record(&setup, &steps);
+        assert_eq!(conversation.effects, 2);
+
+        let analysis = analyze(&conversation.log("mcp__mail__send", LogStyle::WholeResult));
+
+        let fix = analysis.findings[0].details().pop().unwrap().text;
+        assert!(!fix.contains("behind") && fix.contains("--strict"), "{fix}");
+        let identity = fix.split_once("--identity ").unwrap().1.split_once(", ").unwrap().0;
+        for options in [&["--identity", identity][..], &["--strict"]] {
+            let setup = Setup::new();
+            assert_eq!(Conversation::record_with(&setup, options, &steps).effects, 1, "{options:?}");
+        }
+    }
+}
+
+#[test]
+fn a_complaint_about_a_field_that_was_not_sent_costs_one_warning() {
+    for (error, sent_calls) in [
+        ("Invalid arguments: receipts.0.id: Expected string, received null", 1),
+        ("Invalid arguments: to.0.id: Expected string, received null", 2),
+    ] {
+        let setup = Setup::new();
+        let steps = [(WORDINGS[0], Handling::AmbiguousErrorAfterEffect(error)), (WORDINGS[2], Handling::Succeeds)];
+
+        let conversation = Conversation::record(&setup, &steps);
+
+        assert_eq!(conversation.sent_calls, sent_calls, "{error}");
+        assert_eq!(setup.unresolved(), [] as [Value; 0]);
+    }
 }

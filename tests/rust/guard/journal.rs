@@ -129,6 +129,19 @@ fn the_list_shows_a_call_as_safe_text() {
     "#);
 }
 
+#[test]
+fn a_suggested_command_names_the_journal() {
+    let setup = with_unknown_call();
+    let journal = setup.directory.join("my journal.db");
+    setup.start(&["--journal", "my journal.db"]).completes("send", &mail("hi"), &failure("timed out"));
+
+    let (_, list, _) = setup.run(&["list", "--journal", "my journal.db"]);
+    let (_, _, error) = setup.run(&["resolve", "9", "--applied", "--journal", "my journal.db"]);
+
+    assert!(list.contains(&format!("guard resolve ID... --journal \"{}\" --applied", journal.display())), "{list}");
+    assert!(error.contains(&format!("guard list --journal \"{}\"", journal.display())), "{error}");
+}
+
 const FORMAT: &str = "SELECT name || type FROM pragma_table_info('calls') UNION SELECT name FROM sqlite_schema";
 
 /// Earlier releases did not record environments, so their results are neither shared nor quoted.

@@ -32,6 +32,19 @@ fn a_failed_write_may_have_been_applied_unless_it_was_refused() {
         ("sqlite", "SQLITE_CONSTRAINT_UNIQUE", "UNIQUE constraint failed: charges.key", "1 once"),
         ("mysql", "ER_DUP_ENTRY", "", "1 once"),
         ("mysql", "1062", "", "1 once"),
+        ("mysql", "1406", "Data too long for column 'sku' at row 1", "1 once"),
+        ("mysql", "3819", "", "1 once"),
+        ("mysql", "23000", "", "1 once"),
+        ("mysql", "1205", "Lock wait timeout exceeded; try restarting transaction", "1 once"),
+        ("mysql", "2013", "", "1 possible"),
+        ("mysql", "4025", "", "1 possible"),
+        ("mariadb", "4025", "", "1 once"),
+        ("oracle.db", "25405", "", "1 possible"),
+        ("oracle", "25408", "", "1 possible"),
+        ("oracle.db", "1", "", "1 once"),
+        ("microsoft.sql_server", "42108", "", "1 possible"),
+        ("other_sql", "25402", "", "1 possible"),
+        ("other_sql", "40P01", "", "1 once"),
         ("azure.cosmosdb", "429", "", "1 once"),
     ] {
         let insert = statement(INSERT, 10).with("db.system.name", system).with("db.response.status_code", code);
@@ -41,6 +54,15 @@ fn a_failed_write_may_have_been_applied_unless_it_was_refused() {
 
         assert_eq!(verdicts(&log), expected, "{code} {message}");
         assert_eq!(tally(&named), expected, "with --effect: {code} {message}");
+    }
+}
+
+#[test]
+fn an_attribute_that_is_named_for_a_sqlstate_is_read_as_one() {
+    for (code, expected) in [("23505", "1 once"), ("40003", "1 possible")] {
+        let insert = statement(INSERT, 10).with("db.system.name", "other_sql").with("pgx.sql_state", code);
+
+        assert_eq!(verdicts(&retry_after(&[insert.failed("")])), expected, "{code}");
     }
 }
 

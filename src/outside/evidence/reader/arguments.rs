@@ -14,6 +14,9 @@ use crate::evidence::words;
 /// are left in the line. At worst, the title "Login timed out" then makes a known outcome look uncertain.
 const SEARCH_BYTES_MAX: usize = 16 << 20;
 
+/// How many of the fields that one response names are sought among the arguments.
+const SEARCHES_MAX: usize = 32;
+
 /// Most responses never need the arguments, so they are indexed on first use.
 #[derive(Debug)]
 pub(super) struct ArgumentIndex<'a> {
@@ -21,15 +24,54 @@ pub(super) struct ArgumentIndex<'a> {
     possible_echoes: OnceCell<Vec<&'a str>>,
     words: OnceCell<HashSet<String>>,
     searched_bytes: Cell<usize>,
+    searches: Cell<usize>,
 }
 
 impl<'a> ArgumentIndex<'a> {
     pub(super) const fn new(value: Option<&'a Value>) -> Self {
-        Self { value, possible_echoes: OnceCell::new(), words: OnceCell::new(), searched_bytes: Cell::new(0) }
+        Self {
+            value,
+            possible_echoes: OnceCell::new(),
+            words: OnceCell::new(),
+            searched_bytes: Cell::new(0),
+            searches: Cell::new(0),
+        }
     }
 
     pub(super) fn has_argument(&self, name: &str) -> bool {
         self.value.is_some_and(|arguments| arguments.get(name).is_some())
+    }
+
+    pub(super) fn are_known(&self) -> bool {
+        self.value.is_some_and(Value::is_object)
+    }
+
+    /// Takes one pass over the arguments from the allowance of this response. False if none is left.
+    pub(super) fn may_search_again(&self) -> bool {
+        let searches = self.searches.get();
+        self.searches.set(searches.saturating_add(1));
+        searches < SEARCHES_MAX
+    }
+
+    /// Whether a member at any depth has this name, in any style: `oldPath` is `old_path`. JSON inside a string counts
+    /// too, because a gateway may take a tool's arguments in that form.
+    pub(super) fn have_field(&self, name: &str) -> bool {
+        let name_words = words::split(name);
+        let as_member = format!("\"{name}\":");
+        let mut is_found = false;
+        self.visit(&mut |part| match part {
+            Part::Name(own) => is_found |= words::split(own) == name_words,
+            Part::Text(text) => is_found |= text.starts_with(['{', '[']) && text.contains(&as_member),
+            Part::Number(_) => {}
+        });
+        is_found
+    }
+
+    /// Whether a string in the arguments contains `text`.
+    pub(super) fn contain_text(&self, text: &str) -> bool {
+        let mut is_found = false;
+        self.visit(&mut |part| is_found |= matches!(part, Part::Name(own) | Part::Text(own) if own.contains(text)));
+        is_found
     }
 
     /// Whether each word of `text` occurs in the name or the value of an argument. For example, the `timeout` in
@@ -38,7 +80,7 @@ impl<'a> ArgumentIndex<'a> {
         let argument_words = self.words.get_or_init(|| {
             let mut argument_words = HashSet::new();
             self.visit(&mut |part| match part {
-                Part::Text(text) => argument_words.extend(words::split(text)),
+                Part::Name(text) | Part::Text(text) => argument_words.extend(words::split(text)),
                 Part::Number(number) => argument_words.extend(words::split(&number.to_string())),
             });
             argument_words
@@ -72,7 +114,7 @@ impl<'a> ArgumentIndex<'a> {
         self.possible_echoes.get_or_init(|| {
             let mut echoes = Vec::new();
             self.visit(&mut |part| {
-                let Part::Text(text) = part else { return };
+                let (Part::Name(text) | Part::Text(text)) = part else { return };
                 // The output of `git commit -m 'Fix connection reset'` repeats only the quotation. After splitting
                 // at the quotation marks, every second piece is a quotation.
                 let quotes = text.split(['\'', '"']).skip(1).step_by(2);
@@ -91,7 +133,7 @@ impl<'a> ArgumentIndex<'a> {
                 Value::Number(number) => visitor(Part::Number(number)),
                 Value::Array(items) => stack.extend(items.iter().rev()),
                 Value::Object(members) => {
-                    members.keys().for_each(|name| visitor(Part::Text(name)));
+                    members.keys().for_each(|name| visitor(Part::Name(name)));
                     stack.extend(members.values().rev());
                 }
                 Value::Null | Value::Bool(_) => {}
@@ -101,7 +143,8 @@ impl<'a> ArgumentIndex<'a> {
 }
 
 enum Part<'a> {
-    /// A string, or the name of a member.
+    /// The name of a member.
+    Name(&'a str),
     Text(&'a str),
     Number(&'a serde_json::Number),
 }

@@ -9,7 +9,7 @@
 use serde_json::Value;
 
 use super::context::{Context, TextOrigin};
-use super::{Classification, Reason, ResponseKind, json, text};
+use super::{Classification, Reason, ResponseKind, foreign_field, json, text};
 use crate::evidence::payload;
 
 pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
@@ -35,11 +35,13 @@ pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
 pub(super) fn classify_text(text: &str, context: Context<'_>) -> Classification {
     let text = text.trim_start_matches('\u{feff}').trim();
     let as_json = classify_as_json(text, context).or_else(|| classify_as_json(&python_to_json(text)?, context));
-    if let Some(classification) = as_json {
-        return classification;
+    let classification = as_json.unwrap_or_else(|| refine(text::classify(text, context), text, context));
+
+    let names_no_other_cause = matches!(classification.reason, Reason::LooksLikeRefusal | Reason::OtherError);
+    if names_no_other_cause && foreign_field::is_named_in(text, context.arguments) {
+        return Reason::BadUpstreamResponse.into();
     }
-    let by_wording = text::classify(text, context);
-    refine(by_wording, text, context)
+    classification
 }
 
 /// Corrects `by_wording`, the classification of the words in `message`, by any JSON at the end of that message.

@@ -97,7 +97,7 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
         return Reason::PossibleEffect;
     }
     let names_4xx = matches!(explicit_ordinary_failure, Some(Reason::ToolReports4xx(_)));
-    if !names_4xx && bad_response::is_reported_in(&message) {
+    if !names_4xx && (bad_response::is_reported_in(&message) || page::has_gateway_sentence(text, context.arguments)) {
         return Reason::BadUpstreamResponse;
     }
 
@@ -151,10 +151,6 @@ fn omits_http_status(text: &str) -> bool {
     if !PhraseMatches::new(&first_line).has(PhraseList::HttpBodyPrefix) {
         return false;
     }
-    // An HTML body may show a 4xx status after all, as in `<title>413 Request Entity Too Large</title>`. Only a 4xx
-    // matters, because a 5xx would leave the outcome unknown anyway.
-    let headlines = page::headlines(text);
-    let mut statuses = headlines.iter().flat_map(|headline| headline.split(' ')).filter_map(phrases::error_status);
-    let shows_4xx = statuses.any(|status| status < 500);
-    !shows_4xx
+    // An HTML body may show a status after all. Only a 4xx matters, because a 5xx leaves the outcome unknown anyway.
+    !page::shows_4xx(text)
 }

@@ -1,7 +1,7 @@
 //! Finds the 5xx status in an HTML page, such as a gateway's error page.
 //! For example, `<title>502 Bad Gateway</title>` gives `Reason::ServerError(502)`.
 //!
-//! Only the page's *headlines* are read, which are its title and its first heading.
+//! The status is sought only in the page's *headlines*, which are its title and its first heading.
 
 use super::arguments::ArgumentIndex;
 use super::lines::truncate_middle;
@@ -33,6 +33,21 @@ pub(super) fn server_error(error: &str, arguments: &ArgumentIndex<'_>) -> Option
         }
     }
     None
+}
+
+/// Whether a page that names no status has a gateway's sentence in its first paragraph, as nginx's `50x.html` does.
+pub(super) fn has_gateway_sentence(error: &str, arguments: &ArgumentIndex<'_>) -> bool {
+    let Some(paragraph) = element_text(error, |name| name.eq_ignore_ascii_case("p")) else { return false };
+    PhraseMatches::new(&paragraph).has(PhraseList::BadResponse)
+        && !shows_4xx(error)
+        && !arguments.contain_words_of(&paragraph)
+}
+
+/// Whether a headline has a 4xx status, as `<title>413 Request Entity Too Large</title>` does.
+pub(super) fn shows_4xx(text: &str) -> bool {
+    let headlines = headlines(text);
+    let mut statuses = headlines.iter().flat_map(|headline| headline.split(' ')).filter_map(phrases::error_status);
+    statuses.any(|status| status < 500)
 }
 
 /// Reads "502 Bad Gateway", "shop.test | 524: A timeout occurred" or "Service Unavailable", but not "Top 500 songs".

@@ -85,6 +85,12 @@ pub(super) enum PhraseList {
     DecoderError,
     /// A sign that a `DecoderError` is about the call itself: "in the argument"
     OwnInput,
+    /// What a validator says about a field: "Expected string"
+    FieldComplaint,
+    /// The last part of a dotted name that is no field: "json"
+    NameEnding,
+    /// A first part of a field's path that stands for all the arguments: "params"
+    RequestRoot,
 
     // Words that only resemble a failure.
     /// "timeout set"

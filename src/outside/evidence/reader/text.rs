@@ -25,7 +25,7 @@ use super::lines::{
 use super::opening::{Opening, before_colon, opening};
 use super::phrases::{PhraseList, PhraseMatches};
 use super::status::{self, Placement};
-use super::{Classification, Reason, error, explicit_failure, page};
+use super::{Classification, Reason, ResponseKind, error, explicit_failure, page};
 
 /// A longer sentence is taken for data that the tool returned, and not for the tool's status.
 const STATUS_WORDS_MAX: usize = 8;
@@ -102,6 +102,13 @@ fn timeout_in_status_field(line: &str) -> Option<Reason> {
 fn classify_html(text: &str, context: Context<'_>) -> Classification {
     let headline = page::headlines(text).into_iter().next().unwrap_or_default();
     let by_headline = classify_plain_text(&headline, context);
+
+    if by_headline.kind == ResponseKind::OrdinaryError
+        && page::server_error(text, context.arguments).is_none()
+        && page::has_gateway_sentence(text, context.arguments)
+    {
+        return Reason::BadUpstreamResponse.into();
+    }
 
     // A page with the title "Error" may give its status separately, in the heading "502 Bad Gateway".
     let Some(server_error) = page::server_error(text, context.arguments) else { return by_headline };

@@ -3,13 +3,15 @@
 //! The name of `--token` says so. But `-p` depends on the program: it takes a password after `mysql`, and none after
 //! `mkdir`.
 
+use std::borrow::Cow;
+
 use super::names::is_secret;
 use crate::evidence::words;
 
 /// Programs, and the option through which they take a secret although its name does not say so.
 const PASSWORD_OPTIONS: [(&str, &str); 5] = [
     // `login` is a subcommand, as in `docker login -p VALUE`.
-    ("mysql mariadb mysqldump mysqladmin sshpass mongo mongosh login", "-p"),
+    ("sshpass mongo mongosh login", "-p"),
     ("sqlcmd mosquitto_pub", "-P"),
     ("redis-cli", "-a"),
     ("curl", "-b"),
@@ -17,28 +19,56 @@ const PASSWORD_OPTIONS: [(&str, &str); 5] = [
     ("secret", "--body"),
 ];
 
+/// How the names of the programs of MySQL and MariaDB start, such as `mysqldump` and `mariadb-admin`.
+const MYSQL_FAMILY: [&str; 2] = ["mysql", "mariadb"];
+/// The short options of those programs that take no value, and so may precede `p` in one word, as in `-NBp`.
+const MYSQL_FLAGS: &str = "ABCEFGHKLNQRTUVWXabcdefijlnoqrstvwx";
+
 /// Follows a command line word by word, to know which options take a secret.
 #[derive(Debug, Default)]
 pub(super) struct CommandOptions {
-    /// The option of the latest program that [`PASSWORD_OPTIONS`] lists, such as `-p` after `mysql`.
+    /// The option of the latest program that [`PASSWORD_OPTIONS`] lists, such as `-a` after `redis-cli`.
     password_option: Option<&'static str>,
+    /// Kept apart from `password_option`, because a host may have such a name too: `redis-cli -h mysql1 -a VALUE`.
+    has_named_mysql: bool,
 }
 
 impl CommandOptions {
+    /// `word` may be a path, such as `C:\bin\mysql.exe`.
     pub(super) fn remember_if_known_program(&mut self, word: &str) {
-        if let Some((_, option)) = PASSWORD_OPTIONS.iter().find(|(programs, _)| words::list_contains(programs, word)) {
+        let name = word.rsplit(['/', '\\']).next().unwrap_or(word);
+        // Windows ignores the case of a program's name.
+        let program = match name.rsplit_once('.') {
+            Some((stem, extension)) if extension.eq_ignore_ascii_case("exe") => Cow::Owned(stem.to_ascii_lowercase()),
+            _ => Cow::Borrowed(name),
+        };
+
+        self.has_named_mysql |= MYSQL_FAMILY.iter().any(|family| program.starts_with(family));
+        if let Some((_, option)) = PASSWORD_OPTIONS.iter().find(|(names, _)| words::list_contains(names, &program)) {
             self.password_option = Some(option);
         }
     }
 
     /// Whether `word` is an option that a secret follows, such as `--token`.
     pub(super) fn takes_secret(&self, word: &str) -> bool {
-        self.password_option == Some(word) || (word.starts_with('-') && is_secret(word) && !word.contains('='))
+        self.after_password_option(word) == Some("")
+            || (word.starts_with('-') && is_secret(word) && !word.contains('='))
     }
 
     /// The password in a word such as `-psecret`.
     pub(super) fn attached_password<'a>(&self, word: &'a str) -> Option<&'a str> {
-        word.strip_prefix(self.password_option?).filter(|password| !password.is_empty() && !word.starts_with("--"))
+        self.after_password_option(word).filter(|password| !password.is_empty() && !word.starts_with("--"))
+    }
+
+    /// The rest of a word that starts with a known program's password option.
+    fn after_password_option<'a>(&self, word: &'a str) -> Option<&'a str> {
+        if let Some(rest) = self.password_option.and_then(|option| word.strip_prefix(option)) {
+            return Some(rest);
+        }
+        if !self.has_named_mysql {
+            return None;
+        }
+        word.strip_prefix('-')?.trim_start_matches(|flag| MYSQL_FLAGS.contains(flag)).strip_prefix('p')
     }
 }
 

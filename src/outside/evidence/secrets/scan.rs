@@ -174,11 +174,11 @@ impl<'a> Scanner<'a> {
     /// The secret that is attached to an option, as in `-pVALUE` and `-uNAME:VALUE`.
     fn attached_secret(&self, word: &'a str) -> Option<&'a str> {
         // The value may go on beyond the word, as in `-pab!c`, so it is taken from the text.
-        let value = || leading_value(&self.text[offset(self.text, word) + "-p".len()..]);
-        if self.options.attached_password(word).is_some() {
-            value()
-        } else if word.starts_with("-u") && word != "-u" {
-            value().filter(|login| login.contains(':'))
+        let value_from = |start: &str| leading_value(&self.text[offset(self.text, start)..]);
+        if let Some(password) = self.options.attached_password(word) {
+            value_from(password)
+        } else if let Some(login) = word.strip_prefix("-u").filter(|login| !login.is_empty()) {
+            value_from(login).filter(|login| login.contains(':'))
         } else {
             None
         }

@@ -19,16 +19,14 @@ use serde_json::Value;
 
 use self::blocking_call::describe_blocking_call;
 pub(in crate::guard) use self::blocking_call::question_text;
-use crate::evidence::guard_reply::{CALL_NOT_SENT, ESCALATE};
+use crate::evidence::guard_reply::{CALL_NOT_SENT, ESCALATE, LISTED_CALLS_MAX, SAME_AS_EARLIER};
 use crate::guard::coordinator::{BlockingCall, CallLabel, ReplyContent};
 use crate::guard::decision::{WithheldUntil, WithholdReason};
-use crate::guard::error::printable_path;
+use crate::guard::error::{journal_option, printable_path};
 use crate::guard::outcome::response_text;
 use crate::guard::record::{CallId, SECOND, now};
 use crate::mcp::message::Message;
 use crate::mcp::rpc::excerpt;
-
-const LISTED_CALLS_MAX: usize = 20;
 
 /// The longest quotation of a result that the model may not have seen.
 const RESULT_COLUMNS_MAX: usize = 2_000;
@@ -63,8 +61,7 @@ fn escalation(call: CallId, journal_path: &Path) -> String {
 /// For every blocked call that does not get a [`refusal_text`]. Such a call is withheld, usually just once.
 pub(super) fn warning_text(blocking_calls: &[BlockingCall], journal_path: &Path) -> String {
     let is_repeat = blocking_calls.iter().any(|call| call.reason.relation.is_repeat());
-    let cause =
-        if is_repeat { "because it is the same as an earlier one" } else { "because of an earlier call to this tool" };
+    let cause = if is_repeat { SAME_AS_EARLIER } else { "because of an earlier call to this tool" };
     let mut text = format!("{CALL_NOT_SENT}, {cause}.\n");
     for blocking in blocking_calls.iter().take(LISTED_CALLS_MAX) {
         _ = writeln!(text, "{}", describe_blocking_call(blocking));
@@ -121,10 +118,7 @@ fn longest_lasting_reason(blocking_calls: &[BlockingCall]) -> Option<WithholdRea
 /// The command includes the journal's path. The default path depends on environment variables, which may differ between
 /// the guard and the user's shell.
 fn resolve_command(call: CallId, journal_path: &Path) -> String {
-    let path = printable_path(journal_path);
-    let is_shell_safe = path.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
-    let path = if is_shell_safe { path.to_string() } else { retryscope_platform::process::quoted(&path) };
-    format!("retryscope guard resolve {call} --journal {path} --applied (or --not-applied)")
+    format!("retryscope guard resolve {call} {} --applied (or --not-applied)", journal_option(journal_path))
 }
 
 /// Names a call, as in `7 at 2026-03-02T10:00:00Z (12 s ago)`. The age changes its unit at 2 min, 2 h and 2 days.

@@ -2,19 +2,22 @@
 //!
 //! Two successes need not be two effects, because the service may have *replayed* its first response. So effects are
 //! recorded only if the responses prove a duplicate. Otherwise they all stay [uncertain](super), even
-//! that of a lone success.
+//! that of a lone success. A call that [the guard confirms](crate::import::guard_notes) is the exception: the guard saw
+//! its result, and forwarded any later success as a new write.
 //!
 //! | Responses | Recorded effects | Uncertain effects |
 //! |---|--:|--:|
 //! | A timeout, then the charge `ch_1` | 0 | 2 |
 //! | `ch_1`, then `ch_1` again | 0 | 1 |
 //! | A timeout, then `ch_1`, then `ch_2` | 2 | 1 |
+//! | A timeout that the guard confirms | 1 | 0 |
+//! | The same, and then `ch_2` | 2 | 0 |
 
 use std::collections::{HashMap, HashSet};
 
-use crate::evidence::{self, EffectRange, Outcome, Source};
+use crate::evidence::{self, EffectRange, Fingerprint, Outcome, Source};
 use crate::import::access::Access;
-use crate::import::task::{Call, Delivery, Task};
+use crate::import::task::{Call, CallOutcome, Delivery, LoggedKey, Task};
 
 /// The most earlier objects that a response is compared with. Without a limit, the time would be quadratic.
 const COMPARED_OBJECTS_MAX: usize = 32;
@@ -26,15 +29,42 @@ pub(super) fn count_from_client(task: &mut Task) {
     task.uncertain_effects = possible_effects as usize - unmarked_replay_count(&responses);
 
     // An idempotent request, such as a `PUT`, is safe to repeat, whatever its responses name.
-    let is_duplicate = proven_effects >= 2 && task.access != Access::Idempotent;
-    if is_duplicate {
-        let recorded_effects = record_effect_per_object(&mut task.calls, &responses);
-        task.uncertain_effects = task.uncertain_effects.saturating_sub(recorded_effects);
-        task.effect_source = Some(Source::Inferred);
+    if task.access == Access::Idempotent {
+        return;
+    }
+
+    let mut with_effect = if proven_effects >= 2 { calls_with_new_object(&responses) } else { Vec::new() };
+    if task.calls.iter().any(|call| call.is_confirmed_by_guard) {
+        add_confirmed_calls(&mut with_effect, &task.calls, &responses);
+        task.add_note("A warning of the guard says that a call succeeded, although its client got no result.");
+    } else if proven_effects >= 2 {
         task.add_note(format!(
-            "The same request succeeded {recorded_effects} times, with different ids. Each effect is shown at the time \
-             of its response."
+            "The same request succeeded {} times, with different ids. Each effect is shown at the time of its response.",
+            with_effect.len()
         ));
+    } else {
+        return;
+    }
+
+    task.uncertain_effects = task.uncertain_effects.saturating_sub(with_effect.len());
+    task.effect_source = Some(Source::Inferred);
+    for index in with_effect {
+        record_effect(&mut task.calls[index]);
+    }
+}
+
+/// Adds the first success, and the calls that the guard confirms. Calls with one key may have shared an effect, so only
+/// one of them is added.
+fn add_confirmed_calls(with_effect: &mut Vec<usize>, calls: &[Call], responses: &[evidence::Response]) {
+    if with_effect.is_empty() {
+        with_effect.extend(responses.iter().position(|response| response.outcome == Outcome::Success));
+    }
+    let key_of = |call: &Call| (call.key != LoggedKey::Absent).then(|| Fingerprint::of(call.key.text()));
+    let mut keys: HashSet<_> = with_effect.iter().filter_map(|index| key_of(&calls[*index])).collect();
+    for (index, call) in calls.iter().enumerate() {
+        if call.is_confirmed_by_guard && key_of(call).is_none_or(|key| keys.insert(key)) {
+            with_effect.push(index);
+        }
     }
 }
 
@@ -61,32 +91,36 @@ fn unmarked_replay_count(responses: &[evidence::Response]) -> usize {
     successes.windows(2).filter(|pair| pair[0].is_surely_same_object(pair[1])).count()
 }
 
-/// Records an effect for each call whose response names a new object, and returns their number.
-///
-/// An effect is stored in a `Delivery`. A client's log shows no deliveries, so one is built from the response.
-fn record_effect_per_object(calls: &mut [Call], responses: &[evidence::Response]) -> usize {
-    let mut distinct: Vec<&evidence::Response> = Vec::new();
-    for (call, response) in calls.iter_mut().zip(responses) {
-        let is_new = distinct
-            .iter()
-            .rev()
-            .take(COMPARED_OBJECTS_MAX)
-            .all(|earlier| response.same_object(earlier) == Some(false));
+/// The indices of the calls whose response names a new object.
+fn calls_with_new_object(responses: &[evidence::Response]) -> Vec<usize> {
+    let mut distinct: Vec<usize> = Vec::new();
+    for (index, response) in responses.iter().enumerate() {
+        let mut latest = distinct.iter().rev().take(COMPARED_OBJECTS_MAX);
+        let is_new = latest.all(|earlier| response.same_object(&responses[*earlier]) == Some(false));
         if response.outcome == Outcome::Success && names_object(response) && is_new {
-            distinct.push(response);
-            let at = call.ended_at().unwrap_or(call.sent_at);
-            let status = call.status();
-            call.deliveries.push(Delivery {
-                arrived_at: at,
-                responded_at: Some(at),
-                status,
-                effect_times: vec![at],
-                is_synthetic: true,
-                ..Delivery::default()
-            });
+            distinct.push(index);
         }
     }
-    distinct.len()
+    distinct
+}
+
+/// An effect is stored in a `Delivery`. A client's log shows no deliveries, so one is made up.
+fn record_effect(call: &mut Call) {
+    let ended_at = call.ended_at().unwrap_or(call.sent_at);
+    let (at, status) = if call.is_confirmed_by_guard {
+        (call.sent_at.midpoint(ended_at), CallOutcome::SUCCESS.status())
+    } else {
+        (ended_at, call.status())
+    };
+    call.deliveries.push(Delivery {
+        arrived_at: at,
+        responded_at: Some(at),
+        status,
+        effect_times: vec![at],
+        is_synthetic: true,
+        is_response_lost: call.is_confirmed_by_guard,
+        ..Delivery::default()
+    });
 }
 
 /// `same_object` gives `None` unless both sides name an object, so the response is compared with itself.

@@ -13,7 +13,7 @@
 mod curl;
 mod output;
 
-pub(in crate::import) use self::output::ShellOutput;
+pub(in crate::import) use self::output::{EXIT_TIMED_OUT, ShellOutput};
 use super::{
     ambiguous_network_or_http_error_in, classify_error, has_output_before_error, network_or_http_error_in,
     outcome_of_error, outcome_of_unflagged_result, says_program_did_not_start,

@@ -4,9 +4,10 @@
 
 use retryscope_core::internal::recipe;
 
-use super::{FindingKind, KeyBehavior};
+use super::{FindingCall, FindingKind, KeyBehavior};
 use crate::evidence::history::LinkReason;
-use crate::import::task::Task;
+use crate::import::access;
+use crate::import::task::{Call, Task};
 use crate::import::tool_kind::ToolKind;
 
 /// How the user can find out whether a possible duplicate is real. `None` for any other finding.
@@ -33,7 +34,7 @@ pub(super) fn how_to_settle(kind: FindingKind, task: &Task, weakest_link: Option
     }
 
     // The calls are one task, so only the number of effects is in doubt.
-    Some(if task.effect_source.is_some() {
+    Some(if task.effect_source.is_some() && !task.calls.iter().any(|call| call.is_confirmed_by_guard) {
         // The log has signs of an effect, such as an `INSERT` or a 201 response, but too few for an exact count.
         "Pass --effect to name the span that shows the write.".to_owned()
     } else if task.is_tool {
@@ -44,15 +45,54 @@ pub(super) fn how_to_settle(kind: FindingKind, task: &Task, weakest_link: Option
 }
 
 /// How to prevent a duplicate. `None` for a missing effect.
-pub(super) fn how_to_prevent(kind: FindingKind, task: &Task, key: KeyBehavior) -> Option<String> {
+pub(super) fn how_to_prevent(
+    kind: FindingKind,
+    task: &Task,
+    key: KeyBehavior,
+    calls: &[FindingCall],
+) -> Option<String> {
     if kind == FindingKind::Missing {
         return None;
     }
+    let is_behind_guard = task.calls.iter().any(|call| call.is_behind_guard);
     Some(match key {
         KeyBehavior::Same => "Make the service honour the idempotency key. retryscope probe tests that.".into(),
+        _ if is_behind_guard => recipe_followed_by(&advice_on_guard(task, calls)),
         KeyBehavior::Changed => recipe_followed_by(recipe::STARTER_HINT),
         KeyBehavior::None | KeyBehavior::Unknown => advice_for_keyless_task(task),
     })
+}
+
+/// Names the option of the guard that would have stopped the repeat.
+fn advice_on_guard(task: &Task, calls: &[FindingCall]) -> String {
+    let identity = identity_option(task, calls);
+    // `--strict` does not hold a call back after a success that the client has received.
+    let last_sent = task.calls.iter().rposition(|call| call.succeeded() || call.is_ambiguous()).unwrap_or_default();
+    let follows_success = task.calls[..last_sent].iter().any(Call::succeeded);
+    let strict = if follows_success { "" } else { " With --strict instead, a person checks after every such failure." };
+    format!(
+        "The guard let this repeat through. If you cannot change the agent, start the guard with {identity}, if those \
+         arguments identify one operation.{strict}"
+    )
+}
+
+/// Such as `--identity send_email=subject,to`, with the arguments that no attempt changed.
+fn identity_option(task: &Task, calls: &[FindingCall]) -> String {
+    const NAMES_MAX: usize = 6;
+    let is_plain = |name: &str| {
+        (1..=64).contains(&name.len())
+            && name.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-".contains(letter))
+    };
+
+    // The guard knows a tool by the server's own name for it, which only a prefix such as `mcp__mail__` sets apart.
+    let tool = access::base_name(&task.operation);
+    let tool = if access::has_server_prefix(&task.operation) && is_plain(tool) { tool } else { "TOOL" };
+
+    let arguments = calls[0].arguments.as_object().into_iter().flatten();
+    let unchanged = arguments.filter(|(name, value)| calls.iter().all(|call| call.arguments.get(name) == Some(value)));
+    let names: Vec<&str> = unchanged.map(|(name, _)| name.as_str()).collect();
+    let can_list = (1..=NAMES_MAX).contains(&names.len()) && names.iter().all(|name| is_plain(name));
+    format!("--identity {tool}={}", if can_list { names.join(",") } else { "ARG,...".to_owned() })
 }
 
 fn advice_for_keyless_task(task: &Task) -> String {

@@ -146,6 +146,10 @@ impl EventLog {
         options: &TrackedOptions,
         emit: &mut dyn FnMut(Task),
     ) -> Vec<String> {
+        // No more lines will come, and the grouping needs the memory.
+        drop(self.seen_lines);
+        self.events.shrink_to_fit();
+
         let mut warnings = Vec::from_iter(units::resolve_ambiguous_times(&mut self.events));
         self.events.sort_by_key(|event| (event.at, event.kind));
 

@@ -10,6 +10,7 @@ use std::collections::HashMap;
 use std::rc::Rc;
 
 use super::budget::ExpansionBudget;
+use super::origin::WriteOrigin;
 use super::preconditions::{self, Preconditions};
 use super::programs::{self, ProgramWrite};
 use super::syntax::{Command, Parser, StandardInput};
@@ -136,7 +137,7 @@ impl Finder {
         } else if let Some(code) = scripts::inline_code(&command) {
             self.search_code(code, scripts::without_version(scripts::base_name(program)), scope);
         } else if let Some(write) = programs::write_of(&command) {
-            self.add_write(write, scope);
+            self.add_write(write, WriteOrigin::command(command), scope);
         } else if let Some(file) = scripts::script_file(&command)
             && let Some(script) = self.written_files.remove(file)
         {
@@ -200,17 +201,17 @@ impl Finder {
         // The code itself may fail after the shell lines that it runs, so an error need not be theirs.
         self.list.note_fallible_step();
         if let Some(write) = code::direct_write(code, &literals, interpreter) {
-            self.add_write(write, scope);
+            self.add_write(write, WriteOrigin::code(code), scope);
         }
     }
 
-    fn add_write(&mut self, write: ProgramWrite, scope: &Scope) {
+    fn add_write(&mut self, write: ProgramWrite, origin: WriteOrigin, scope: &Scope) {
         let place = PlaceInCommand {
             is_detached: scope.is_detached,
             visibility: scope.visibility,
             preconditions: scope.preconditions.clone(),
             ..PlaceInCommand::new(write.program_kind)
         };
-        self.list.add(write, &scope.target, place);
+        self.list.add(write, origin, &scope.target, place);
     }
 }

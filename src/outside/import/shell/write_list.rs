@@ -9,6 +9,7 @@ use serde_json::{Map, Value, json};
 
 use super::CommandWrite;
 use super::arguments::ComparedArguments;
+use super::origin::WriteOrigin;
 use super::preconditions::Preconditions;
 use super::programs::ProgramWrite;
 use crate::import::failure::command::PlaceInCommand;
@@ -29,7 +30,13 @@ pub(in crate::import) struct WriteList {
 impl WriteList {
     /// `target` is the host or container on which the write runs, such as `db1` after `ssh db1`. It is empty if
     /// the command line names none.
-    pub(super) fn add(&mut self, write: ProgramWrite, target: &str, place_in_command: PlaceInCommand) {
+    pub(super) fn add(
+        &mut self,
+        write: ProgramWrite,
+        origin: WriteOrigin,
+        target: &str,
+        place_in_command: PlaceInCommand,
+    ) {
         let ProgramWrite { program, tool_kind, subcommand, access, .. } = write;
         let ComparedArguments { fields, key, key_name, credential_headers, .. } = write.compared_arguments;
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
@@ -61,6 +68,7 @@ impl WriteList {
                 key_name,
                 credential_headers,
                 place_in_command,
+                origin: Some(origin),
             });
         } else {
             self.limits_reached.insert(Limit::Writes);

@@ -87,6 +87,8 @@ impl CallNode {
             response: request.response.clone(),
             result_excerpt: request.result_excerpt.clone(),
             line: span.line,
+            // Of several writes in a span's command line, only the first is followed.
+            index_in_source: request.is_shell_or_code.then_some(0),
             ..Call::default()
         };
         Self {

@@ -13,6 +13,17 @@ use crate::import::write_kind::WriteKind;
 const REFUSING_SQLSTATES: &str = "08001 08004 0A 21 22 23 25 28 3D 3F 40001 40002 40P01 42 44 55 P0";
 /// A connection exception, an unknown completion, and a server's shutdown or I/O error.
 const UNCERTAIN_SQLSTATES: &str = "08 40003 57P 58";
+/// The products whose five-digit codes are SQLSTATEs. The error numbers that MySQL and MariaDB send have four digits.
+/// Those of Oracle and SQL Server may have five, as ORA-25405, "transaction status unknown", does.
+const SYSTEMS_WITH_SQLSTATES: &str = "postgresql cockroachdb aws.redshift redshift h2database h2 mysql mariadb";
+/// The attribute in which Go's otelpgx logs a SQLSTATE.
+const SQLSTATE_ATTRIBUTE: &str = "pgx.sql_state";
+/// The errors of MySQL and MariaDB that roll a statement back, or keep it from running: a violated constraint, a
+/// deadlock, a value that does not fit, a faulty statement, and a missing privilege.
+const MYSQL_REFUSALS: &str = "1022 1048 1062 1169 1216 1217 1451 1452 1586 3819 1205 1213 \
+    1264 1265 1292 1364 1365 1366 1406 1690 1054 1064 1136 1146 1142";
+/// The server itself has stopped waiting for a lock, and has rolled the statement back.
+const MYSQL_LOCK_WAIT_TIMEOUT: &str = "1205";
 /// The words in the error types and named codes of a refusal, as in `UniqueViolation` and `ER_DUP_ENTRY`. A bare
 /// `SyntaxError` is not among them, because JavaScript also throws that for an unreadable response.
 const REFUSAL_TYPES: &str = "duplicate key,dup entry,not unique,unique violation,key violation,null violation,\
@@ -147,14 +158,17 @@ pub(super) fn was_refused(record: &SpanRecord) -> bool {
     if is_batch(record) {
         return false;
     }
+    let attributes = ["db.response.status_code", "db.cosmosdb.status_code", "error.type", "exception.type"];
+    let codes: Vec<_> = attributes.iter().filter_map(|name| record.attribute_as_text(&[name])).collect();
+    let is_lock_wait_timeout = matches!(record.database(), Some("mysql" | "mariadb"))
+        && codes.iter().any(|code| code == MYSQL_LOCK_WAIT_TIMEOUT);
     let outcome = failure::outcome_of_error(&record.error_message());
-    if matches!(outcome, CallOutcome::TimedOut | CallOutcome::ConnectionReset) {
+    if outcome == CallOutcome::ConnectionReset || (outcome == CallOutcome::TimedOut && !is_lock_wait_timeout) {
         return false;
     }
 
-    let attributes = ["db.response.status_code", "db.cosmosdb.status_code", "error.type", "exception.type"];
-    let codes: Vec<_> = attributes.iter().filter_map(|name| record.attribute_as_text(&[name])).collect();
-    let by_code = codes.iter().find_map(|code| is_refusal_code(record.database()?, code));
+    let by_sqlstate = record.attribute_as_text(&[SQLSTATE_ATTRIBUTE]).and_then(|code| is_refusal_sqlstate(&code));
+    let by_code = by_sqlstate.or_else(|| codes.iter().find_map(|code| is_refusal_code(record.database()?, code)));
     if let Some(is_refusal) = by_code {
         return is_refusal;
     }
@@ -193,21 +207,38 @@ fn is_refusal_type(name: &str) -> bool {
     REFUSAL_TYPES.split(',').any(|words| spaced.contains(&format!(" {words} ")))
 }
 
-/// `None` if the code does not say. Of a product's own codes, only those for constraints and deadlocks are known.
+/// `None` if the code does not say. Of a product's own codes, only the most common are known.
 fn is_refusal_code(system: &str, code: &str) -> Option<bool> {
     let own_refusals = match system {
         "azure.cosmosdb" | "cosmosdb" | "couchdb" | "elasticsearch" => {
             return code.parse().ok().map(failure::is_rejection);
         }
-        "mysql" | "mariadb" => "1048 1062 1213 1451 1452",
+        // A violated check constraint. MySQL gives this number to another error.
+        "mariadb" if code == "4025" => return Some(true),
+        "mysql" | "mariadb" => MYSQL_REFUSALS,
         "microsoft.sql_server" | "mssql" => "515 547 1205 2601 2627",
-        "oracle.db" | "oracle" => "ORA-00001 ORA-00060",
+        // JDBC's instrumentation logs the bare number.
+        "oracle.db" | "oracle" => "ORA-00001 ORA-00060 1 60",
         "mongodb" => "11000",
         _ => "",
     };
 
+    if words::list_contains(own_refusals, code) {
+        return Some(true);
+    }
+
+    let may_be_own_number =
+        code.bytes().all(|byte| byte.is_ascii_digit()) && !words::list_contains(SYSTEMS_WITH_SQLSTATES, system);
+    match is_refusal_sqlstate(code) {
+        Some(true) if may_be_own_number => None,
+        by_sqlstate => by_sqlstate,
+    }
+}
+
+/// `None` if the code does not say.
+fn is_refusal_sqlstate(code: &str) -> Option<bool> {
     let is_in = |sqlstates: &str| code.len() == 5 && sqlstates.split(' ').any(|start| code.starts_with(start));
-    if own_refusals.split_whitespace().any(|refusal| refusal == code) || is_in(REFUSING_SQLSTATES) {
+    if is_in(REFUSING_SQLSTATES) {
         return Some(true);
     }
     is_in(UNCERTAIN_SQLSTATES).then_some(false)

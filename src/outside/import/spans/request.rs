@@ -18,7 +18,7 @@ use super::span::Interner;
 use crate::evidence::Fingerprint;
 use crate::evidence::arguments::Arguments;
 use crate::import::access::{Access, has_server_prefix};
-use crate::import::failure::GuardedEnding;
+use crate::import::failure::{self, GuardedEnding};
 use crate::import::limit::Limit;
 use crate::import::options::TrackedOptions;
 use crate::import::query;
@@ -308,16 +308,18 @@ struct Ending {
 impl Ending {
     fn of(record: &SpanRecord, call: &CallDetails) -> Self {
         let result = record.tool_result();
-        let by_guard = outcome_by_guard(record, call, result.as_ref().map(|result| result.text.as_str()));
+        let result_text = result.as_ref().map(|result| result.text.as_str());
+        let by_guard = ending_by_guard(record, call, result_text);
         let outcome = if record.kind.is_server_or_consumer() {
             record.status_sent_by_server().map(CallOutcome::Status)
         } else {
-            by_guard.or_else(|| record.outcome_for_caller())
+            let by_guard = by_guard.as_ref().map(|ending| ending.outcome);
+            by_guard.or_else(|| outcome_given_arguments(record, call, result_text))
         };
         let has_succeeded = outcome.is_some_and(CallOutcome::is_success);
 
         let response = match (by_guard, &result) {
-            (Some(CallOutcome::SUCCESS), _) => Some(Box::new(LoggedResponse::guard_replay())),
+            (Some(ending), _) => Some(ending.into_response()),
             (_, Some(result)) if has_succeeded => response_of_tool(&result.text, call),
             // Otherwise use the HTTP response, if the log recorded one.
             _ => record.response.clone().map(Box::new),
@@ -333,7 +335,11 @@ impl Ending {
 }
 
 /// `None` unless the guard replied to a tool call. A tracer may log that reply as the result or as the error.
-fn outcome_by_guard(record: &SpanRecord, call: &CallDetails, result: Option<&str>) -> Option<CallOutcome> {
+fn ending_by_guard<'a>(
+    record: &'a SpanRecord,
+    call: &CallDetails,
+    result: Option<&'a str>,
+) -> Option<GuardedEnding<'a>> {
     // A command can print any text, and an agent's own shell is never behind the guard.
     let is_own_shell = call.is_shell_or_code && call.tool_kind != ToolKind::Mcp && !has_server_prefix(&call.operation);
     if !record.runs_tool() || record.kind.is_server_or_consumer() || is_own_shell {
@@ -342,9 +348,23 @@ fn outcome_by_guard(record: &SpanRecord, call: &CallDetails, result: Option<&str
 
     let exception = record.string_attribute(&["exception.message", "error.message"]);
     let mut texts = [result, exception, Some(&record.status_message)].into_iter().flatten();
-    let ending =
-        texts.find_map(|text| GuardedEnding::of(text, record.has_failed, call.payload.arguments.as_deref()))?;
-    Some(ending.outcome)
+    texts.find_map(|text| GuardedEnding::of(text, record.has_failed, call.payload.arguments.as_deref()))
+}
+
+/// The span's outcome. An error that seems to refuse a tool's arguments is ambiguous if it is about other fields.
+fn outcome_given_arguments(record: &SpanRecord, call: &CallDetails, result: Option<&str>) -> Option<CallOutcome> {
+    let outcome = record.outcome_for_caller()?;
+    if matches!(outcome, CallOutcome::ApparentRejection | CallOutcome::UnexplainedError)
+        && record.runs_tool()
+        && let Some(arguments) = &call.payload.arguments
+    {
+        let message = record.error_message();
+        let mut errors = [Some(message.as_str()), result].into_iter().flatten();
+        if errors.any(|error| failure::may_blame_upstream_response(error, arguments)) {
+            return Some(CallOutcome::AmbiguousError);
+        }
+    }
+    Some(outcome)
 }
 
 /// Only ids, as in `{"id": "ch_1"}`, can show that two successes made two objects. A result without an id is not kept.

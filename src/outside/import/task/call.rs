@@ -49,10 +49,16 @@ pub(in crate::import) struct Call {
     pub response: Option<Box<LoggedResponse>>,
     /// The start of the result or error message.
     pub result_excerpt: Option<Box<str>>,
+    /// Whether the log has a reply of the guard to this call, or to another call of the same server.
+    pub is_behind_guard: bool,
+    /// Whether the client got no result, and a later warning of the guard says that the call succeeded.
+    pub is_confirmed_by_guard: bool,
 
     // Its place in the log.
     /// The call's line in the log, or 0 if that is unknown.
     pub line: usize,
+    /// Which of the writes in its command line or code this is, from 0. `None` if its tool runs neither.
+    pub index_in_source: Option<u8>,
     /// Whether the import's totals already include this call: from a copy in another file, or from another write in the
     /// same shell command, as in `curl -d a=1 URL; curl -d b=2 URL`.
     pub is_counted_elsewhere: bool,
@@ -142,6 +148,12 @@ impl Call {
     /// Whether the guard did not send the call, and gave it the successful result of an earlier one.
     pub(in crate::import) fn is_guard_replay(&self) -> bool {
         self.response.as_ref().is_some_and(|response| response.origin == ResponseOrigin::GuardReplay)
+    }
+
+    /// Whether the guard answered the call in place of the tool.
+    pub(in crate::import) fn has_guard_reply(&self) -> bool {
+        let origin = self.response.as_ref().map(|response| response.origin);
+        matches!(origin, Some(ResponseOrigin::GuardReplay | ResponseOrigin::GuardError))
     }
 
     /// What the client learned about the call's effect. If the log has no outcome, the view is `Ambiguous`.

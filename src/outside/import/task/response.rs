@@ -9,6 +9,8 @@ use std::collections::BTreeMap;
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
+use super::CallOutcome;
+use crate::evidence::guard_reply::{ListedArguments, ListedCall};
 use crate::evidence::route_objects::{RouteObjects, path_and_query};
 use crate::evidence::{Fingerprint, Outcome, Response, fields, is_object_id_field};
 use crate::import::access::Access;
@@ -28,6 +30,8 @@ pub(in crate::import) struct LoggedResponse {
     /// Whether the body reports a timeout or the like, although the status is a success.
     pub has_ambiguous_error: bool,
     pub origin: ResponseOrigin,
+    /// The earlier calls that a warning of the guard describes.
+    pub listed_calls: Box<[ListedCall]>,
 }
 
 /// What stands behind a response.
@@ -38,6 +42,8 @@ pub(in crate::import) enum ResponseOrigin {
     EchoOfRequest,
     /// The guard sent nothing, and gave the call the result of an earlier one.
     GuardReplay,
+    /// The guard wrote an error: a warning, a refusal, or the replay of an error.
+    GuardError,
 }
 
 /// A `Location` that names an object, such as `/orders/41`.
@@ -93,11 +99,17 @@ impl LoggedResponse {
             redirect: None,
             has_ambiguous_error: false,
             origin: ResponseOrigin::Service,
+            listed_calls: Box::default(),
         }
     }
 
     pub(in crate::import) fn guard_replay() -> Self {
         Self { origin: ResponseOrigin::GuardReplay, ..Self::without_object(Response::new(Outcome::Replay)) }
+    }
+
+    pub(in crate::import) fn guard_error(outcome: CallOutcome, listed_calls: Vec<ListedCall>) -> Self {
+        let without_object = Self::without_object(Response::new(outcome.conclusion()));
+        Self { origin: ResponseOrigin::GuardError, listed_calls: listed_calls.into(), ..without_object }
     }
 
     /// The evidence of this response. If it shares a main id with `earlier`, both get the same primary id.
@@ -120,7 +132,13 @@ impl LoggedResponse {
 
     /// The memory that counts towards the limit of an import.
     pub(in crate::import) fn counted_bytes(&self) -> usize {
+        let quoted_bytes = self.listed_calls.iter().map(|call| match &call.arguments {
+            ListedArguments::Quoted(json) => json.len(),
+            ListedArguments::SameAsWithheldCall | ListedArguments::Unknown => 0,
+        });
         memory::bytes_for_many_hashes(size_of_val(&*self.main_ids) + size_of_val(&*self.all_ids))
+            + size_of_val(&*self.listed_calls)
+            + quoted_bytes.sum::<usize>()
     }
 }
 

@@ -18,6 +18,9 @@ use crate::evidence::arguments::is_attempt_counter;
 use crate::evidence::fields;
 use crate::import::shell::{self, SourceText};
 
+const CODE_FIELDS: [&str; 6] = ["code", "script", "expression", "function", "source", "cell_source"];
+const COMMAND_FIELDS: [&str; 4] = ["command", "cmd", "commands", "input"];
+
 /// The command or code that a tool runs. `None` for any other tool.
 pub(super) fn source_text(tool: &str, input: &Map<String, Value>) -> Option<SourceText> {
     let name = RunnerName::parse(tool)?;
@@ -34,7 +37,7 @@ pub(super) fn source_text(tool: &str, input: &Map<String, Value>) -> Option<Sour
 /// | `run_code` | `{"code": "ls -l"}` | Code, by default |
 /// | `run_script` | `{"script": "deploy"}` | None |
 fn source_in_code_field(name: &RunnerName, input: &Map<String, Value>) -> Option<SourceText> {
-    let code = first_text(input, &["code", "script", "expression", "function", "source", "cell_source"])?;
+    let code = first_text(input, &CODE_FIELDS)?;
     // A single word may be the name of a script or a function, unless the tool is named like `run_code`.
     let is_single_word = !code.contains([' ', '(', '\n']);
     if is_single_word && !name.has_word("code") {
@@ -50,12 +53,10 @@ fn source_in_code_field(name: &RunnerName, input: &Map<String, Value>) -> Option
 
 /// The source in an argument such as `command`. It is normally taken for a shell line, even for `run_python`.
 fn source_in_command_field(name: &RunnerName, input: &Map<String, Value>) -> Option<SourceText> {
-    let field = ["command", "cmd", "commands", "input"].into_iter().find(|field| input.contains_key(*field))?;
+    let field = COMMAND_FIELDS.into_iter().find(|field| input.contains_key(*field))?;
     match (field, &input[field]) {
         ("input", value) => source_in_input_field(name, value),
-        ("commands", Value::Array(lines)) => {
-            Some(SourceText::Shell(lines.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("\n")))
-        }
+        ("commands", Value::Array(lines)) => Some(shell_lines(lines)),
         // A command in capitals, such as `SET a 1`, is for Redis, a game or a device.
         (_, Value::String(line)) if !name.suggests_shell() && line.split(' ').next().is_some_and(is_upper_case) => None,
         (_, command) => SourceText::shell(command),
@@ -72,6 +73,28 @@ fn source_in_input_field(name: &RunnerName, value: &Value) -> Option<SourceText>
         }
     }
     if name.suggests_shell() { SourceText::shell(value) } else { None }
+}
+
+/// The part of a runner's input that makes its write number `index`.
+///
+/// A report passes the input after its secrets have been masked, so that no part of a secret can be in the result.
+pub(in crate::import) fn text_of_write(input: &Value, index: usize) -> Option<String> {
+    let value = CODE_FIELDS.iter().chain(&COMMAND_FIELDS).find_map(|field| input.get(field))?;
+    let sources = match (input.get("commands"), value.as_str()) {
+        (Some(Value::Array(lines)), _) => [Some(shell_lines(lines)), None],
+        (_, text) => {
+            let (shell, code) = (SourceText::shell(value), text.map(|text| SourceText::Code(text.to_owned())));
+            let is_command = input.get("command").or(input.get("cmd")).is_some();
+            if is_command { [shell, None] } else { [code, shell] }
+        }
+    };
+    let writes =
+        sources.iter().flatten().map(|source| source.find_writes().writes).find(|writes| !writes.is_empty())?;
+    Some(writes.get(index)?.origin.as_ref()?.text())
+}
+
+fn shell_lines(lines: &[Value]) -> SourceText {
+    SourceText::Shell(lines.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("\n"))
 }
 
 /// Shells have too many names to list, such as `gitbash` and `pwsh7`. C#, F# and Java's `jshell` are not shells.

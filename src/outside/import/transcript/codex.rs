@@ -9,7 +9,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Entry, LoggedAs, ParsedRecord, ToolCall, ToolResult, content, messages, responses};
+use super::{Entry, LoggedAs, ParsedRecord, ToolCall, ToolResult, content, framing, messages, responses};
 use crate::import::format::LogFormat;
 use crate::import::input::time::SECOND_NS;
 
@@ -32,6 +32,12 @@ impl CodexReader {
             if is_stream_item && let Entry::Call(ToolCall { id, .. }) | Entry::Result(ToolResult { id, .. }) = entry {
                 *id = format!("{id}/{}", self.process_count);
             }
+            if let Entry::Result(result) = entry
+                && let Some(cause) = framing::without_codex_error_label(&result.text)
+            {
+                result.text = cause;
+                result.is_error = true;
+            }
         }
         Some(parsed)
     }
@@ -42,6 +48,11 @@ fn parse_line(line: &Value) -> Option<ParsedRecord> {
     let entries = match line["type"].as_str()? {
         "response_item" if is_injected_prompt(payload) => vec![Entry::UserMessage],
         "response_item" => {
+            if let Some(output) = payload.get("output").and_then(framing::without_codex_header) {
+                let is_flagged_as_error = false;
+                let entries = vec![Entry::result(&payload["call_id"], &output, is_flagged_as_error)];
+                return Some(ParsedRecord { format: Some(LogFormat::Codex), entries });
+            }
             // The payload is an item of OpenAI's Responses API, or else a chat message.
             let parsed = responses::parse(payload).or_else(|| messages::parse(payload));
             parsed.map(|parsed| parsed.entries).unwrap_or_default()
@@ -159,11 +170,7 @@ fn result_entry(id: &Value, item: &Value) -> Entry {
         let outputs = [&item["error"], &item["result"], &item["content_items"]];
         ToolResult::from_output(id, outputs.into_iter().find(|output| !output.is_null()).unwrap_or(&Value::Null))
     } else {
-        // `from_output` recognises a command's output and exit code by this shape.
-        ToolResult::from_output(
-            id,
-            &json!({ "output": command_output(item), "metadata": { "exit_code": item["exit_code"] } }),
-        )
+        ToolResult::from_output(id, &framing::command_output(command_output(item), item["exit_code"].as_i64()))
     };
 
     let was_denied_by_user = item["status"] == "declined";

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::ToolResult;
 use crate::evidence::{guard_reply, json_size};
+use crate::import::failure::command::EXIT_TIMED_OUT;
 use crate::import::input::time;
 use crate::import::limit::RESULT_DEPTH_MAX;
 use crate::import::{failure, shell};
@@ -49,9 +50,6 @@ pub(in crate::import) fn unwrapped_result(output: &Value) -> UnwrappedResult {
 impl ToolResult {
     /// Unwraps an MCP result, a `LangChain` tool message, or the JSON in which Codex reports a command.
     pub(super) fn from_output(call_id: &Value, output: &Value) -> Self {
-        /// The exit code of `timeout(1)`, which Codex uses too.
-        const TIMED_OUT: i64 = 124;
-
         let mut metadata = WrapperMetadata::default();
         let Innermost { value, mut text, is_too_deep } = remove_wrappers(output, &mut metadata, RESULT_DEPTH_MAX);
 
@@ -60,7 +58,7 @@ impl ToolResult {
             .or_else(|| ["exit_code", "exitCode", "returncode"].iter().find_map(|name| value[name].as_i64()))
             .or_else(|| exit_code_in(&text));
         // The call's outcome is later read from its text, so the text must mention the timeout.
-        if exit_code == Some(TIMED_OUT) && !text.contains("timed out") {
+        if exit_code == Some(EXIT_TIMED_OUT) && !text.contains("timed out") {
             text.insert_str(0, "timed out: ");
         }
 

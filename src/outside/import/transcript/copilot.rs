@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::content::message_text;
-use super::{Entry, ParsedRecord};
+use super::{Entry, ParsedRecord, framing};
 use crate::import::format::LogFormat;
 
 pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
@@ -17,7 +17,13 @@ pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
         "tool.execution_complete" => {
             let outputs = [&data["error"]["message"], &data["error"], &data["result"]["content"], &data["result"]];
             let output = outputs.into_iter().find(|output| !output.is_null());
-            Some(Entry::result(id, output.unwrap_or(&Value::Null), data["success"] == false))
+            let output = output.unwrap_or(&Value::Null);
+            let is_error = data["success"] == false;
+            let unframed = output.as_str().and_then(|text| {
+                let without_label = if is_error { framing::without_copilot_label(text) } else { None };
+                without_label.or_else(|| framing::without_copilot_footer(text))
+            });
+            Some(Entry::result(id, unframed.as_ref().unwrap_or(output), is_error))
         }
         _ => return None,
     };

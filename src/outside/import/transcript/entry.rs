@@ -3,6 +3,8 @@
 //! A [record](super) may hold several entries. For example, a message in which the model says
 //! "Paying now" and calls `pay` gives an `Entry::AssistantMessage` and an `Entry::Call`.
 
+use std::borrow::Cow;
+
 use serde_json::Value;
 
 use super::content;
@@ -81,10 +83,26 @@ impl ToolResult {
     pub(super) fn outcome(&self) -> CallOutcome {
         if let Some(ending) = failure::GuardedEnding::of(&self.text, self.is_error, None) {
             ending.outcome
+        } else if self.has_exit_code_of_signal() {
+            let by_text = failure::outcome_of_error(&self.text);
+            if by_text.is_ambiguous() { by_text } else { CallOutcome::AmbiguousError }
         } else if self.is_error {
             failure::outcome_of_error(&self.text)
         } else {
             failure::outcome_of_unflagged_result(&self.text)
+        }
+    }
+
+    /// Whether a command was killed. The text need not say so, because a client's header is not part of it.
+    pub(super) fn has_exit_code_of_signal(&self) -> bool {
+        ShellOutput { text: "", ..self.as_command_output() }.was_killed()
+    }
+
+    /// The text for a report. A command that failed silently has only its exit code to show.
+    pub(super) fn shown_text(&self) -> Cow<'_, str> {
+        match self.exit_code {
+            Some(code) if code != 0 && self.text.trim().is_empty() => format!("Exit code {code}").into(),
+            _ => self.text.as_str().into(),
         }
     }
 

@@ -11,7 +11,7 @@
 use serde_json::Value;
 
 use super::content::{self, message_text};
-use super::{Entry, LoggedAs, ParsedRecord, ToolCall, ToolResult};
+use super::{Entry, LoggedAs, ParsedRecord, ToolCall, ToolResult, framing};
 use crate::import::format::LogFormat;
 use crate::import::input::item::trim_punctuation;
 
@@ -188,15 +188,19 @@ fn add_gemini_cli_calls(message: &Value, parsed: &mut ParsedRecord) {
             // The call has no result yet. A later copy of the message may have one.
             None => continue,
         };
-        parsed.entries.push(gemini_result(&id, output, has_failed));
+        parsed.entries.push(gemini_result(&id, &call["name"], output, has_failed));
     }
 }
 
-fn gemini_result(id: &Value, response: &Value, has_failed: bool) -> Entry {
-    match response.get("error").filter(|error| !error.is_null()) {
-        Some(error) => Entry::result(id, error, true),
-        None => Entry::result(id, response, has_failed),
+fn gemini_result(id: &Value, tool: &Value, response: &Value, has_failed: bool) -> Entry {
+    if let Some(error) = response.get("error").filter(|error| !error.is_null()) {
+        let unframed = error.as_str().and_then(framing::without_gemini_error_sentence);
+        return Entry::result(id, unframed.as_ref().unwrap_or(error), true);
     }
+    // Gemini CLI's responses have no other member.
+    let output = response.as_object().filter(|members| members.len() == 1).and(response["output"].as_str());
+    let unframed = output.map(|output| framing::without_gemini_labels(output, tool == "run_shell_command"));
+    Entry::result(id, unframed.as_ref().unwrap_or(response), has_failed)
 }
 
 /// Reads a content block that is a tool call or a result.
@@ -205,11 +209,16 @@ fn add_block(block: &Value, parsed: &mut ParsedRecord) {
     let (format, entry) = if kind.ends_with("tool_use") {
         (LogFormat::Anthropic, Entry::call(&block["id"], &block["name"], &block["input"]))
     } else if kind.ends_with("tool_result") {
-        (LogFormat::Anthropic, Entry::result(&block["tool_use_id"], &block["content"], block["is_error"] == true))
+        let is_error = block["is_error"] == true;
+        let unframed = if is_error { framing::without_claude_code_header(&block["content"]) } else { None };
+        (
+            LogFormat::Anthropic,
+            Entry::result(&block["tool_use_id"], unframed.as_ref().unwrap_or(&block["content"]), is_error),
+        )
     } else if let Some(call) = block.get("functionCall").or(block.get("function_call")) {
         (LogFormat::Gemini, Entry::call(id_or_name(call), &call["name"], &call["args"]))
     } else if let Some(result) = block.get("functionResponse").or(block.get("function_response")) {
-        (LogFormat::Gemini, gemini_result(id_or_name(result), &result["response"], false))
+        (LogFormat::Gemini, gemini_result(id_or_name(result), &result["name"], &result["response"], false))
     } else {
         return;
     };

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{Entry, ParsedRecord, content};
+use super::{Entry, ParsedRecord, content, framing};
 use crate::import::format::LogFormat;
 
 pub(super) fn parse(item: &Value) -> Option<ParsedRecord> {
@@ -21,10 +21,15 @@ pub(super) fn parse(item: &Value) -> Option<ParsedRecord> {
                 Entry::result(id, &item["status"], item["status"] == "failed"),
             ]
         }
-        "function_call_output" | "shell_call_output" | "custom_tool_call_output" | "local_shell_call_output" => {
+        kind @ ("function_call_output"
+        | "shell_call_output"
+        | "custom_tool_call_output"
+        | "local_shell_call_output") => {
             // `Entry::result` can still find an error in the output itself.
             let is_flagged_as_error = false;
-            vec![Entry::result(id, &item["output"], is_flagged_as_error)]
+            let unframed =
+                if kind == "shell_call_output" { framing::without_shell_call_outcomes(&item["output"]) } else { None };
+            vec![Entry::result(id, unframed.as_ref().unwrap_or(&item["output"]), is_flagged_as_error)]
         }
         // The API runs a remote MCP tool itself, so the item has both the call and its result.
         "mcp_call" => {

@@ -39,6 +39,12 @@ fn occurs_in(phrase: &phrases::Phrase, text: &str) -> bool {
     (0..words.len()).any(|start| phrase.find_at(&words, start).is_some())
 }
 
+/// Reads the error of a call whose only argument is `title`.
+fn read_with_title(text: &str) -> Reason {
+    let call = CallInfo { tool: None, arguments: Some(&serde_json::json!({"title": "Tea"})) };
+    classify(RawResponse::Logged { text, is_error: true }, call).reason
+}
+
 #[expect(clippy::match_same_arms, reason = "each arm has its own example")]
 fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
     let flagged = read_flagged(example);
@@ -82,6 +88,13 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         PhraseList::BadResponse | PhraseList::DecoderError => flagged == Reason::BadUpstreamResponse,
         // "[Invalid argument]: Unexpected end of JSON input".
         PhraseList::OwnInput => flagged.kind() == ResponseKind::OrdinaryError,
+        // "notes.0.path: [Expected] string", in a call without `notes`.
+        PhraseList::FieldComplaint => read_with_title(example) == Reason::BadUpstreamResponse,
+        // "package.[json]: invalid syntax", and "[params]: Required".
+        PhraseList::NameEnding => read_with_title(example).kind() == ResponseKind::OrdinaryError,
+        PhraseList::RequestRoot => {
+            read_with_title(&example.replace(": Required", ".title: Required")) == Reason::LooksLikeRefusal
+        }
         // "[Invalid] amount".
         PhraseList::Refusal => flagged == Reason::LooksLikeRefusal,
         // "The user doesn't want to proceed". In a log, these are the harness's words, and prove that the call never

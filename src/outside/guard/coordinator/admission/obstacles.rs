@@ -11,13 +11,11 @@
 //! | another directory | Nothing |
 
 use super::{Admission, AdmissionStep, find_call};
+use crate::evidence::guard_reply::QUOTED_CALLS_MAX;
 use crate::guard::coordinator::{BlockingCall, ClientLearns, ReplyContent};
 use crate::guard::decision::{EarlierCall, RelationToEarlierCall, WithheldUntil, WithholdReason};
 use crate::guard::record::Record;
 use crate::guard::store::{CallPayload, Result};
-
-/// How many earlier calls a warning quotes. It lists the ids of the others.
-const QUOTED_CALLS_MAX: usize = 3;
 
 impl<Message> Admission<'_, Message> {
     /// Refuses the repeat of a call whose outcome is unknown, until a person has said whether that call took effect.

@@ -6,11 +6,13 @@
 use std::fmt::Write as _;
 
 use super::{REMINDER_COLUMNS_MAX, RESULT_COLUMNS_MAX, cite_call, quote_response};
+use crate::evidence::guard_reply::QUOTED_ARGUMENTS;
 use crate::guard::coordinator::{BlockingCall, CallLabel};
 use crate::guard::decision::RelationToEarlierCall;
 use crate::guard::record::{ReplayLimit, State, now};
 use crate::mcp::rpc::excerpt;
 
+/// `import` [recognises](crate::evidence::guard_reply::OTHER_ENVIRONMENT) the start of this sentence.
 const OTHER_ENVIRONMENT_NOTE: &str = "It may come from another environment, such as another account or database, so its \
     response is not shown.";
 
@@ -31,7 +33,7 @@ pub(super) fn describe_blocking_call(blocking: &BlockingCall) -> String {
     let arguments_may_differ =
         reason.relation == RelationToEarlierCall::OtherArguments || record.identity_digest.is_some();
     if arguments_may_differ && !payload.arguments.is_empty() {
-        _ = write!(text, "\n  Its arguments, quoted as data: {}", excerpt(&payload.arguments, REMINDER_COLUMNS_MAX));
+        _ = write!(text, "\n{QUOTED_ARGUMENTS}{}", excerpt(&payload.arguments, REMINDER_COLUMNS_MAX));
     }
     if let Some(response) = &payload.response {
         // Even a delivered success may not have reached the model: the client may have just timed out, or its SDK may
@@ -68,7 +70,8 @@ fn why_not_replayed(
     None
 }
 
-/// Completes the sentence "Call 7 ...".
+/// Completes the sentence "Call 7 ...". `import` [takes](crate::evidence::guard_reply::listed_calls) a phrase that starts
+/// with "succeeded" for an effect.
 fn outcome_phrase(blocking: &BlockingCall) -> &'static str {
     let BlockingCall { reason, earlier, .. } = blocking;
     if reason.relation == RelationToEarlierCall::RepeatInOtherDirectory {

@@ -13,7 +13,7 @@ use crate::import::failure::network_or_http_error_in;
 use crate::import::task::CallOutcome;
 
 /// The exit code of `timeout(1)`, which Codex uses too.
-const EXIT_TIMED_OUT: i64 = 124;
+pub(in crate::import) const EXIT_TIMED_OUT: i64 = 124;
 /// How harnesses say that a command is still running. The handle with which the agent can poll it comes next.
 const RUNNING_NOTICES: [&str; 5] = [
     "Process running with session ID ",
@@ -87,7 +87,7 @@ impl<'a> ShellOutput<'a> {
         after_notice.split(|letter: char| !letter.is_alphanumeric() && letter != '_' && letter != '-').next()
     }
 
-    pub(super) fn was_killed(self) -> bool {
+    pub(in crate::import) fn was_killed(self) -> bool {
         // A shell reports signal N as 128 + N, and Python as -N. 255 is left out, as `ssh` uses it for any failure.
         if self.exit_code.is_some_and(|code| code < 0 || (129..255).contains(&code)) {
             return true;

@@ -26,21 +26,17 @@ pub(super) fn build(file_index: usize, name: TaskName<'_>, events: Vec<&Event>, 
     without_calls.file_index = file_index;
     without_calls.trace_or_session_id = if name == TaskName::Unnamed { None } else { Some(label) };
 
-    let mut calls = collect_calls(events);
-    // The calls with a name are one task, which shows the next write itself.
-    if name == TaskName::Unnamed {
-        for next in 1..calls.len() {
-            if calls[next - 1].call.is_ambiguous() {
-                let next_write = without_calls.with_only(&calls[next].call);
-                calls[next - 1].call.context = Some(Box::new(CallContext::new(&without_calls, Some(next_write))));
-            }
-        }
-    }
-    let groups = group_calls(name, calls);
+    let mut collected = collect_calls(events);
+    let groups = group_calls(name, &mut collected);
 
     let is_only_task = groups.len() == 1;
     for group in groups {
-        let calls = group.into_iter().map(|collected| collected.call).collect();
+        let calls = if is_only_task {
+            // A task with all the calls shows the next write itself.
+            std::mem::take(&mut collected).into_iter().map(|collected| collected.call).collect()
+        } else {
+            group.into_iter().map(|index| call_with_context(&collected, index, &without_calls)).collect()
+        };
         let mut task = Task { calls, ..without_calls.clone() };
         // With several tasks, nothing says which one the report is about.
         task.report = if is_only_task { report } else { None };
@@ -51,6 +47,18 @@ pub(super) fn build(file_index: usize, name: TaskName<'_>, events: Vec<&Event>, 
         count::count_effects_unless_read_only(&mut task, LogCoverage::EVENT_LOG);
         emit(task);
     }
+}
+
+/// A copy of a call that also has the next write, if the call may turn out to be open. A context is larger than its
+/// call, so it is made only for the task that is being emitted.
+fn call_with_context(calls: &[CollectedCall], index: usize, task: &Task) -> Call {
+    let mut call = calls[index].call.clone();
+    if call.is_ambiguous()
+        && let Some(next) = calls.get(index + 1)
+    {
+        call.context = Some(Box::new(CallContext::new(task, Some(task.with_only(&next.call)))));
+    }
+    call
 }
 
 struct CollectedCall {
@@ -83,6 +91,7 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
         *task_field_hash = task_field_hash.or(event.payload.task_field_hash);
         apply_to_call(event, call);
     }
+    calls.shrink_to_fit();
     calls.sort_by_key(|collected| collected.call.sent_at);
     calls
 }
@@ -133,7 +142,9 @@ fn apply_to_call(event: &Event, call: &mut Call) {
 
 /// Splits unnamed calls into tasks by their keys, arguments and order. Named calls stay together, but take this step
 /// too, because it also stores each call's `link_reason`: why the call belongs to its task.
-fn group_calls(task: TaskName<'_>, calls: Vec<CollectedCall>) -> Vec<Vec<CollectedCall>> {
+///
+/// Returns the indices of each task's calls.
+fn group_calls(task: TaskName<'_>, calls: &mut [CollectedCall]) -> Vec<Vec<usize>> {
     // Calls are compared if they have the same route, such as `POST /orders`. An event log has no routes, so all these
     // calls use the task's name in place of one.
     let placeholder_route = Fingerprint::of(task.as_str());
@@ -151,5 +162,8 @@ fn group_calls(task: TaskName<'_>, calls: Vec<CollectedCall>) -> Vec<Vec<Collect
         })
         .collect();
     let memberships = history::group_into_tasks(&logged);
-    split_into_tasks(calls, &memberships, |collected| &mut collected.call)
+    drop(logged);
+
+    let groups = split_into_tasks(calls.iter_mut().enumerate().collect(), &memberships, |(_, it)| &mut it.call);
+    groups.into_iter().map(|group| group.into_iter().map(|(index, _)| index).collect()).collect()
 }

@@ -18,6 +18,7 @@ use crate::evidence::Fingerprint;
 use crate::evidence::history::{self, LoggedCall, TaskMembership};
 use crate::import::access::Access;
 use crate::import::format::LogFormat;
+use crate::import::guard_notes::{self, ToolCall};
 use crate::import::input::time::SECOND_NS;
 use crate::import::spans::calls::CallNode;
 use crate::import::spans::tree::SpanTree;
@@ -31,6 +32,8 @@ impl TaskBuilder<'_> {
     /// Stores each call's task in `level.memberships`, and its top task in `level.top_task_ids`.
     /// The level `above` must already be grouped.
     pub(super) fn group(&self, level: &mut Level, above: Option<&Level>) {
+        self.apply_guard_notes(&mut level.nodes);
+
         let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.facts_in_tree(node)).collect();
         // If a piece of work ran twice, mark the matching calls of its two runs, so that they join one task.
         match above {
@@ -44,6 +47,22 @@ impl TaskBuilder<'_> {
         // The two charges and the two orders are one mistake. Their shared top task lets it be reported once.
         let members = level.nodes.iter().zip(&level.memberships);
         level.top_task_ids = members.map(|(node, membership)| top_task_of(node, membership, above)).collect();
+    }
+
+    fn apply_guard_notes(&self, nodes: &mut [CallNode]) {
+        if !nodes.iter().any(|node| node.call.has_guard_reply()) {
+            return;
+        }
+        let calls = nodes.iter_mut().filter_map(|node| {
+            let tool = &self.tree.spans[node.span].request()?.operation;
+            Some(ToolCall { tool, scope: self.conversation_or_trace(node), call: &mut node.call })
+        });
+        guard_notes::apply(&mut calls.collect::<Vec<_>>());
+    }
+
+    /// An agent's spans may name their conversation, as in `gen_ai.conversation.id`. It can cover several traces.
+    fn conversation_or_trace(&self, node: &CallNode) -> Fingerprint {
+        self.annotations.conversation(node.span).unwrap_or_else(|| self.trace_hash(node))
     }
 
     /// The facts by which a call is grouped: its own, and those that its place in the tree adds.
@@ -86,9 +105,8 @@ impl TaskBuilder<'_> {
 
     /// If the call failed, its retry is first sought in the same conversation, or else in the same trace.
     fn set_where_to_seek_retry(&self, facts: &mut LoggedCall<'_>, node: &CallNode) {
-        // An agent's spans may name their conversation, as in `gen_ai.conversation.id`. It can cover several traces.
         let conversation = self.annotations.conversation(node.span);
-        facts.scope = conversation.unwrap_or_else(|| self.trace_hash(node));
+        facts.scope = self.conversation_or_trace(node);
         // Some retries are expected outside that scope. If a nightly job fails, the retry comes in the job's next run.
         facts.expected_retry_location = retry_location::expected(self.tree, node, conversation);
     }

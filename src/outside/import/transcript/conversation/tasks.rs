@@ -20,6 +20,7 @@ use crate::import::analysis::AnalysisBuilder;
 use crate::import::count::{self, LogCoverage};
 use crate::import::doubt::{DoubtList, DoubtedPair};
 use crate::import::finding::FindingKind;
+use crate::import::guard_notes::{self, ToolCall};
 use crate::import::limit::{Limit, LimitHit};
 use crate::import::open_call::{OpenCallKind, UnsettledCall};
 use crate::import::task::{CallContext, CallOutcome, Task, split_into_tasks};
@@ -37,6 +38,7 @@ impl Conversation {
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
         repeats::doubt_outcomes_of_repeated_writes(&mut writes, &self.changes);
+        apply_guard_notes(&mut writes, conversation_id);
 
         let other_owner = |index: ToolCallIndex| owners.other_owner(self.call_identities[index], conversation_id);
 
@@ -159,6 +161,14 @@ impl Conversation {
         // A transcript has only the client's side, so the effects are inferred from the responses.
         count::count_effects_unless_read_only(&mut task, LogCoverage::TRANSCRIPT);
         task
+    }
+}
+
+fn apply_guard_notes(writes: &mut [Write], conversation_id: ConversationId) {
+    if writes.iter().any(|write| write.call.has_guard_reply()) {
+        let scope = Fingerprint::of(conversation_id);
+        let calls = writes.iter_mut().map(|write| ToolCall { tool: &write.tool_name, scope, call: &mut write.call });
+        guard_notes::apply(&mut calls.collect::<Vec<_>>());
     }
 }
 

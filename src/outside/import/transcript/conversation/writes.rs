@@ -18,7 +18,7 @@ use crate::import::failure::command::ShellOutput;
 use crate::import::failure::{GuardedEnding, ResultConfirmation, command};
 use crate::import::format::LogFormat;
 use crate::import::limit::Limit;
-use crate::import::task::{Call, CallOutcome, LoggedResponse, SuppliedIds, TimedOutcome, excerpt};
+use crate::import::task::{Call, CallOutcome, SuppliedIds, TimedOutcome, excerpt};
 use crate::import::tool::{Receipt, ToolUse, WriteOutline, response_with_object_id};
 use crate::import::tool_kind::ToolKind;
 use crate::import::transcript::{EntryOrigin, ToolResult};
@@ -81,13 +81,13 @@ impl Conversation {
         self.memory_usage.count_writes(&parsed_writes);
 
         let first = self.writes.len();
-        for parsed in parsed_writes {
-            self.add_write(parsed, origin, format);
+        for (index, parsed) in parsed_writes.into_iter().enumerate() {
+            self.add_write(parsed, index, origin, format);
         }
         first..self.writes.len()
     }
 
-    fn add_write(&mut self, parsed: ToolUse, origin: EntryOrigin, format: LogFormat) {
+    fn add_write(&mut self, parsed: ToolUse, index_in_call: usize, origin: EntryOrigin, format: LogFormat) {
         let tool_call_index = self.tool_call_count() - 1;
         let tool_name: Arc<str> = parsed.tool_name.into();
         // This later shows whether the agent called a tool again while its command still ran in the background.
@@ -101,6 +101,7 @@ impl Conversation {
                 key: parsed.payload.key,
                 arguments: parsed.payload.arguments,
                 line: origin.line,
+                index_in_source: parsed.place_in_command.as_ref().and(u8::try_from(index_in_call).ok()),
                 ..Call::default()
             },
             tool_call_index,
@@ -137,17 +138,20 @@ impl Conversation {
         for write in &mut self.writes[writes] {
             let outcome = write.outcome(result);
             write.call.end = Some(TimedOutcome { at: self.current_step, outcome });
-            write.call.result_excerpt = excerpt(&result.text);
+            write.call.result_excerpt = excerpt(&result.shown_text());
             self.memory_usage.text_bytes += write.call.result_excerpt.as_deref().map_or(0, str::len);
             write.set_timestamps(origin.time_ns, result.duration_ns);
-            if !outcome.is_success() {
-                continue;
+            if outcome.is_success() {
+                write.read_success(result, is_only_write);
+            } else if let Some(ending) = write.guarded_ending(result) {
+                write.call.response = Some(ending.into_response());
             }
-
-            write.read_success(result, is_only_write);
             self.memory_usage.text_bytes += write.call.response.as_ref().map_or(0, |response| response.counted_bytes());
             self.memory_usage.text_bytes += write.receipt.as_ref().map_or(0, Receipt::counted_bytes);
 
+            if !outcome.is_success() {
+                continue;
+            }
             // Skip a write that was only guessed from a script's source code, if the log also has the calls that the
             // script really made. Those calls record their own changes.
             if write.is_superseded_guess {
@@ -168,9 +172,10 @@ impl Write {
     /// from any of them, so it counts for none.
     fn read_success(&mut self, result: &ToolResult, is_only_write: bool) {
         let output = if let Some(replay) = self.guarded_ending(result) {
-            self.call.response = Some(Box::new(LoggedResponse::guard_replay()));
+            let output = replay.result;
+            self.call.response = Some(replay.into_response());
             self.confirmation = Some(ResultConfirmation::Confirmed);
-            replay.result
+            output
         } else {
             // The header that a harness puts before a command's output is no confirmation.
             let output = if self.is_shell_or_code() { result.as_command_output().printed_text() } else { &result.text };
@@ -252,6 +257,9 @@ impl Write {
         // So classify it again with the arguments, which makes the classifier ignore the echoed words.
         let arguments = self.call.arguments.as_ref().map(|arguments| Value::from(arguments.to_shown_map()));
         let classification = classify(&result.text, arguments.as_ref());
+        if result.has_exit_code_of_signal() && classification.kind != ResponseKind::AmbiguousError {
+            return CallOutcome::AmbiguousError;
+        }
         let is_unrecognised_error = classification.reason == Reason::OtherError;
         let sounds_partly_done = classification.reason == Reason::PartialFailure;
 

@@ -11,7 +11,7 @@ use crate::import::format::LogFormat;
 use crate::import::options::TrackedOptions;
 use crate::import::transcript::content::{self, message_text};
 use crate::import::transcript::conversation::Conversation;
-use crate::import::transcript::{Entry, EntryOrigin};
+use crate::import::transcript::{Entry, EntryOrigin, framing};
 
 /// Builds one conversation from the steps of each trace.
 ///
@@ -97,7 +97,9 @@ impl TracedStep {
                 // The status message serves as the result if the step failed, or has no output.
                 let uses_message = self.has_status_message() && (self.is_error() || self.output.is_empty());
                 let output = if uses_message { self.status_message.clone() } else { self.output.value() };
-                Entry::result(&id, &output, self.is_error())
+                let error = if self.is_error() { output.as_str() } else { None };
+                let unframed = error.and_then(framing::without_langsmith_stack_trace);
+                Entry::result(&id, &unframed.unwrap_or(output), self.is_error())
             }
         }
     }

@@ -1,0 +1,94 @@
+//! Which errors rule out an effect, and which hide one?
+
+use serde_json::json;
+
+use crate::import::harness::strict_status;
+use crate::import::spans::{otlp, tool};
+use crate::import::transcripts::{call, chat};
+
+/// Whether `import --check --strict` passes a call with this error and its corrected retry.
+fn passes_with_corrected_retry(error: &str) -> bool {
+    let first = json!({"review": 7, "position": {"newPath": "a.py"}, "body": "See the notes."});
+    let second = json!({"review": 7, "position": {"newPath": "a.py", "oldPath": "a.py"}, "body": "See the notes."});
+    let flagged = json!({"content": [{"type": "text", "text": error}], "isError": true}).to_string();
+    strict_status(&chat(&[call("create_thread", &first, &flagged), call("create_thread", &second, "Created")]), &[])
+        == 0
+}
+
+#[test]
+fn a_complaint_about_a_nested_field_is_a_refusal_only_if_the_call_has_its_root() {
+    for template in [
+        "MCP error -32603: Invalid arguments: ROOT.0.id: Expected string, received null",
+        "Invalid arguments: review: Required, ROOT.id: Required",
+        "Validation error: Expected string, received null at \"ROOT[0].id\"",
+        "✖ Invalid input: expected string, received null\n  → at ROOT[0].id",
+        "1 validation error for Thread\nROOT.0.id\n  Input should be a valid string [type=string_type]",
+        "ValidationError: \"ROOT[0].id\" must be a string",
+        r#"Invalid input: [{"code":"invalid_type","path":["ROOT",0,"id"],"message":"Required"}]"#,
+        "[\n  {\n    \"code\": \"invalid_type\",\n    \"path\": [\n      \"ROOT\",\n      0\n    ],\n    \"message\": \"Required\"\n  }\n]",
+    ] {
+        assert!(passes_with_corrected_retry(&template.replace("ROOT", "position")), "{template}");
+        assert!(!passes_with_corrected_retry(&template.replace("ROOT", "notes")), "{template}");
+    }
+}
+
+#[test]
+fn other_dotted_names_leave_a_refusal_as_it_is() {
+    for error in [
+        "Invalid arguments: oldPath: Required",
+        "params.position.oldPath: Required",
+        "HTTP 422: notes.0.id: Required",
+        r#"{"status": 400, "message": "validation failed: notes[0].id should be defined"}"#,
+        "settings.yaml: invalid syntax",
+        "NOT NULL constraint failed: threads.author",
+        "pydantic.errors.UserError: invalid review",
+        "Error: invalid review\n    at Threads.create (threads.js:7)",
+    ] {
+        assert!(passes_with_corrected_retry(error), "{error}");
+    }
+}
+
+#[test]
+fn a_tool_span_is_read_with_its_arguments_too() {
+    for (root, passes) in [("position", true), ("notes", false)] {
+        let error = format!("Invalid arguments: {root}.0.id: Expected string, received null");
+        let span = tool("a1", "create_thread", &json!({"position": [{}]}), 0..100).failed(&error);
+
+        assert_eq!(strict_status(&otlp(&[span]), &[]) == 0, passes, "{root}");
+    }
+}
+
+#[test]
+fn a_page_without_a_status_hides_its_cause_if_a_gateway_wrote_it() {
+    let page = |title: &str, text: &str| {
+        format!("<html>\n<title>{title}</title>\n<h1>Sorry.</h1>\n<p>{text}<br/>\nTry later.</p>\n</html>")
+    };
+    let sentence = "Sorry, the page you are looking for is currently unavailable.";
+
+    assert!(!passes_with_corrected_retry(&page("Error", sentence)));
+    assert!(!passes_with_corrected_retry(&format!("Request failed: {}", page("Error", sentence))));
+    assert!(passes_with_corrected_retry(&page("404 Not Found", sentence)));
+    assert!(passes_with_corrected_retry(&page("Error", "The review is closed.")));
+}
+
+#[test]
+fn a_command_that_never_connected_may_run_again() {
+    let command = json!({"command": "gh pr comment 7 --body Fixed"});
+    for (error, status) in [
+        ("error connecting to api.git.test\ncheck your internet connection or https://githubstatus.com", 0),
+        (r#"Post "https://git.test/graphql": tls: failed to verify certificate: x509: OSStatus -26276"#, 0),
+        (r#"Post "https://git.test/graphql": dial tcp 192.0.2.6:443: connect: operation not permitted"#, 0),
+        (r#"Post "https://git.test/graphql": dial tcp 192.0.2.6:443: i/o timeout"#, 0),
+        (r#"Post "https://git.test/graphql": net/http: TLS handshake timeout"#, 0),
+        (r#"Post "https://git.test/graphql": read tcp 10.0.0.2:5000->192.0.2.6:443: i/o timeout"#, 1),
+        ("request timed out\nretrying: dial tcp 192.0.2.6:443: connect: no route to host", 1),
+        // Programs also print these two after any failed request.
+        ("Error connecting to the API", 1),
+        ("Failed. Check your internet connection or try again.", 1),
+    ] {
+        let failed = json!({"output": error, "metadata": {"exit_code": 1}}).to_string();
+        let log = chat(&[call("Bash", &command, &failed), call("Bash", &command, "Done")]);
+
+        assert_eq!(strict_status(&log, &[]), status, "{error}");
+    }
+}
