@@ -25,7 +25,7 @@ use super::format::LogFormat;
 use super::memory;
 use super::options::Options;
 use super::source_file::SourceFile;
-use super::task::{Call, CallContext, CallOutcome, ResponseOrigin, Task, TimedOutcome};
+use super::task::{Call, CallOutcome, ResponseOrigin, Task, TimedOutcome};
 use crate::evidence::history::LinkReason;
 use crate::evidence::{Fingerprint, Outcome};
 
@@ -110,21 +110,6 @@ pub(super) fn unseen_effect(task: &Task) -> Option<usize> {
     let has_seen_success = successes(task).next().is_some()
         || task.calls.iter().any(|call| call.is_confirmed_by_guard || call.client_view().outcome.looks_successful());
     (!has_seen_success && may_hide_duplicate(task)).then_some(index)
-}
-
-/// Notes the next write after each [`unseen_effect`]. The tasks are those of one client.
-pub(super) fn note_writes_after_unseen_effects(tasks: &mut [Task]) {
-    let mut starts: Vec<_> = tasks.iter().enumerate().map(|(index, task)| (task.calls[0].sent_at, index)).collect();
-    starts.sort_unstable();
-
-    for index in 0..tasks.len() {
-        let Some(call) = unseen_effect(&tasks[index]) else { continue };
-        let position = (tasks[index].calls[call].sent_at, index);
-        if let Some(&(_, next)) = starts.get(starts.partition_point(|start| *start <= position)) {
-            let next_write = tasks[next].with_only(&tasks[next].calls[0]);
-            tasks[index].calls[call].context = Some(Box::new(CallContext::new(&tasks[index], Some(next_write))));
-        }
-    }
 }
 
 /// Two identical calls that both succeeded, if neither a key nor their responses show that they had one effect.

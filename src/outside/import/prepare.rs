@@ -264,7 +264,10 @@ fn note_gaps(task: &mut Task) {
     note_calls(task, "The log lacks the sending time of", |call| !call.is_logged_by_client && call.end.is_some());
     note_calls(task, "The log has no result for", |call| call.is_logged_by_client && call.end.is_none());
     note_calls(task, "No connection was made, and so no effect, for", |call| {
-        call.outcome() == Some(CallOutcome::NotSent)
+        call.outcome() == Some(CallOutcome::NotSent) && !call.has_guard_reply()
+    });
+    note_calls(task, "The guard did not send", |call| {
+        call.outcome() == Some(CallOutcome::NotSent) && call.has_guard_reply()
     });
     note_calls(task, "The log hides or lacks the idempotency key of", |call| call.key == LoggedKey::Unknown);
 

@@ -24,9 +24,8 @@ use super::batches::SpanBatches;
 use crate::import::analysis::AnalysisBuilder;
 use crate::import::file::FileContents;
 use crate::import::format::LogFormat;
-use crate::import::open_call;
 use crate::import::options::TrackedOptions;
-use crate::import::readers::events::EventLog;
+use crate::import::readers::events::{EventLog, NextWrites};
 use crate::import::readers::record;
 use crate::import::source_file::SourceFile;
 use crate::import::spans::{self, span::Span};
@@ -138,10 +137,15 @@ impl<'a> TaskSearch<'a> {
         let mut tasks = Vec::new();
         let warnings = events.analyze(file_index, self.options, &mut |task| tasks.push(Task { file_index, ..task }));
         tasks.retain(|task| self.options.selects_task(task));
-        open_call::note_writes_after_unseen_effects(&mut tasks);
+        tasks.shrink_to_fit();
 
+        let next_writes = NextWrites::new(&tasks);
+        for index in 0..tasks.len() {
+            self.builder.open_calls.add_task(&next_writes.task_with_contexts(index), &self.options.given);
+        }
+        drop(next_writes);
         for task in tasks {
-            self.add_task(task);
+            self.builder.add(task);
         }
         for warning in warnings {
             self.warn(file_index, &warning);

@@ -3,6 +3,7 @@
 //! Each line is an event such as `{"event":"sent","at":0,"call":"a"}`. The events with one `call` make up a call. Calls
 //! are grouped by their `task`, or else by their keys, arguments and order.
 
+mod next_writes;
 mod task_names;
 mod tasks;
 mod units;
@@ -15,6 +16,7 @@ use retryscope_core::trace::Report;
 use serde_json::{Map, Value};
 use strum::EnumString;
 
+pub(in crate::import) use self::next_writes::NextWrites;
 use self::task_names::{Assignment, TaskName};
 use self::units::LoggedTime;
 use crate::evidence::{Fingerprint, json_size, spelling};

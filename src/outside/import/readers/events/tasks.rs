@@ -12,9 +12,7 @@ use crate::evidence::history::{self, LinkReason};
 use crate::evidence::{Fingerprint, Source};
 use crate::import::count::{self, LogCoverage};
 use crate::import::format::LogFormat;
-use crate::import::task::{
-    Call, CallContext, CallOutcome, Delivery, Task, TimedOutcome, TimedReport, split_into_tasks,
-};
+use crate::import::task::{Call, CallOutcome, Delivery, Task, TimedOutcome, TimedReport, split_into_tasks};
 
 /// Turns the events of one task name into a task. Unnamed events may give several tasks.
 pub(super) fn build(file_index: usize, name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
@@ -26,17 +24,11 @@ pub(super) fn build(file_index: usize, name: TaskName<'_>, events: Vec<&Event>, 
     without_calls.file_index = file_index;
     without_calls.trace_or_session_id = if name == TaskName::Unnamed { None } else { Some(label) };
 
-    let mut collected = collect_calls(events);
-    let groups = group_calls(name, &mut collected);
+    let groups = group_calls(name, collect_calls(events));
 
     let is_only_task = groups.len() == 1;
     for group in groups {
-        let calls = if is_only_task {
-            // A task with all the calls shows the next write itself.
-            std::mem::take(&mut collected).into_iter().map(|collected| collected.call).collect()
-        } else {
-            group.into_iter().map(|index| call_with_context(&collected, index, &without_calls)).collect()
-        };
+        let calls = group.into_iter().map(|collected| collected.call).collect();
         let mut task = Task { calls, ..without_calls.clone() };
         // With several tasks, nothing says which one the report is about.
         task.report = if is_only_task { report } else { None };
@@ -47,18 +39,6 @@ pub(super) fn build(file_index: usize, name: TaskName<'_>, events: Vec<&Event>, 
         count::count_effects_unless_read_only(&mut task, LogCoverage::EVENT_LOG);
         emit(task);
     }
-}
-
-/// A copy of a call that also has the next write, if the call may turn out to be open. A context is larger than its
-/// call, so it is made only for the task that is being emitted.
-fn call_with_context(calls: &[CollectedCall], index: usize, task: &Task) -> Call {
-    let mut call = calls[index].call.clone();
-    if call.is_ambiguous()
-        && let Some(next) = calls.get(index + 1)
-    {
-        call.context = Some(Box::new(CallContext::new(task, Some(task.with_only(&next.call)))));
-    }
-    call
 }
 
 struct CollectedCall {
@@ -142,9 +122,7 @@ fn apply_to_call(event: &Event, call: &mut Call) {
 
 /// Splits unnamed calls into tasks by their keys, arguments and order. Named calls stay together, but take this step
 /// too, because it also stores each call's `link_reason`: why the call belongs to its task.
-///
-/// Returns the indices of each task's calls.
-fn group_calls(task: TaskName<'_>, calls: &mut [CollectedCall]) -> Vec<Vec<usize>> {
+fn group_calls(task: TaskName<'_>, calls: Vec<CollectedCall>) -> Vec<Vec<CollectedCall>> {
     // Calls are compared if they have the same route, such as `POST /orders`. An event log has no routes, so all these
     // calls use the task's name in place of one.
     let placeholder_route = Fingerprint::of(task.as_str());
@@ -163,7 +141,5 @@ fn group_calls(task: TaskName<'_>, calls: &mut [CollectedCall]) -> Vec<Vec<usize
         .collect();
     let memberships = history::group_into_tasks(&logged);
     drop(logged);
-
-    let groups = split_into_tasks(calls.iter_mut().enumerate().collect(), &memberships, |(_, it)| &mut it.call);
-    groups.into_iter().map(|group| group.into_iter().map(|(index, _)| index).collect()).collect()
+    split_into_tasks(calls, &memberships, |collected| &mut collected.call)
 }
