@@ -56,13 +56,12 @@ impl<'de> Deserialize<'de> for Moment {
 
 schema!(Moment, |generator| {
     let offset = generator.subschema_for::<crate::model::SimDuration>();
-    // An editor reports only one of the alternatives that a value fails.
+    // An editor reports only the first alternative that a value fails, so its message covers them all.
     let message = "Expected start, end, a time such as 37s or 00:37, or an event.";
-    let word = json!({ "enum": ["start", "end"], "errorMessage": message });
     let pattern = r"^[0-9]+(:[0-9]+){1,2}(\.[0-9]{3})?$";
     let clock = json!({ "type": "string", "pattern": pattern, "patternErrorMessage": message });
     let event = generator.subschema_for::<NthEvent>();
-    schemars::json_schema!({ "anyOf": [word, offset, clock, event] })
+    schemars::json_schema!({ "anyOf": [clock, { "enum": ["start", "end"] }, offset, event] })
 });
 
 /// Which occurrence of an event, counted from 1.

@@ -316,9 +316,7 @@ impl<'de> Deserialize<'de> for Retention {
 
 schema!(Retention, |generator| {
     let duration = generator.subschema_for::<SimDuration>();
-    // An editor reports only the first alternative that a value fails.
-    let message = format!("Expected forever, or {}.", SimDuration::FORM);
-    schemars::json_schema!({ "anyOf": [{ "const": "forever", "errorMessage": message }, duration] })
+    schemars::json_schema!({ "anyOf": [{ "const": "forever" }, duration] })
 });
 
 impl PriorCharge {

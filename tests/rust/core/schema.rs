@@ -83,7 +83,6 @@ pub(super) fn validates(root: &Value, schema: &Value, value: &Value) -> bool {
             | "title"
             | "description"
             | "enumDescriptions"
-            | "errorMessage"
             | "patternErrorMessage"
             | "default"
             | "format"
