@@ -1,7 +1,7 @@
 //! The task of a run in a lesson, which may state only how it differs from the lesson's task.
 //!
-//! If the lesson charges acme for `invoice-7`, then `{"id": "invoice-8"}` is the same charge for another invoice. An edit
-//! of the lesson's task thus reaches every run. A task that names its `tool` inherits nothing.
+//! If the lesson charges acme for `invoice-7`, then `{"id": "invoice-8"}` is the same charge for another invoice. An
+//! edit of the lesson's task thus reaches every run. A task that names its `tool` inherits nothing.
 
 use serde::Deserialize;
 use serde_json::Map;

@@ -4,7 +4,7 @@
 //!
 //! | The saved workshop is | Then |
 //! |---|---|
-//! | from [this lesson](super::lesson) | It resumes, unless another saved workshop matches better, or as well and is newer |
+//! | from [this lesson](super::lesson) | It resumes, unless a better match or a newer workshop is saved too |
 //! | from this lesson, and has ended | Its file is gone, and the room starts afresh |
 //! | from another lesson | It is kept, and resumes when the host starts that lesson again |
 //! | too old, damaged, or at odds with its own lesson | It is *set aside*: renamed, so that later starts ignore it |

@@ -18,7 +18,8 @@ const RESTART: &str = "The lesson file has changed. A restart loads it.";
 const RESTART_LOSES_VOTES: &str = "The lesson file has changed. A restart loads it, but loses the votes.";
 const RESTART_LOSES_SOME_VOTES: &str =
     "The lesson file has changed. A restart loads it, but loses the votes on changed questions.";
-const RESTART_LEAVES_WORKSHOP: &str = "The lesson file has changed. A restart loads it as another lesson, because its title and all its questions differ.";
+const RESTART_LEAVES_WORKSHOP: &str =
+    "The lesson file has changed. A restart loads it as another lesson, because its title and questions differ.";
 
 /// A valid lesson file that its author has just saved.
 #[derive(Debug)]

@@ -1,9 +1,9 @@
 //! Resumes a saved workshop after its lesson has been edited. The save file has the votes and a
 //! [checkpoint](super::checkpoint). Pages and beats count from 0.
 //!
-//! The [unchanged questions](super::question_identity) keep their votes, and serve as landmarks. For example, a workshop
-//! was saved at its third question on page 15, and an earlier page is then deleted. It resumes on page 14, where that
-//! question now is.
+//! The [unchanged questions](super::question_identity) keep their votes, and serve as landmarks. For example, a
+//! workshop was saved at its third question on page 15, and an earlier page is then deleted. It resumes on page 14,
+//! where that question now is.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
 //! Moves the descriptions of a derived schema to the places where an editor shows them.
 //!
-//! Over a field, VS Code shows only the innermost description of the schemas that match its value. So the description of
-//! the type `Span` would hide that of every duration. It also shows `enumDescriptions`, and those hide nothing.
+//! Over a field, VS Code shows only the innermost description of the schemas that match its value. So the description
+//! of the type `Span` would hide that of every duration. It also shows `enumDescriptions`, and those hide nothing.
 //!
 //! | The description of | Becomes |
 //! |---|---|
