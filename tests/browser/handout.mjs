@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { BYTES_MAX, DESKTOP, PHONE, audit, check, open, phone, same, stageText } from './browser.mjs';
-import { END, HOME, NEXT_PAGE, RIGHT, pauseBeforeKey, present, turnToQuestion, voter } from './presenter.mjs';
+import { END, HOME, NEXT_PAGE, PAGE_DOWN, pauseBeforeKey, present, turnToQuestion, voter } from './presenter.mjs';
 
 const DOWNLOADS = 200;
 const VOTERS = 100;
@@ -91,7 +91,7 @@ async function crowd({ address, press }, question) {
   console.log(`${DOWNLOADS} downloads of ${file.length} bytes in ${slowest(downloads)} ms, and ${VOTERS} votes in ${slowest(votes)} ms`);
   const page = await phone(address);
   await pauseBeforeKey();
-  press(RIGHT);
+  press(PAGE_DOWN);
   await page.waitForSelector('#options .right');
   check('the talk goes on, and the offer returns below the answer', await page.isVisible('#links'));
   await audit('the offer below an answer', page);
