@@ -81,8 +81,8 @@ impl Changes {
     }
 
     /// Appends the service's changes. If they make resending safe for a client that sends once, that step follows.
-    fn with_service_changes(mut self, changes: Vec<ServiceChange>) -> Self {
-        self.steps.extend(changes.into_iter().map(FixStep::Service));
+    fn with_service_changes(mut self, guarantees: Vec<ServiceChange>) -> Self {
+        self.steps.extend(guarantees.into_iter().map(FixStep::Service));
         let changed = self.spec_with_all_changes();
 
         if self.reason_to_send_once().is_some() && SendOnceReason::of(&changed).is_none() {

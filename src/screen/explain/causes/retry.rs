@@ -276,14 +276,14 @@ impl<'a> RunHistory<'a> {
         // The agent may have reported "unknown", after which a person told it to run the operation again.
         if let Some(decision) = self.person_decision_between(previous, retry) {
             let clause = format!("the person looked before {first_name} took effect, and chose \"failed\"");
-            let cause = Cause::new(decision.at, StageAnchor::Step(*decision), &clause);
-            return Repeat::new(agent_id, RepeatReasonKind::Person, clause, vec![cause]);
+            let causes = vec![Cause::new(decision.at, StageAnchor::Step(*decision), &clause)];
+            return Repeat::new(agent_id, RepeatReasonKind::Person, clause, causes);
         }
 
         if let Some(restart) = interval.restart {
             let clause = self.restart_clause(restart, &first_name, first.key_expired_early);
-            let cause = Cause::of_agent(restart, &clause);
-            return Repeat::new(agent_id, RepeatReasonKind::Restart, clause, vec![cause]);
+            let causes = vec![Cause::of_agent(restart, &clause)];
+            return Repeat::new(agent_id, RepeatReasonKind::Restart, clause, causes);
         }
 
         // The agent looked for the effect, but the lookup failed or found nothing.
@@ -291,8 +291,8 @@ impl<'a> RunHistory<'a> {
             let miss = self.lookup_miss(lookup_end, first.effect);
             let effect_name = self.trace.effect_id(first.effect.id);
             let clause = format!("{}, so {agent} retried", miss.clause(&first_name, &effect_name));
-            let cause = Cause::of_agent(lookup_end, &clause);
-            return Repeat::new(agent_id, RepeatReasonKind::Lookup(miss), clause, vec![cause]);
+            let causes = vec![Cause::of_agent(lookup_end, &clause)];
+            return Repeat::new(agent_id, RepeatReasonKind::Lookup(miss), clause, causes);
         }
 
         let is_sdk_retry = initiator == RetryInitiator::Sdk;
@@ -307,8 +307,8 @@ impl<'a> RunHistory<'a> {
         let has_succeeded = self.end_of_wait(previous).is_some_and(|end| end.at <= retry.sent_at);
         let when = if has_succeeded { "although it had succeeded" } else { "without waiting for its response" };
         let clause = format!("{sender} repeated {} {when}", self.trace.message_label(previous.id));
-        let cause = Cause::of_sender(retry, &clause);
-        Repeat::new(agent_id, RepeatReasonKind::NeedlessRepeat { has_succeeded }, clause, vec![cause])
+        let causes = vec![Cause::of_sender(retry, &clause)];
+        Repeat::new(agent_id, RepeatReasonKind::NeedlessRepeat { has_succeeded }, clause, causes)
     }
 
     /// The decision to retry, as a cause. For an agent, the cause points at the end of the agent's wait. An SDK's

@@ -16,6 +16,7 @@ use ratatui::text::Line;
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::StepRole;
 use retryscope_core::model::Time;
+use retryscope_core::model::number::counted;
 use retryscope_core::trace::{OutcomeKind, Snapshot};
 
 use super::state::Why;
@@ -136,12 +137,10 @@ fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: &Fix, body: Rect) 
     let free_rows = usize::from(body.height).saturating_sub(text.required_rows());
     let with_first_steps = |count: usize| {
         let mut lines = step_lines(appearance, &fix.steps[..count], columns);
-        match fix.steps.len() - count {
-            0 => {}
-            1 => lines.extend(indented(appearance, "1 more step follows in a taller window.", columns)),
-            more => {
-                lines.extend(indented(appearance, &format!("{more} more steps follow in a taller window."), columns))
-            }
+        let hidden = fix.steps.len() - count;
+        if hidden > 0 {
+            let notice = format!("A taller window shows {}.", counted(hidden, "more step"));
+            lines.extend(indented(appearance, &notice, columns));
         }
         lines
     };

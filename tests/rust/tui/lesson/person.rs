@@ -46,7 +46,8 @@ fn why_blames_the_early_look_and_its_fix_is_to_wait() {
     press(&mut app, "w");
     let shown = words(&text(&paint(&app, (120, 40))));
     assert!(shown.contains("The person looked before request 1 took effect"), "{shown}");
-    assert!(shown.contains("must first wait as long as a request can take, here 90 s."), "{shown}");
+    // The fix covers the slowest request of the safety check, and not only this run's.
+    assert!(shown.contains("must first wait as long as a request can take, here 1 h."), "{shown}");
 }
 
 #[test]

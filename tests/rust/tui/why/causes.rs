@@ -400,19 +400,19 @@ fn every_duplicate_has_only_causes_that_led_to_it() {
 
 #[test]
 fn a_witness_that_blames_a_retry_has_two_requests_that_took_effect() {
-    let mut witnesses = 0;
+    let mut checked = 0;
     for run in wrong_runs().take(effort::count(400)) {
         let assumptions = assumption::of(run.spec());
         let blames_retry = assumptions.iter().filter(|assumption| assumption.kind == AssumptionKind::NoHiddenEffect);
         for witness in blames_retry.filter_map(assumption::Assumption::breaking_run) {
-            let witnessed = witness.simulate().unwrap();
+            let trace = witness.simulate().unwrap();
 
-            let effects = witnessed.ledger().iter().filter_map(|charge| charge.request);
-            let requests: BTreeSet<_> = effects.map(|id| as_sent(&witnessed, witnessed.message(id)).id).collect();
+            let effects = trace.ledger().iter().filter_map(|charge| charge.request);
+            let requests: BTreeSet<_> = effects.map(|id| as_sent(&trace, trace.message(id)).id).collect();
 
             assert!(requests.len() >= 2, "{}", serde_json::json!(witness));
-            witnesses += 1;
+            checked += 1;
         }
     }
-    assert!(witnesses > 0);
+    assert!(checked > 0);
 }
