@@ -18,6 +18,7 @@ use super::scene::Scene;
 use crate::frame::input::{Click, ViewInput};
 use crate::frame::titles;
 use crate::runs::clock::{event_count_until, tick_at_or_before};
+use crate::stage::timeout;
 use crate::theme::symbols::{LEFT, RIGHT, Stroke};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{capped_u16, write_clipped};
@@ -60,7 +61,7 @@ impl Mark {
 
     const fn symbol_and_role(self, appearance: Appearance) -> (&'static str, StyleRole) {
         match self {
-            Self::Timeout => (appearance.glyph(Glyph::TimedOut), StyleRole::Unknown),
+            Self::Timeout => (appearance.glyph(timeout::GLYPH), timeout::ROLE),
             Self::Effect => (appearance.effect_mark(), StyleRole::Good),
             Self::Duplicate => (appearance.glyph(Glyph::Failed), StyleRole::Bad),
         }

@@ -23,13 +23,14 @@ use retryscope_core::trace::world::Activity;
 use super::Stage;
 use super::diagram::{AgentEntry, AttemptText, Row, WaitRow};
 use super::label::Label;
+use crate::stage::timeout;
 use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{LineBuilder, capped_u16, precise_duration, write_clipped, write_line};
 
 /// The colour of the bars, countdowns and deadlines. While an agent waits, the result of its attempt is unknown.
-const WAIT_ROLE: StyleRole = StyleRole::Unknown;
+const WAIT_ROLE: StyleRole = timeout::ROLE;
 /// Each agent has a bar of its own, up to this many. Further agents share the last.
 const BARS_MAX: usize = 3;
 const GAUGE_CELLS_MIN: usize = 3;
@@ -315,7 +316,7 @@ impl Stage<'_> {
 
             let label = self
                 .label_with_agent_name(agent)
-                .with_required(WAIT_ROLE, self.forms_with_glyph(Glyph::TimedOut, ["timeout"]));
+                .with_required(WAIT_ROLE, self.forms_with_glyph(timeout::GLYPH, [timeout::NOUN]));
             let area = self.row_area(self.columns.agent_text(), deadline_index);
             write_line(frame, area, &label.fit_to_width(area.width).into_line());
             deadline_indices.push(deadline_index);

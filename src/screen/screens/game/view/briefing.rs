@@ -24,6 +24,7 @@ use super::GameInput;
 use crate::explain::code::CodeView;
 use crate::frame::chrome::{self, SIDE_BY_SIDE_COLUMNS_MIN};
 use crate::screens::game::words;
+use crate::stage::timeout;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::code::{line_markers, with_text};
 use crate::widgets::lines::{
@@ -171,7 +172,7 @@ impl Briefing<'_> {
         let running = if self.game.is_over() { Vec::new() } else { self.game.deadlines() };
         let lines = running.into_iter().map(|deadline| {
             let words = format!(" {} {}", deadline.at, words::deadline_clause(self.game.trace(), deadline.kind));
-            LineBuilder::new(self.appearance).glyph(StyleRole::Unknown, Glyph::TimedOut).text(StyleRole::Unknown, words)
+            LineBuilder::new(self.appearance).glyph(timeout::ROLE, timeout::GLYPH).text(timeout::ROLE, words)
         });
         lines.collect()
     }

@@ -25,6 +25,7 @@ use crate::stage::sequence::harness::forms_for_step_without_request;
 use crate::stage::sequence::label::{FieldRank, Label};
 use crate::stage::sequence::messages::is_lost;
 use crate::stage::sequence::person;
+use crate::stage::timeout;
 use crate::theme::symbols::LEFT;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::outcome::{OutcomeStyle, report_style};
@@ -241,10 +242,9 @@ const fn event_words(event: EventKind) -> Option<(Glyph, StyleRole, &'static [&'
             };
             (glyph, role, forms)
         }
-        EventKind::TimedOut { .. } | EventKind::LookupTimedOut { .. } => {
-            (Glyph::TimedOut, StyleRole::Unknown, &["timed out", "timeout"])
+        any_event!(TimedOut | LookupTimedOut | Resending) => {
+            (timeout::GLYPH, timeout::ROLE, timeout::short_forms(event))
         }
-        EventKind::Resending { .. } => (Glyph::TimedOut, StyleRole::Unknown, &["SDK timeout", "timeout"]),
         EventKind::NothingToRead { .. } => (Glyph::Trouble, StyleRole::Lost, &["no lookup"]),
         EventKind::Remembered => (Glyph::ACTION, StyleRole::Title, &["skips it", "skips"]),
         EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["crashes"]),
