@@ -13,7 +13,11 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Fault;
 
 use crate::app::App;
+pub use crate::app::broadcast::{host_workshop, set_earlier_quiz, set_join_notice};
+pub use crate::app::checkpoint::{resume_workshop, workshop_position};
 pub use crate::app::lesson_file::ReloadedLesson;
+pub use crate::app::player::{enable_animation, show_position};
+pub use crate::app::quizzes::{is_workshop_over, result_of_interrupt_save, unsaved_quizzes};
 pub use crate::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
 pub use crate::app::workshop::WorkshopServer;
 pub use crate::frame::annotations::Announcement;
@@ -54,7 +58,7 @@ pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, termin
 pub fn run_walkthrough(runtime: &mut Runtime, choice: ThemeChoice) -> Result<u8, terminal::Error> {
     // If the user's scenario has a crash or a reworded retry, apply it to every strategy, for a fair comparison.
     runtime.app_mut().share_crash_and_rewording();
-    runtime.app_mut().enable_animation();
+    enable_animation(runtime.app_mut());
     terminal::run_with(runtime, choice, &Runtime::EXTENSIONS)
 }
 
@@ -74,11 +78,6 @@ pub fn with_watched_lesson(
     read: fn(&Path) -> Result<ReloadedLesson, String>,
 ) -> Runtime {
     runtime.with_lesson_reader(file, read)
-}
-
-/// Turns on animation, so that the first page and the moves of a game play by themselves.
-pub fn enable_animation(app: &mut App) {
-    app.enable_animation();
 }
 
 /// Like [`App::key`]. `repeated_after` is the time since the last press, if this press repeats it.
@@ -123,48 +122,6 @@ pub fn current_still_id(app: &App) -> StillId {
     app.current_still_id()
 }
 
-/// Adds the quizzes and the levels to a lesson whose room is open.
-pub fn host_workshop(app: &mut App, server: impl WorkshopServer + 'static) {
-    app.host_workshop(Box::new(server));
-}
-
-/// Moves a workshop that has just been opened to a checkpoint. Returns `false`, and changes nothing, if the checkpoint
-/// does not fit the lesson or the quizzes.
-pub fn resume_workshop(app: &mut App, checkpoint: &Checkpoint) -> bool {
-    app.resume_workshop(checkpoint)
-}
-
-/// Where a workshop is, such as `page 15 of the lesson`.
-pub fn workshop_position(app: &App) -> String {
-    app.workshop_position()
-}
-
-/// Makes the join screen of a workshop show a message until that screen is first closed.
-pub fn set_join_notice(app: &mut App, notice: JoinNotice) {
-    app.set_join_notice(notice);
-}
-
-/// Sets the results of a first quiz that an earlier session has saved. If this session skips the first quiz, the second
-/// quiz is compared with those results.
-pub fn set_earlier_quiz(app: &mut App, quiz: Option<EarlierQuiz>) {
-    app.set_saved_first_quiz(quiz);
-}
-
-/// Whether the host has quit after the second quiz, with all results saved.
-pub fn is_workshop_over(app: &App) -> bool {
-    app.is_workshop_over()
-}
-
-/// Ctrl-C saves a quiz's results before it quits. This is the confirmation or the error of that save.
-pub fn result_of_interrupt_save(app: &App) -> Option<&Result<String, String>> {
-    app.result_of_interrupt_save()
-}
-
-/// The quizzes of a workshop that have unsaved answers. A quiz is a lesson of questions, so it has a `LessonState`.
-pub fn unsaved_quizzes(app: &App) -> Vec<(WorkshopQuiz, &LessonState)> {
-    app.unsaved_workshop_quizzes()
-}
-
 /// The counts of each question's answers, as saved in a results file.
 pub fn quiz_results(quiz: &LessonState) -> Vec<QuestionScore> {
     quiz.answer_counts()
@@ -203,11 +160,6 @@ pub fn caption_after_stop(app: &App) -> Option<retryscope_core::model::Text> {
 /// Whether a cell is struck out. `ResolvedStyle` is released, so it cannot say that.
 pub fn is_struck_out(picture: &crate::widgets::picture::Picture, column: u16, row: u16) -> bool {
     picture.is_struck_out(column, row)
-}
-
-/// Makes the app draw the current screen as if playback had reached `position`. `None` means that it has finished.
-pub fn show_position(app: &mut App, position: Option<PlaybackPosition>) {
-    app.show_position(position);
 }
 
 /// Whether the open page is the lesson's last summary, which points the reader to the recipe and the tools.

@@ -5,8 +5,8 @@ use std::time::Duration;
 use super::App;
 use super::place::{PlaceOrigin, PlaceView};
 use super::role::WorkshopRole;
-use super::workshop::new_quiz;
-use crate::lesson::state::{LessonState, PageKind};
+use super::workshop::restored_quizzes;
+use crate::lesson::state::LessonState;
 use crate::lesson::workshop::{Checkpoint, Part, WorkshopQuiz};
 
 /// The talk timer is stored in these steps, so that it does not change the checkpoint every second.
@@ -27,66 +27,8 @@ impl App {
             part: self.current_part(),
             lesson,
             quizzes: WorkshopQuiz::BOTH.map(|which| self.workshop_quiz(which).map(LessonState::checkpoint)),
-            has_seats: self.is_hosting_seats(),
+            has_seats: self.role.is_host(),
             talked_s: u32::try_from(rounded_seconds).unwrap_or(u32::MAX),
-        }
-    }
-
-    /// Moves a workshop that has just been opened to a checkpoint, behind the join screen. Returns `false`, and changes
-    /// nothing, if the checkpoint does not fit the lesson or the quizzes.
-    ///
-    /// If the program ends on page 15, the next start resumes there. The join screen says so, and offers to start
-    /// afresh.
-    pub(crate) fn resume_workshop(&mut self, checkpoint: &Checkpoint) -> bool {
-        let Some(lesson) = self.lesson_or_quiz.clone().restored_from(&checkpoint.lesson) else { return false };
-        let mut quizzes = Vec::new();
-        for (which, stored) in WorkshopQuiz::BOTH.into_iter().zip(&checkpoint.quizzes) {
-            if let Some(stored) = stored {
-                let Some(quiz) = new_quiz(which, &self.task_for_exercises()).restored_from(stored) else {
-                    return false;
-                };
-                quizzes.push(quiz);
-            }
-        }
-
-        self.lesson_or_quiz = lesson;
-        self.talk.elapsed = Duration::from_secs(checkpoint.talked_s.into());
-        self.load_page_at_end();
-        for quiz in quizzes {
-            self.keep_closed_quiz(quiz);
-        }
-
-        // The server opens the players' seats only once the levels have been shown. So retrace the host's path: to the
-        // levels, back to the lesson, and into a quiz. `sync_phones` tells the server of each move.
-        if checkpoint.has_seats {
-            self.open_view(PlaceView::Levels);
-            self.sync_phones();
-        }
-        if checkpoint.part != Part::Levels {
-            self.close_screens_above_root();
-            self.sync_phones();
-        }
-        if let Part::Quiz(which) = checkpoint.part {
-            self.open_workshop_quiz(which);
-            self.sync_phones();
-        }
-        true
-    }
-
-    /// Where the workshop is, such as `page 15 of the lesson`.
-    pub(crate) fn workshop_position(&self) -> String {
-        let lesson = &self.lesson_or_quiz;
-        let (page, _page_count) = lesson.page_number_and_count();
-        let position_in = |quiz: &str| match lesson.page().kind {
-            PageKind::Question => format!("question {page} of {quiz}"),
-            PageKind::Answer => format!("the answers of {quiz}"),
-            PageKind::Results | PageKind::Text => format!("the results of {quiz}"),
-        };
-        match self.current_part() {
-            Part::Lesson => format!("page {page} of the lesson"),
-            Part::Levels => "the levels".to_owned(),
-            Part::Quiz(WorkshopQuiz::Before) => position_in("the first quiz"),
-            Part::Quiz(WorkshopQuiz::After) => position_in("the second quiz"),
         }
     }
 
@@ -112,4 +54,42 @@ impl App {
         let Some(workshop) = &mut self.workshop else { return };
         workshop.start_afresh();
     }
+}
+
+/// Moves a workshop that has just been opened to a checkpoint, behind the join screen. Returns `false`, and changes
+/// nothing, if the checkpoint does not fit the lesson or the quizzes.
+///
+/// If the program ends on page 15, the next start resumes there. The join screen says so, and offers to start
+/// afresh.
+pub fn resume_workshop(app: &mut App, checkpoint: &Checkpoint) -> bool {
+    let Some(lesson) = app.lesson_or_quiz.clone().restored_from(&checkpoint.lesson) else { return false };
+    let Some(quizzes) = restored_quizzes(checkpoint, &app.task_for_exercises()) else { return false };
+
+    app.lesson_or_quiz = lesson;
+    app.talk.elapsed = Duration::from_secs(checkpoint.talked_s.into());
+    app.load_page_at_end();
+    for quiz in quizzes {
+        app.keep_closed_quiz(quiz);
+    }
+
+    // The server opens the players' seats only once the levels have been shown. So retrace the host's path: to the
+    // levels, back to the lesson, and into a quiz. `sync_phones` tells the server of each move.
+    if checkpoint.has_seats {
+        app.open_view(PlaceView::Levels);
+        app.sync_phones();
+    }
+    if checkpoint.part != Part::Levels {
+        app.close_screens_above_root();
+        app.sync_phones();
+    }
+    if let Part::Quiz(which) = checkpoint.part {
+        app.open_workshop_quiz(which);
+        app.sync_phones();
+    }
+    true
+}
+
+/// Where the workshop is, such as `page 15 of the lesson`.
+pub fn workshop_position(app: &App) -> String {
+    app.current_part().describe_position(&app.lesson_or_quiz)
 }

@@ -112,7 +112,7 @@ impl App {
     }
 
     fn is_listed_in_help(&self, binding: &Binding) -> bool {
-        if self.is_seat() && !binding.action.works_in_seat() {
+        if self.role.is_seat() && !binding.action.works_in_seat() {
             return false;
         }
         if self.is_locked() && !binding.action.works_while_locked() {

@@ -71,21 +71,12 @@ impl App {
         self.phones().is_some()
     }
 
-    /// Shows the join screen with the computer's current address. A computer can have several addresses, so a second
-    /// call moves on to the next one. If the addresses have changed meanwhile, that call only refreshes them.
+    /// Shows the join screen with the computer's current address. A second call moves on to its next address.
     pub(super) fn show_join_screen(&mut self) {
         let was_shown = self.overlay == Some(Overlay::Join);
         self.open_overlay(Overlay::Join);
-        let Some(phones) = self.phones_mut() else { return };
-        let Some(choice) = &mut phones.address_choice else { return };
-
-        let has_changed = choice.refresh();
-        if was_shown && !has_changed {
-            choice.choose_next();
-        }
-        if let Some(address) = choice.chosen() {
-            phones.address.clone_from(&address.url);
-            phones.reach = address.who_can_join;
+        if let Some(phones) = self.phones_mut() {
+            phones.refresh_address(was_shown);
         }
         // The list of the game's levels shows this address too.
         self.copy_join_address_to_levels();

@@ -17,6 +17,20 @@ pub(super) enum WorkshopRole {
     Seat,
 }
 
+impl WorkshopRole {
+    pub(super) const fn audience(&self) -> Option<&Audience> {
+        if let Self::Host(audience) = self { Some(audience) } else { None }
+    }
+
+    pub(super) const fn is_host(&self) -> bool {
+        matches!(self, Self::Host(_))
+    }
+
+    pub(super) const fn is_seat(&self) -> bool {
+        matches!(self, Self::Seat)
+    }
+}
+
 impl App {
     pub(crate) fn host_seats(&mut self, audience: Audience) {
         self.role = WorkshopRole::Host(audience);
@@ -31,14 +45,6 @@ impl App {
         }
     }
 
-    pub(super) const fn seated_audience(&self) -> Option<&Audience> {
-        if let WorkshopRole::Host(audience) = &self.role { Some(audience) } else { None }
-    }
-
-    pub(super) const fn is_hosting_seats(&self) -> bool {
-        matches!(self.role, WorkshopRole::Host(_))
-    }
-
     pub(super) fn refresh_audience(&mut self) {
         let is_on_levels = self.top_layer() == Layer::Screen(PlaceView::Levels);
         let WorkshopRole::Host(audience) = &mut self.role else { return };
@@ -49,12 +55,8 @@ impl App {
         }
     }
 
-    pub(super) const fn is_seat(&self) -> bool {
-        matches!(self.role, WorkshopRole::Seat)
-    }
-
     /// Whether a seat shows a run that the player can watch, but not change.
     pub(super) const fn is_watching_replay(&self) -> bool {
-        self.is_seat() && matches!(self.places.top().origin(), PlaceOrigin::Replay)
+        self.role.is_seat() && matches!(self.places.top().origin(), PlaceOrigin::Replay)
     }
 }

@@ -158,6 +158,19 @@ impl Phones {
         }
     }
 
+    /// Looks the computer's addresses up again. `moves_on` chooses the next one, unless the addresses have changed.
+    pub(crate) fn refresh_address(&mut self, moves_on: bool) {
+        let Some(choice) = &mut self.address_choice else { return };
+        let has_changed = choice.refresh();
+        if moves_on && !has_changed {
+            choice.choose_next();
+        }
+        if let Some(address) = choice.chosen() {
+            self.address.clone_from(&address.url);
+            self.reach = address.who_can_join;
+        }
+    }
+
     /// Sends the current answer to the phones if it is visible on the main screen, and withdraws it otherwise.
     pub(crate) fn show_answer(&mut self, lesson: &LessonState, is_visible: bool) {
         let question = if is_visible { lesson.beat().question.as_ref() } else { None };

@@ -12,7 +12,8 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use super::quiz_score::QuestionScore;
-use super::state::{LessonCheckpoint, LessonState, QuestionBeats};
+use super::state::{LessonCheckpoint, LessonState, PageKind, QuestionBeats};
+use super::voting::Phones;
 
 /// The two quizzes of a workshop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,6 +92,24 @@ pub(crate) enum Part {
     Quiz(WorkshopQuiz),
 }
 
+impl Part {
+    /// For example, `page 15 of the lesson`. `open` is the lesson or the quiz of this part.
+    pub(crate) fn describe_position(self, open: &LessonState) -> String {
+        let (page, _page_count) = open.page_number_and_count();
+        let quiz = match self {
+            Self::Lesson => return format!("page {page} of the lesson"),
+            Self::Levels => return "the levels".to_owned(),
+            Self::Quiz(WorkshopQuiz::Before) => "the first quiz",
+            Self::Quiz(WorkshopQuiz::After) => "the second quiz",
+        };
+        match open.page().kind {
+            PageKind::Question => format!("question {page} of {quiz}"),
+            PageKind::Answer => format!("the answers of {quiz}"),
+            PageKind::Results | PageKind::Text => format!("the results of {quiz}"),
+        }
+    }
+}
+
 /// The results of a first quiz that an earlier session has saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EarlierQuiz {
@@ -127,6 +146,20 @@ pub enum Activity {
     Review,
     /// Every phone shows its owner's game.
     Levels,
+}
+
+impl Activity {
+    /// What the phones do while the host is in a lesson or a quiz.
+    pub(crate) fn on_page(open: &LessonState, phones: Option<&Phones>) -> Self {
+        if phones.is_some_and(|phones| phones.open_question.is_some()) {
+            Self::Vote
+        } else if open.page().kind == PageKind::Text {
+            Self::Talk
+        } else {
+            // An answer, a quiz's results, or a question whose vote is not open.
+            Self::Review
+        }
+    }
 }
 
 /// Identifies a picture of a lesson page. Phones show such still pictures instead of the animation.
