@@ -32,8 +32,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use retryscope_outside::internal::http::listen;
-
-use crate::tui::ballot::{Ballot as PhoneControl, Question, Reveal, Slide};
+use retryscope_screen::internal::lesson::voting::{Ballot as PhoneControl, Question, Reveal, Slide};
 
 pub use address::address_here;
 use ballot::Ballot;

@@ -15,7 +15,10 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Contract;
 use retryscope_core::search::fix::NEVER as NEVER_CANCELLED;
 use retryscope_outside::internal::{ReportLength, advice_report};
-use retryscope_screen::internal::set_given_answers;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::keys::Action;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::{perform, set_given_answers};
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::advise::{AdviseOptions, open};
@@ -26,9 +29,6 @@ use super::terminal::{self, appearance, on_a_terminal, runtime_with_saving};
 use super::values::{LookOptions, SummaryFormat};
 use super::{input, progress};
 use crate::report;
-use crate::tui::app::App;
-use crate::tui::keys::Action;
-use crate::tui::lesson::LessonState;
 
 pub const EXAMPLES: &str = "\
 Examples:
@@ -102,7 +102,7 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
     if !asks_for_report && on_a_terminal() {
         let run = answered.simulate().map_err(|error| error.to_string())?;
         let mut app = App::showing(run, LessonState::built_in(), appearance(&options.display));
-        app.update(Some(Action::Advise));
+        perform(&mut app, Action::Advise);
         set_given_answers(&mut app, &start.base_scenario().contract, given);
         return terminal::run_tui(runtime_with_saving(app), &options.display);
     }

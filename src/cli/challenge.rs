@@ -9,6 +9,9 @@ use retryscope_core::internal::challenge::{ChallengeSpec, GameSearchResult, HEAD
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::{Fault, Scenario, Strategy};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::screens::challenges::state::{Challenges, Progress};
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::challenge::{ChallengeCommand, ChallengeOptions, open};
@@ -17,9 +20,6 @@ use super::room::{self, RoomOptions};
 use super::terminal::{self, appearance, on_a_terminal, runtime_with_saving};
 use super::values::LookOptions;
 use super::{challenge_progress, input};
-use crate::tui::app::App;
-use crate::tui::challenges::{Challenges, Progress};
-use crate::tui::lesson::LessonState;
 
 /// The level that `challenge new` prints.
 const TEMPLATE: &str = include_str!("../../assets/level-starter.json");

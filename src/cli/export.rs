@@ -7,6 +7,9 @@ use clap::{Args, ValueEnum};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::{Time, gallery};
 use retryscope_core::trace::Trace;
+use retryscope_screen::internal::frame::window::SIZE_MIN;
+use retryscope_screen::internal::theme::{Appearance, Theme};
+use retryscope_screen::internal::widgets::picture::Picture;
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::export::{Export, Format, export, keep, keep_advice, keep_scenario};
@@ -16,9 +19,6 @@ use super::values::Which;
 use super::{input, progress};
 use crate::export::screen::Screen;
 use crate::export::{cast, mermaid, otlp, page, perfetto, svg, table};
-use crate::tui::picture::Picture;
-use crate::tui::theme::{Appearance, Theme};
-use crate::tui::view::SIZE_MIN;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

@@ -20,7 +20,8 @@ use retryscope_core::model::text::reason;
 use retryscope_core::model::{Scenario, Text};
 use retryscope_core::trace::Trace;
 use retryscope_platform::encoding::{InvalidUtf16, to_utf8};
-use retryscope_screen::internal::ReloadedLesson;
+use retryscope_screen::internal::app::lesson_file::ReloadedLesson;
+use retryscope_screen::internal::lesson::state::LessonState;
 use strum::IntoStaticStr;
 
 pub(super) use self::detect::possible_kinds;
@@ -28,7 +29,6 @@ use self::record_lines::RecordError;
 pub(super) use self::record_lines::read_record;
 use super::output::Failure;
 use crate::report::fields;
-use crate::tui::lesson::LessonState;
 
 /// The kinds of file that the program can be given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr)]

@@ -7,6 +7,9 @@ use std::slice;
 use retryscope_core::model::{Fault, Time};
 use retryscope_core::trace::Trace;
 use retryscope_outside::internal::lab::certificate_notice;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::runs::live_feed::Feed;
 
 use super::lab::{LabOptions, fault_free, root_certificate_line, root_certificate_path};
 use super::output::{EXIT_FAILED, EXIT_OK, Failure, print};
@@ -17,9 +20,6 @@ use crate::lab::engine::Setup;
 use crate::lab::save::RecordFile;
 use crate::lab::session::{Session, Signals};
 use crate::lab::summary::RunSummary;
-use crate::tui::app::App;
-use crate::tui::lesson::LessonState;
-use crate::tui::live::Feed;
 
 /// In Windows PowerShell, `curl` is an alias of `Invoke-WebRequest`.
 const CURL: &str = if cfg!(windows) { "curl.exe" } else { "curl" };

@@ -9,6 +9,8 @@ use clap::{Args, Subcommand, ValueEnum};
 use retryscope_core::lesson::{self, Lesson};
 use retryscope_core::model::Text;
 use retryscope_core::model::text::wrap;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::LessonState;
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::quiz::{QuizCommand, QuizOptions, open};
@@ -17,8 +19,6 @@ use super::output_file::OutputFile;
 use super::terminal::{self, appearance, on_a_terminal, runtime_with_saving};
 use super::values::LookOptions;
 use super::{quiz_results, room};
-use crate::tui::app::App;
-use crate::tui::lesson::LessonState;
 
 const HANDOUT_COLUMNS: usize = 77;
 

@@ -10,10 +10,12 @@ use std::time::{Duration, SystemTime};
 use retryscope_core::model::{Text, json};
 use retryscope_outside::internal::files;
 use retryscope_platform::files::{create_private_dirs, state_dir};
-use retryscope_screen::internal::{
-    EarlierQuiz, QuestionScore, WorkshopQuiz, is_quiz_finished, question_scores, quiz_results as answers_per_question,
-    unsaved_quizzes,
-};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::app::quizzes::unsaved_quizzes;
+use retryscope_screen::internal::lesson::quiz_score::{QuestionScore, question_scores};
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::lesson::workshop::{EarlierQuiz, WorkshopQuiz};
+use retryscope_screen::internal::{is_quiz_finished, quiz_results as answers_per_question};
 use serde::{Deserialize, Serialize};
 
 use super::input;
@@ -21,8 +23,6 @@ use super::output_file::write_atomically;
 use super::quick_save::{NAMES_MAX, name_and_directory, write_under_free_name};
 use crate::report::json::pretty;
 use crate::room::autosave::fresh_start;
-use crate::tui::app::App;
-use crate::tui::lesson::LessonState;
 
 const FIRST_QUIZ_STEM: &str = "quiz-before";
 /// A saved first quiz that is older than this is taken to belong to another workshop.

@@ -12,9 +12,12 @@ use std::path::Path;
 
 use clap::Args;
 use retryscope_core::model::text::cause;
-use retryscope_screen::internal::{
-    JoinAddress, is_workshop_over, phones_with_addresses, set_earlier_quiz, start_hosting,
-};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::app::broadcast::set_earlier_quiz;
+use retryscope_screen::internal::app::quizzes::is_workshop_over;
+use retryscope_screen::internal::lesson::join_address::JoinAddress;
+use retryscope_screen::internal::lesson::voting::{Phones, phones_with_addresses};
+use retryscope_screen::internal::start_hosting;
 
 use super::output::warn;
 use super::quiz_results;
@@ -25,8 +28,6 @@ use crate::room::quiz::number_questions;
 use crate::room::seats::SeatRoom;
 use crate::room::workshop::open_workshop;
 use crate::room::{Room, address};
-use crate::tui::app::App;
-use crate::tui::ballot::Phones;
 
 // Sentences for the screen that say who can join.
 const ONLY_LOOPBACK: &str = "Only this machine can connect. Use --bind 0.0.0.0 to let phones join.";

@@ -16,7 +16,14 @@ use clap::Args;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
-use retryscope_screen::internal::{app_of, with_watched_lesson, with_watched_spec};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::keys::Action;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::runs::grid::Sets;
+use retryscope_screen::internal::terminal::notes_files::{NotesFolder, Presenter};
+use retryscope_screen::internal::terminal::notes_window::{self, NotesView};
+use retryscope_screen::internal::terminal::runtime::{with_watched_lesson, with_watched_spec};
+use retryscope_screen::internal::{app_of, perform};
 
 use super::challenge::{self, ChallengeArgs};
 #[expect(deprecated, reason = "keeps the released paths")]
@@ -27,12 +34,6 @@ use super::output::{EXIT_OK, Failure, print};
 use super::terminal::{appearance, on_a_terminal, run_tui, run_walkthrough, runtime_with_saving};
 use super::values::{Format, LookOptions, SetOptions, SummaryFormat, Which};
 use super::{commands, input, room, summary};
-use crate::tui::app::App;
-use crate::tui::grid::Sets;
-use crate::tui::keys::Action;
-use crate::tui::lesson::LessonState;
-use crate::tui::notes_view::{self, NotesView};
-use crate::tui::presenter::{NotesFolder, Presenter};
 
 const PRINTED_NOTES_COLUMNS: usize = 78;
 
@@ -169,7 +170,7 @@ fn first_screen(args: &WalkthroughArgs, lesson: LessonState, selected_run: Optio
         app.show_matrix(Sets { strategies, faults, every_strategy: false, every_fault: false });
     }
     if args.kiosk {
-        app.update(Some(Action::Kiosk));
+        perform(&mut app, Action::Autoplay);
     }
     Ok(app)
 }
@@ -214,7 +215,7 @@ pub fn notes(options: &LookOptions) -> Result<u8, Failure> {
     if on_a_terminal() {
         return run_tui(NotesView::new(folder, appearance(options)), options);
     }
-    let lines = notes_view::lines(folder.latest_notes().as_ref(), PRINTED_NOTES_COLUMNS);
+    let lines = notes_window::lines(folder.latest_notes().as_ref(), PRINTED_NOTES_COLUMNS);
     let lines: Vec<String> = lines.into_iter().map(|(_, line)| line).collect();
     print(&format!("{}\n", lines.join("\n").trim_end())).map(|()| EXIT_OK)
 }

@@ -5,17 +5,19 @@ use std::ffi::OsString;
 use std::io::{IsTerminal, stdin, stdout};
 
 use retryscope_platform::terminal::has_limited_font;
-use retryscope_screen::internal::{self as screen, ThemeChoice};
+use retryscope_screen::internal as screen;
+use retryscope_screen::internal::app::quizzes::result_of_interrupt_save;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::screens::challenges::state::Challenges;
+use retryscope_screen::internal::screens::reply::SaveRequest;
+use retryscope_screen::internal::terminal::runtime::Runtime;
+use retryscope_screen::internal::terminal::{self, Program, ThemeChoice};
+use retryscope_screen::internal::theme::{Appearance, Theme};
 
 use super::output::{Failure, print, warn};
 use super::progress::{ONE_THREAD_PER_CORE, start_thread_pool};
 use super::values::LookOptions;
 use super::{challenge_progress, quick_save, quiz_results};
-use crate::tui::app::{App, SaveRequest, Screen};
-use crate::tui::challenges::Challenges;
-use crate::tui::runtime::Runtime;
-use crate::tui::theme::{Appearance, Theme};
-use crate::tui::{self, Program};
 
 /// Connects the TUI to the file system, so that it can export runs and save progress.
 pub(super) fn runtime_with_saving(mut app: App) -> Runtime {
@@ -55,7 +57,7 @@ pub(super) fn run_tui(mut program: impl Program, options: &LookOptions) -> Resul
 pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> Result<u8, Failure> {
     let status = prepare_and_run(options, |choice| screen::run_walkthrough(runtime, choice))?;
     // Ctrl-C saves an open quiz and quits at once, so no screen has shown the result of that save.
-    let unreported_save = screen::result_of_interrupt_save(screen::app_of(runtime));
+    let unreported_save = result_of_interrupt_save(screen::app_of(runtime));
     match unreported_save {
         Some(Ok(saved)) => print(&format!("{saved}\n"))?,
         Some(Err(problem)) => warn(problem),
@@ -67,7 +69,7 @@ pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> R
 /// Starts the thread pool, and then calls `run`, telling it whether the theme may follow the terminal.
 fn prepare_and_run(
     options: &LookOptions,
-    run: impl FnOnce(ThemeChoice) -> Result<u8, tui::Error>,
+    run: impl FnOnce(ThemeChoice) -> Result<u8, terminal::Error>,
 ) -> Result<u8, Failure> {
     start_thread_pool(ONE_THREAD_PER_CORE).map_err(Failure::Screen)?;
     let choice = if options.theme.is_some() { ThemeChoice::Fixed } else { ThemeChoice::Automatic };

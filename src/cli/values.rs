@@ -10,10 +10,10 @@ use retryscope_core::internal::spec::{Policy, RunSpec, SpecParts};
 use retryscope_core::model::by_name::Preset;
 use retryscope_core::model::{Contract, Fault, Scenario, Strategy};
 use retryscope_core::trace::Trace;
+use retryscope_screen::internal::theme::Theme;
 
 use super::input::{self, Kind};
 use super::presets::{distinct_presets, preset_or_all_parser, preset_parser, spec_from_presets, strategy_parser};
-use crate::tui::theme::Theme;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Format {

@@ -1,12 +1,11 @@
 //! `--format cast`: an [asciicast v2](https://docs.asciinema.org/manual/asciicast/v2/) recording, with a header and one
 //! line per screen update.
 
+use retryscope_screen::internal::app::{App, draw};
+use retryscope_screen::internal::widgets::picture::Canvas;
 use serde_json::json;
 
 use super::playback::{Ticks, run_frames};
-use crate::tui::app::App;
-use crate::tui::picture::Canvas;
-use crate::tui::view;
 
 /// How long the finished run stays on screen.
 const LAST_FRAME_MS: u32 = 3_000;
@@ -25,7 +24,7 @@ pub fn cast(app: &mut App, (columns, rows): (u16, u16), title: &str) -> Result<S
         frame.show(app);
         at_ms = frame.start_ms();
         let prefix = if at_ms == 0 { HIDE_CURSOR } else { "" };
-        let output = canvas.update(|screen| view::draw(screen, app));
+        let output = canvas.update(|screen| draw::draw(screen, app));
         if !output.is_empty() {
             lines.push(output_event(at_ms, &format!("{prefix}{output}")));
         }

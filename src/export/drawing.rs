@@ -14,12 +14,10 @@ mod text;
 
 use figures::Figures;
 pub(super) use palette::{Palette, css_variables};
-use retryscope_screen::internal::is_struck_out;
+use retryscope_screen::internal::theme::rgb::Rgb;
+use retryscope_screen::internal::widgets::picture::{Picture, is_struck_out};
 pub(super) use text::Label;
 use text::TextStyle;
-
-use crate::tui::picture::Picture;
-use crate::tui::theme::rgb::Rgb;
 
 /// The width of a cell, in the units of a drawing. It is the advance of a typical monospace font of size 20.
 pub(super) const CELL_WIDTH: i32 = 12;

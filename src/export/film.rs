@@ -15,13 +15,13 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use retryscope_core::model::{Text, Time};
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::theme::{StyleRole, Theme};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::drawing::{GridSize, Palette, Shape};
 use super::playback::{Frame, caption_at};
-use crate::tui::app::{App, Screen};
-use crate::tui::theme::{StyleRole, Theme};
 
 /// The themes of an exported page. The first is the default.
 pub const THEMES: [Theme; 2] = [Theme::Dark, Theme::Light];

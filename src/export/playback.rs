@@ -10,14 +10,14 @@ use std::time::Duration;
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
-use retryscope_screen::internal::{
-    Pace, PlaybackPosition, PlaybackRange, PlaybackSchedule, page_event_times, show_position,
-};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::app::draw::caption_text;
+use retryscope_screen::internal::app::player::show_position;
+use retryscope_screen::internal::runs::pace::Pace;
+use retryscope_screen::internal::runs::schedule::{PlaybackPosition, PlaybackRange, PlaybackSchedule, event_times};
+use retryscope_screen::internal::theme::StyleRole;
 
 use super::stops::{STOPS_MAX as REQUIRED_FRAMES_MAX, stops as event_and_tick_times, with_ticks};
-use crate::tui::app::App;
-use crate::tui::theme::StyleRole;
-use crate::tui::view::caption_text;
 
 /// The longest time between two frames while a message moves. Every frame adds to the file's size.
 const INTERVAL: Duration = Duration::from_millis(75);
@@ -93,7 +93,7 @@ pub(super) fn run_frames(trace: &Trace, ticks: Ticks) -> Result<Vec<Frame>, Stri
 /// evenly spaced.
 pub(super) fn page_frames(runs: &[&Trace], schedule: &PlaybackSchedule) -> Vec<Frame> {
     let range = schedule.range();
-    let event_times = page_event_times(runs, PlaybackRange { start: Time::ZERO, ..range });
+    let event_times = event_times(runs, PlaybackRange { start: Time::ZERO, ..range });
     let mut required: Vec<Duration> = schedule.boundaries().collect();
     if required.len().max(event_times.len()) > REQUIRED_FRAMES_MAX {
         required.clear();

@@ -7,11 +7,13 @@ use std::fmt;
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
-
-use crate::tui::app::{self, App, Overlay, StatusMessage};
-use crate::tui::keys::Action;
-use crate::tui::lesson::LessonState;
-use crate::tui::theme::Appearance;
+use retryscope_screen::internal::app::{self, App, Overlay};
+use retryscope_screen::internal::frame::input::StatusMessage;
+use retryscope_screen::internal::keys::Action;
+use retryscope_screen::internal::keys::step::StepDirection;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::perform;
+use retryscope_screen::internal::theme::Appearance;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum Screen {
@@ -43,16 +45,15 @@ impl Screen {
     const fn actions(self) -> &'static [Action] {
         match self {
             Self::Run => &[],
-            Self::Big => &[Action::Big],
+            Self::Big => &[Action::LargeType],
             Self::Summary => &[Action::Summary],
             Self::Why => &[Action::Why],
             Self::WhatIf => &[Action::WhatIf],
             Self::Compare => &[Action::Compare],
             Self::Details => &[Action::Details],
-            Self::Cases => &[Action::Cases],
-            // These are the first two tabs of the Evidence screen.
-            Self::Search => &[Action::Evidence, Action::Nth(0)],
-            Self::Map => &[Action::Evidence, Action::Nth(1)],
+            Self::Cases => &[Action::Incidents],
+            Self::Search => &[Action::SearchAndMap, Action::Nth(0)],
+            Self::Map => &[Action::SearchAndMap, Action::Nth(1)],
         }
     }
 
@@ -62,7 +63,11 @@ impl Screen {
         let end = app.trace().end();
         app.set_clock(at.unwrap_or(end));
         for action in self.actions() {
-            app.update(Some(*action));
+            perform(&mut app, *action);
+        }
+        // That screen opens on its list of questions, and the faults of one message are on its next tab.
+        if app.screen == app::Screen::WhatIf {
+            perform(&mut app, Action::Tab(StepDirection::Forward));
         }
         app.finish_tasks();
         app

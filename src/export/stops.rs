@@ -58,9 +58,9 @@ fn ticks_between(from: Time, to: Time, limit: usize) -> Vec<Time> {
 mod tests {
     use retryscope_core::model::{Scenario, gallery};
     use retryscope_core::sim::simulate;
+    use retryscope_screen::internal::runs::clock::next_stop;
 
     use super::*;
-    use crate::tui::clock::next_stop;
 
     #[test]
     fn the_sixteen_runs_stop_wherever_the_terminal_program_stops() {

@@ -4,10 +4,11 @@
 
 mod animation;
 
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::theme::Theme;
+
 use super::drawing::{self, GridSize, Palette, Shape};
 use super::markup::{Element, element, escape};
-use crate::tui::app::App;
-use crate::tui::theme::Theme;
 
 pub use animation::animation;
 

@@ -25,13 +25,15 @@ use file::{Folder, SavedWorkshop, StateFile};
 use lesson::LessonOutline;
 use resume::FilesAtStart;
 use retryscope_core::model::text::cause;
-use retryscope_screen::internal::{Checkpoint, JoinNotice, Standing, set_join_notice};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::app::broadcast::set_join_notice;
+use retryscope_screen::internal::lesson::workshop::{Checkpoint, JoinNotice};
+use retryscope_screen::internal::screens::challenges::audience::Standing;
 use serde::{Deserialize, Serialize};
 
 use super::Room;
 use super::ballot::Votes;
 use super::gate::{DeviceId, Signer};
-use crate::tui::app::App;
 
 const SAVE_INTERVAL: Duration = Duration::from_millis(250);
 

@@ -6,10 +6,10 @@ use std::ops::Range;
 use std::time::Instant;
 
 use hyper::StatusCode;
+use retryscope_screen::internal::lesson::voting::Question;
 
 use super::gate::{DeviceId, Rate, TokenBucket};
 use super::server::{RATE_LIMITED, Rejection};
-use crate::tui::ballot::Question;
 
 /// The most devices that may vote.
 const DEVICES_MAX: usize = 2_000;

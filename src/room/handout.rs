@@ -10,14 +10,13 @@ use std::{io, thread};
 use hyper::body::Bytes;
 use hyper::{Response, StatusCode};
 use retryscope_outside::internal::http::{BufferedResponse, set_header};
-use retryscope_screen::internal::{announce_handout, handout_offered_flag};
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::lesson::voting::{Phones, announce_handout, handout_offered_flag};
 use serde::Serialize;
 
 use super::Room;
 use super::server::Rejection;
 use crate::export::page;
-use crate::tui::ballot::Phones;
-use crate::tui::lesson::LessonState;
 
 pub(super) const PATH: &str = "/lesson.html";
 

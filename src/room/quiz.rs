@@ -1,10 +1,10 @@
 //! Numbers the questions of a quiz. They look alike, so a phone shows "Question 3 of 6" to tell them apart.
 
-use retryscope_screen::internal::quiz_rounds;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::lesson::voting::quiz_rounds;
 use serde::Serialize;
 
 use super::Room;
-use crate::tui::lesson::LessonState;
 
 /// Makes `room` number the questions of `lesson`, if that is a quiz.
 pub fn number_questions(room: &Room, lesson: &LessonState) {

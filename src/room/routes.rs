@@ -19,6 +19,7 @@ use hyper::{Method, Request, StatusCode};
 use parking_lot::Mutex;
 use retryscope_core::model::key::fingerprint;
 use retryscope_outside::internal::http::{self, BufferedResponse, read_body};
+use retryscope_screen::internal::lesson::voting::{Question, Reveal, Slide};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -32,7 +33,6 @@ use super::server::{
     method_not_allowed,
 };
 use crate::export::page::{STAGE_SCRIPT, section_style};
-use crate::tui::ballot::{Question, Reveal, Slide};
 
 /// The size limit for a request body.
 const BODY_BYTES_MAX: usize = 256;

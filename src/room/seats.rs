@@ -25,7 +25,10 @@ use hyper::{Method, Request};
 use parking_lot::Mutex;
 use rayon::ThreadPoolBuilder;
 use retryscope_outside::internal::http::{BufferedResponse, listen, read_body};
-use retryscope_screen::internal::{Activity, Audience, SeatTemplate, Standing};
+use retryscope_screen::internal::app::seat::SeatTemplate;
+use retryscope_screen::internal::lesson::workshop::Activity;
+use retryscope_screen::internal::screens::challenges::audience::{Audience, Standing};
+use retryscope_screen::internal::screens::challenges::state::Challenges;
 use serde_json::json;
 
 use super::gate::{DeviceId, Signer};
@@ -34,7 +37,6 @@ use super::server::{
     self, NOT_FOUND, NOT_JOINED, Rejection, Site, is_json, json_response, message_response, method_not_allowed,
 };
 use crate::export::live;
-use crate::tui::challenges::Challenges;
 use protocol::{INVALID_TURN, TURN_BYTES_MAX, Turn};
 use registry::Registry;
 use searches::{SearchThreads, Searches};

@@ -12,17 +12,18 @@ use std::{io, thread};
 
 use hyper::body::Bytes;
 use retryscope_core::model::text::cause;
-use retryscope_screen::internal::{
-    Audience, Broadcast, Checkpoint, CorrectAnswer, StillId, WorkshopServer, host_workshop,
-};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::app::broadcast::host_workshop;
+use retryscope_screen::internal::app::workshop::WorkshopServer;
+use retryscope_screen::internal::lesson::voting::Phones;
+use retryscope_screen::internal::lesson::workshop::{Broadcast, Checkpoint, CorrectAnswer, StillId};
+use retryscope_screen::internal::screens::challenges::audience::Audience;
+use retryscope_screen::internal::screens::challenges::state::Challenges;
 use serde::Serialize;
 
 use super::Room;
 use super::seats::SeatSite;
 use crate::export::page;
-use crate::tui::app::App;
-use crate::tui::ballot::Phones;
-use crate::tui::challenges::Challenges;
 
 /// Sets up a whole workshop around the lesson of `app`. Its stills are drawn on their own thread, once for all phones.
 pub fn open_workshop(room: &Room, phones: Phones, app: &mut App) -> io::Result<()> {

@@ -7,7 +7,7 @@
 //! Start reading at [`causes`]. The core defines [the terms](retryscope_core::model#terms).
 
 pub(crate) mod causes;
-pub(crate) mod code;
+pub mod code;
 pub(crate) mod details;
 pub(crate) mod fix;
 pub(crate) mod what_if;

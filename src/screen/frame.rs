@@ -3,9 +3,9 @@
 //! Start reading at [`input`], which is that data. [`chrome`] draws the frame, and has a sketch that names its parts.
 //! While they draw, views add [`annotations`] for the mouse and for screen readers.
 
-pub(crate) mod annotations;
+pub mod annotations;
 pub(crate) mod chrome;
-pub(crate) mod input;
+pub mod input;
 pub(crate) mod key_bar;
 pub(crate) mod titles;
-pub(crate) mod window;
+pub mod window;

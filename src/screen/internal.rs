@@ -1,10 +1,8 @@
 //! Items that retryscope's own crates and tests share. They are not part of the API, and can change in any release.
 //!
-//! Most functions only forward to a crate-private method, which would become API if it were `pub`.
+//! The modules mirror the crate's own, so `internal::lesson::voting::Phones` is in `lesson/voting.rs`. Most functions
+//! here only forward to a crate-private method, which would become API if it were `pub`.
 
-use std::path::Path;
-use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use crossterm::event::KeyEvent;
@@ -13,38 +11,25 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Fault;
 
 use crate::app::App;
-pub use crate::app::broadcast::{host_workshop, set_earlier_quiz, set_join_notice};
-pub use crate::app::checkpoint::{resume_workshop, workshop_position};
-pub use crate::app::lesson_file::ReloadedLesson;
-pub use crate::app::player::{enable_animation, show_position};
-pub use crate::app::quizzes::{is_workshop_over, result_of_interrupt_save, unsaved_quizzes};
-pub use crate::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
-pub use crate::app::workshop::WorkshopServer;
-pub use crate::frame::annotations::Announcement;
-use crate::keys::ControlFlow;
-use crate::lesson::join_address::AddressChoice;
-pub use crate::lesson::join_address::JoinAddress;
-pub use crate::lesson::quiz_score::{QuestionScore, compared_totals, percent, question_scores, total_share};
+use crate::app::player::enable_animation;
+use crate::keys::{Action, ControlFlow};
+use crate::lesson::quiz_score::QuestionScore;
 use crate::lesson::state::LessonState;
-pub use crate::lesson::state::{DroppedQuestion, LessonEdit, QuestionBeats, QuestionIdentity};
-pub use crate::lesson::voting::quiz_rounds;
-use crate::lesson::voting::{Ballot, Phones};
-pub use crate::lesson::workshop::{
-    Activity, Broadcast, Checkpoint, CorrectAnswer, EarlierQuiz, JoinNotice, PageMoment, StillId, WorkshopQuiz,
-};
-pub use crate::runs::pace::Pace;
-pub use crate::runs::schedule::{FRAME_INTERVAL, PlaybackPosition, PlaybackRange, PlaybackSchedule, SpeakerStop};
-pub use crate::runs::task::{Job, Spawner};
-pub use crate::screens::challenges::audience::{Audience, Standing};
+use crate::lesson::workshop::StillId;
+use crate::runs::schedule::PlaybackSchedule;
+use crate::screens::challenges::audience::Audience;
 use crate::screens::challenges::state::{Challenges, Progress};
 use crate::screens::findings::state::FindingEntry;
-pub use crate::screens::game::buttons::GameButton;
+use crate::screens::game::buttons::GameButton;
 use crate::screens::run::tried_fixes::TriedFixes;
 use crate::screens::summary::view as summary;
-pub use crate::terminal::ThemeChoice;
-pub use crate::terminal::panics::contain_panic;
-use crate::terminal::runtime::{FileReader, Runtime};
-use crate::terminal::{self, Program, ProgramExtensions};
+use crate::terminal::runtime::Runtime;
+use crate::terminal::{Program, ProgramExtensions, ThemeChoice};
+
+macro_rules! mirror {
+    ($($module:ident),*) => { $(pub mod $module { pub use crate::$module::*; })* };
+}
+mirror!(app, explain, frame, keys, lesson, runs, screens, terminal, theme, widgets);
 
 // Running in a terminal
 
@@ -66,18 +51,9 @@ pub const fn app_of(runtime: &mut Runtime) -> &mut App {
     runtime.app_mut()
 }
 
-/// Like [`Runtime::with_watched_file`], for a file that holds a `RunSpec`.
-pub fn with_watched_spec(runtime: Runtime, file: &Path, read: fn(&Path) -> Result<RunSpec, String>) -> Runtime {
-    runtime.with_file_reader(file, FileReader::Spec(read))
-}
-
-/// Reloads the lesson whenever its file is saved.
-pub fn with_watched_lesson(
-    runtime: Runtime,
-    file: &Path,
-    read: fn(&Path) -> Result<ReloadedLesson, String>,
-) -> Runtime {
-    runtime.with_lesson_reader(file, read)
+/// Performs an action as its key would.
+pub fn perform(app: &mut App, action: Action) {
+    app.apply_action(Some(action));
 }
 
 /// Like [`App::key`]. `repeated_after` is the time since the last press, if this press repeats it.
@@ -87,34 +63,9 @@ pub fn timed_key(app: &mut App, key: KeyEvent, repeated_after: Option<Duration>)
 
 // Rooms and workshops
 
-/// The words of each question and of its options, which identify a saved workshop.
-pub fn question_wordings(lesson: &LessonState) -> Vec<(&str, Vec<&str>)> {
-    lesson.question_wordings()
-}
-
 /// Makes the list of challenges show how to join a room, and count its seats.
 pub fn start_hosting(app: &mut App, audience: Audience) {
     app.host_seats(audience);
-}
-
-/// Like [`Phones::new`], for a room whose address can change. `find` returns the candidates, the best first.
-pub fn phones_with_addresses(ballot: impl Ballot + 'static, find: impl Fn() -> Vec<JoinAddress> + 'static) -> Phones {
-    let choice = AddressChoice::new(find);
-    let (url, who_can_join) =
-        choice.chosen().map(|address| (address.url.clone(), address.who_can_join)).unwrap_or_default();
-    Phones { address_choice: Some(choice), ..Phones::new(ballot, url, who_can_join) }
-}
-
-/// A flag that tells the server to offer the lesson as a file, the *handout*. It is set once the talk has reached its
-/// last summary or its last page. The caller may clear it.
-pub fn handout_offered_flag(phones: &Phones) -> Arc<AtomicBool> {
-    Arc::clone(&phones.is_handout_offered)
-}
-
-/// Makes the talk say that its handout is being prepared. The caller then sets the returned cell: to `true` once the
-/// file is ready, or to `false` if it could not be made.
-pub fn announce_handout(phones: &mut Phones) -> Arc<OnceLock<bool>> {
-    Arc::clone(phones.handout_export.insert(Arc::default()))
 }
 
 /// Which still picture the phones show: the open page at its start, at its pause for the speaker, or at its end.
@@ -139,27 +90,22 @@ pub fn turn_page(app: &mut App) -> bool {
     app.load_next_page()
 }
 
+/// Opens the lesson's next chapter, at the end of its first page's playback.
+pub fn turn_chapter(app: &mut App) {
+    perform(app, Action::Chapter(keys::step::StepDirection::Forward));
+    if app.is_page_unfinished() {
+        app.finish_playback();
+    }
+}
+
 /// The playback of a lesson's open page, which shows these runs.
 pub fn page_schedule(lesson: &LessonState, runs: &[&retryscope_core::trace::Trace]) -> PlaybackSchedule {
     lesson.playback_schedule(runs, lesson.page_start())
 }
 
-/// The times at which a step by event pauses, on a page that plays this part of these runs.
-pub fn page_event_times(
-    runs: &[&retryscope_core::trace::Trace],
-    range: PlaybackRange,
-) -> Vec<retryscope_core::model::Time> {
-    crate::runs::schedule::event_times(runs, range)
-}
-
 /// The caption that has replaced the sentence of the open page's stop, if any.
 pub fn caption_after_stop(app: &App) -> Option<retryscope_core::model::Text> {
     app.with_page_input(crate::lesson::page::caption_after_stop)
-}
-
-/// Whether a cell is struck out. `ResolvedStyle` is released, so it cannot say that.
-pub fn is_struck_out(picture: &crate::widgets::picture::Picture, column: u16, row: u16) -> bool {
-    picture.is_struck_out(column, row)
 }
 
 /// Whether the open page is the lesson's last summary, which points the reader to the recipe and the tools.

@@ -7,7 +7,7 @@
 //!
 //! A folder has no `state` module if the screen remembers only an index, or if its state is defined outside `screens`.
 
-pub(crate) mod reply;
+pub mod reply;
 
 /// A questionnaire about a client and its service, and the changes that they need.
 pub(crate) mod advice {
@@ -17,11 +17,11 @@ pub(crate) mod advice {
 }
 
 /// The list of challenges, and an open one.
-pub(crate) mod challenges {
+pub mod challenges {
     pub(crate) mod actions;
-    pub(crate) mod audience;
+    pub mod audience;
     pub(crate) mod settings;
-    pub(crate) mod state;
+    pub mod state;
     pub(crate) mod view;
 }
 
@@ -46,16 +46,16 @@ pub(crate) mod editor {
 }
 
 /// The findings of an import.
-pub(crate) mod findings {
+pub mod findings {
     pub(crate) mod actions;
-    pub(crate) mod state;
+    pub mod state;
     pub(crate) mod view;
 }
 
 /// "You are the network": a challenge that is played move by move.
-pub(crate) mod game {
+pub mod game {
     pub(crate) mod actions;
-    pub(crate) mod buttons;
+    pub mod buttons;
     pub(crate) mod state;
     pub(crate) mod view;
     mod words;

@@ -10,13 +10,13 @@
 
 mod double_lines;
 mod event_loop;
-pub(crate) mod findings;
+pub mod findings;
 pub(crate) mod input;
-pub(crate) mod notes_files;
-pub(crate) mod notes_window;
+pub mod notes_files;
+pub mod notes_window;
 mod output;
-pub(crate) mod panics;
-pub(crate) mod runtime;
+pub mod panics;
+pub mod runtime;
 mod screen;
 
 use std::time::{Duration, Instant};

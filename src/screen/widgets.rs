@@ -13,6 +13,6 @@ pub(crate) mod list;
 pub(crate) mod listing;
 pub(crate) mod outcome;
 pub(crate) mod pane;
-pub(crate) mod picture;
+pub mod picture;
 pub(crate) mod qr_code;
 pub(crate) mod text_block;

@@ -285,6 +285,23 @@ fn the_room_the_exports_the_quizzes_and_the_challenges_use_none_of_the_four_tool
     }
 }
 
+/// `tui` has the released paths, which hide where things are. Only deprecated code may use them.
+#[test]
+fn live_code_imports_the_screens_by_their_real_names() {
+    let root = support::repository("src");
+    for file in ["room", "export", "cli", "internal"].into_iter().flat_map(|module| rust_files(&root.join(module))) {
+        let own_path = file.strip_prefix(&root).unwrap().with_extension("");
+        if own_path.iter().any(|name| name == DEPRECATED) {
+            continue;
+        }
+        let source = fs::read_to_string(&file).unwrap();
+
+        let uses_facade = used_paths(&source, &own_path).iter().any(|path| path.starts_with("tui"));
+
+        assert!(!uses_facade && !source.contains("retryscope_screen::tui"), "{}", file.display());
+    }
+}
+
 /// Clippy cannot ban a whole crate.
 #[test]
 fn only_the_terminal_layer_calls_the_platform() {

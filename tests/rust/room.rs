@@ -25,7 +25,8 @@ use retryscope::tui::keys::Action;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Picture;
 use retryscope::tui::theme::{Appearance, Theme};
-use retryscope_screen::internal::{JoinAddress, phones_with_addresses};
+use retryscope_screen::internal::lesson::join_address::JoinAddress;
+use retryscope_screen::internal::lesson::voting::phones_with_addresses;
 
 use crate::tui::paint::press_unchecked;
 

@@ -11,6 +11,8 @@ use clap::{Args, ValueEnum};
 use retryscope_core::model::scenario::Expect;
 use retryscope_core::model::text::cause;
 use retryscope_core::trace::feed::Feed as _;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::LessonState;
 
 use super::countdown::Countdown;
 use super::{LabFormat, LabOptions};
@@ -26,8 +28,6 @@ use crate::lab::session::{POLL_INTERVAL, SessionOptions, Signals};
 use crate::lab::stdio::StdioLab;
 use crate::lab::summary::RunSummary;
 use crate::lab::watched::RemoteLab;
-use crate::tui::app::App;
-use crate::tui::lesson::LessonState;
 
 #[derive(Debug, Args)]
 pub(super) struct McpOptions {

@@ -8,9 +8,10 @@
 
 use std::collections::BTreeMap;
 
+use retryscope_screen::internal::theme::rgb::Rgb;
+
 use super::piece::{CENTRE, DOWN, Direction, LEFT, Piece, RIGHT, UP};
 use super::{CELL_WIDTH, Corners, Pen, Shape};
-use crate::tui::theme::rgb::Rgb;
 
 const HALF_WIDTH: i32 = CELL_WIDTH / 2;
 

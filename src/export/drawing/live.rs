@@ -3,10 +3,10 @@
 
 use std::collections::HashMap;
 
+use retryscope_screen::internal::widgets::picture::Picture;
 use serde::Serialize;
 
 use super::{Corners, GridSize, Shape, shapes};
-use crate::tui::picture::Picture;
 
 pub(crate) const STYLE: &str = super::STYLE;
 

@@ -13,12 +13,13 @@
 
 use std::fmt::Write as _;
 
+use retryscope_screen::internal::app::{self, App};
+use retryscope_screen::internal::theme::rgb::{Rgb, rgb};
+use retryscope_screen::internal::theme::{Appearance, StyleRole, Theme};
+use retryscope_screen::internal::widgets::picture::Picture;
+
 use super::{Corners, GridSize, Shape, shapes};
 use crate::export::film::THEMES;
-use crate::tui::app::{self, App};
-use crate::tui::picture::Picture;
-use crate::tui::theme::rgb::{Rgb, rgb};
-use crate::tui::theme::{Appearance, StyleRole, Theme};
 
 const FIRST_THEME: usize = 0;
 const BACKGROUND_ENTRY: usize = 0;

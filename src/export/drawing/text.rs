@@ -3,9 +3,10 @@
 //! For example, `✓ 1 charge   late` gives three labels. `✓` is separate because it is a symbol, and `late` because more
 //! than one space precedes it.
 
+use retryscope_screen::internal::theme::rgb::Rgb;
+use retryscope_screen::internal::widgets::picture::ResolvedStyle;
+
 use super::CELL_WIDTH;
-use crate::tui::picture::ResolvedStyle;
-use crate::tui::theme::rgb::Rgb;
 
 /// The distance from the middle of a row to its baseline, in `viewBox` units.
 const BASELINE_OFFSET: i32 = 7;

@@ -3,13 +3,14 @@
 use retryscope_core::internal::lesson::hides_picture;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::lesson::Staging;
-use retryscope_screen::internal::{PlaybackRange, caption_after_stop, page_schedule};
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::explain::code::CodeView;
+use retryscope_screen::internal::lesson::state::PageKind;
+use retryscope_screen::internal::runs::schedule::PlaybackRange;
+use retryscope_screen::internal::{caption_after_stop, page_schedule};
 
 use crate::export::film::{Film, Step};
 use crate::export::playback::{Frame, frames_before_page, page_frames};
-use crate::tui::app::{App, Screen};
-use crate::tui::code::CodeView;
-use crate::tui::lesson::PageKind;
 
 #[derive(Default)]
 pub(super) struct Clips {

@@ -10,13 +10,13 @@ use retryscope_core::internal::lesson::{
 };
 use retryscope_core::lesson::{Roles, Slide};
 use retryscope_core::model::Text;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::explain::code::{Change, CodeLine, CodeView};
+use retryscope_screen::internal::lesson::state::PageKind;
 
 use super::clips::discussed_code;
 use super::link;
 use crate::export::markup::{Element, element};
-use crate::tui::app::App;
-use crate::tui::code::{Change, CodeLine, CodeView};
-use crate::tui::lesson::PageKind;
 
 /// The figure of the open page, which must not be a summary.
 pub(super) fn of_page(app: &App) -> Option<Element> {

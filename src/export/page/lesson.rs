@@ -17,18 +17,19 @@ use retryscope_core::internal::lesson::{bars, headline_while_playing, stop_of};
 use retryscope_core::internal::recipe;
 use retryscope_core::lesson::{Choice, Lesson, ResolvedQuestion, Slide};
 use retryscope_core::model::Text;
-use retryscope_screen::internal::{advanced_heading, offers_next_steps, summary_sentences, tried_fixes, turn_page};
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::frame::input::Medium;
+use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
+use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::internal::{
+    advanced_heading, offers_next_steps, summary_sentences, tried_fixes, turn_chapter, turn_page,
+};
 
 use super::clips::Clips;
 use super::summary::Summaries;
 use super::{HtmlDocument, KeyboardHelp, figure, link, progress, speech};
 use crate::export::film::{Film, PictureHeight};
 use crate::export::markup::{Element, element};
-use crate::tui::app::{App, Medium, Screen};
-use crate::tui::choice::StepDirection;
-use crate::tui::keys::Action;
-use crate::tui::lesson::{LessonState, PageKind};
-use crate::tui::theme::Appearance;
 
 const KEYS: KeyboardHelp = &[
     ("→ PageDown", "Skip to the stop or the end, play on, or turn the page"),
@@ -107,7 +108,7 @@ pub(super) fn visit_pages(state: &LessonState, ascii: bool, mut visit: impl FnMu
 
     visit_until_end(&mut app);
     // Only "next chapter" leads from the last page of the main lesson to the advanced chapters.
-    app.update(Some(Action::Chapter(StepDirection::Forward)));
+    turn_chapter(&mut app);
     if app.lesson_state().is_advanced() {
         visit_until_end(&mut app);
     }

@@ -10,10 +10,10 @@ use retryscope_core::internal::caveat;
 use retryscope_core::internal::names;
 use retryscope_core::trace::{OutcomeKind, Report};
 use retryscope_screen::internal::fault_description;
+use retryscope_screen::internal::runs::grid::{Cell, Grid};
 
 use crate::export::film::CellProgress;
 use crate::export::markup::{Element, element};
-use crate::tui::grid::{Cell, Grid};
 
 /// When the cells show their line `reported: completed`.
 #[derive(Clone, Copy)]

@@ -4,12 +4,12 @@
 
 use retryscope_core::internal::names;
 use retryscope_core::trace::{Payload, Report, Snapshot, Trace};
+use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::page_schedule;
+use retryscope_screen::internal::runs::grid::Cell;
 
 use crate::export::film::{CellProgress, Step};
 use crate::export::playback::page_frames;
-use crate::tui::app::App;
-use crate::tui::grid::Cell;
 
 pub(super) fn steps(app: &App) -> Vec<Step> {
     let grid = app.grid();

@@ -6,6 +6,11 @@ use retryscope_core::internal::names;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 use retryscope_core::trace::{OutcomeKind, Trace};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::frame::input::Medium;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::runs::grid::Grid;
+use retryscope_screen::internal::theme::Appearance;
 
 use super::outcomes::{self, ShowReports};
 use super::{HtmlDocument, KeyboardHelp};
@@ -13,10 +18,6 @@ use crate::export::film::{Film, PictureHeight};
 use crate::export::markup::{Element, element};
 use crate::export::playback::{Ticks, run_frames};
 use crate::report;
-use crate::tui::app::{App, Medium};
-use crate::tui::grid::Grid;
-use crate::tui::lesson::LessonState;
-use crate::tui::theme::Appearance;
 
 const KEYS: KeyboardHelp = &[
     ("← →", "One tick back or forward"),

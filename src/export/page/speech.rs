@@ -13,9 +13,9 @@ use retryscope_core::lesson::{Chat, Pane};
 use retryscope_core::model::Text;
 use retryscope_core::model::text::fit;
 use retryscope_core::trace::{Payload, Snapshot};
+use retryscope_screen::internal::app::App;
 
 use crate::export::markup::{Element, element};
-use crate::tui::app::App;
 
 const ARGUMENT_COLUMNS_MAX: usize = 60;
 

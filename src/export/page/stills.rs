@@ -7,15 +7,16 @@
 //! question and the options of a vote, which the phone shows as a ballot.
 
 use retryscope_core::internal::lesson::{hides_picture, stop_of};
-use retryscope_screen::internal::{PageMoment, StillId, current_still_id, page_schedule};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
+use retryscope_screen::internal::lesson::workshop::{PageMoment, StillId};
+use retryscope_screen::internal::{current_still_id, page_schedule};
 use serde_json::json;
 
 use super::{clips, figure, lesson, outcomes, progress, speech, summary};
 use crate::export::film::{Film, PictureHeight, Step};
 use crate::export::markup::{Element, element};
 use crate::export::playback::page_frames;
-use crate::tui::app::App;
-use crate::tui::lesson::{LessonState, PageKind};
 
 /// Passes each still to `keep`, as the JSON that `assets/room/still.js` reads.
 pub(crate) fn stills(state: &LessonState, mut keep: impl FnMut(StillId, String)) -> Result<(), String> {

@@ -5,14 +5,14 @@
 
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::runs::grid::{Cell, Grid};
 use retryscope_screen::internal::should_state_common_report;
 
 use super::outcomes::{self, ShowReports};
 use super::runs;
 use crate::export::film::Film;
 use crate::export::markup::{Element, element};
-use crate::tui::app::App;
-use crate::tui::grid::{Cell, Grid};
 
 /// The runs of all summaries so far. Summaries that show the same run share its section.
 pub(super) struct Summaries {

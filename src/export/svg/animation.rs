@@ -17,15 +17,16 @@ use std::fmt::Write as _;
 
 use retryscope_core::model::Time;
 use retryscope_core::model::text::{fit, wrap};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::frame::input::Medium;
+use retryscope_screen::internal::frame::window::SIZE_MIN;
+use retryscope_screen::internal::theme::rgb::Rgb;
+use retryscope_screen::internal::theme::{StyleRole, Theme};
 
 use super::{Image, ROW_HEIGHT, elements};
 use crate::export::drawing::{CELL_WIDTH, GridSize, Palette, Shape};
 use crate::export::markup::{Element, element};
 use crate::export::playback::{Frame, Ticks, caption_at, run_frames};
-use crate::tui::app::{App, Medium};
-use crate::tui::theme::rgb::Rgb;
-use crate::tui::theme::{StyleRole, Theme};
-use crate::tui::view::SIZE_MIN;
 
 const LAST_FRAME_MS: u32 = 6_000;
 /// The part of `LAST_FRAME_MS` that comes before the run first plays.

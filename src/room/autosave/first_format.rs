@@ -4,10 +4,9 @@
 //! may now belong to beat 3. To move them, `resume` needs the old index of every question. Later versions save those
 //! indices, but for version 0.1.5 they have to be reconstructed.
 
-use retryscope_screen::internal::QuestionBeats;
+use retryscope_screen::internal::lesson::state::{LessonState, QuestionBeats};
 
 use super::Snapshot;
-use crate::tui::lesson::LessonState;
 
 /// The hash and the question beats of that version's built-in lesson, in full and with `--short`.
 const BUILT_IN: [(&str, &[usize]); 2] = [

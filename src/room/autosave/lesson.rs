@@ -6,12 +6,12 @@
 use std::path::Path;
 
 use retryscope_core::model::key::fingerprint;
-use retryscope_screen::internal::{LessonEdit, QuestionBeats, QuestionIdentity, question_wordings};
+use retryscope_screen::internal::lesson::state::{
+    LessonEdit, LessonState, QuestionBeats, QuestionIdentity, question_wordings,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
-
-use crate::tui::lesson::LessonState;
 
 /// Stands for the path of the built-in lesson, whose questions an upgrade may edit. No hash looks like it.
 const BUILT_IN: &str = "built-in";

@@ -19,7 +19,11 @@ use std::time::{Duration, Instant};
 
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::cause;
-use retryscope_screen::internal::{JoinNotice, LessonEdit, resume_workshop, set_join_notice, workshop_position};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::app::broadcast::set_join_notice;
+use retryscope_screen::internal::app::checkpoint::{resume_workshop, workshop_position};
+use retryscope_screen::internal::lesson::state::{LessonEdit, LessonState};
+use retryscope_screen::internal::lesson::workshop::JoinNotice;
 
 use super::file::{Folder, ResumeError, SavedWorkshop, StateFile};
 use super::first_format;
@@ -27,8 +31,6 @@ use super::lesson::{LessonMatch, LessonOutline, SavedLesson, matches_by_order};
 use crate::room::Room;
 use crate::room::ballot::Votes;
 use crate::room::gate::Signer;
-use crate::tui::app::App;
-use crate::tui::lesson::LessonState;
 
 const ENDED_NOTICE: &str = "The room has started afresh, because the last workshop ended with its second quiz.";
 

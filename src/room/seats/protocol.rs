@@ -15,13 +15,14 @@ use std::time::Duration;
 
 use hyper::StatusCode;
 use ratatui::layout::Rect;
-use retryscope_screen::internal::{Announcement, Seat, SeatButton, SeatFrame, SeatInput};
+use retryscope_screen::internal::app::seat::{Seat, SeatButton, SeatFrame, SeatInput};
+use retryscope_screen::internal::frame::annotations::Announcement;
+use retryscope_screen::internal::frame::window::SIZE_MIN;
+use retryscope_screen::internal::widgets::picture::Picture;
 use serde::{Deserialize, Serialize};
 
 use crate::export::live::{Drawing, PictureEncoder};
 use crate::room::server::Rejection;
-use crate::tui::picture::Picture;
-use crate::tui::view::SIZE_MIN;
 
 pub(super) const TURN_BYTES_MAX: usize = 512;
 const INPUTS_MAX: usize = 8;

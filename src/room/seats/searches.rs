@@ -13,7 +13,8 @@ use std::{fmt, io};
 
 use parking_lot::{Condvar, Mutex};
 use retryscope_platform::process::lower_thread_priority;
-use retryscope_screen::internal::{Job, Spawner, contain_panic};
+use retryscope_screen::internal::runs::task::{Job, Spawner};
+use retryscope_screen::internal::terminal::panics::contain_panic;
 
 use super::spawn_isolated;
 
@@ -156,11 +157,11 @@ impl Searches {
 
 #[cfg(test)]
 mod tests {
-    use retryscope_screen::internal::{Seat, SeatInput, SeatTemplate};
+    use retryscope_screen::internal::app::seat::{Seat, SeatInput, SeatTemplate};
+    use retryscope_screen::internal::screens::challenges::state::Challenges;
+    use retryscope_screen::internal::theme::Theme;
 
     use super::*;
-    use crate::tui::challenges::Challenges;
-    use crate::tui::theme::Theme;
 
     /// A seat that has submitted a challenge three times. The queue has no threads, so the search waits.
     fn submitter(

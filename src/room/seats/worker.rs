@@ -11,7 +11,10 @@ use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
 use parking_lot::Mutex;
-use retryscope_screen::internal::{Seat, SeatTemplate, Standing, contain_panic};
+use retryscope_screen::internal::app::seat::{Seat, SeatTemplate};
+use retryscope_screen::internal::screens::challenges::audience::Standing;
+use retryscope_screen::internal::terminal::panics::contain_panic;
+use retryscope_screen::internal::theme::Theme;
 use tokio::sync::oneshot;
 
 use super::protocol::{Reply, Screen, Turn};
@@ -20,7 +23,6 @@ use super::searches::{SearchAccount, Searches};
 use super::spawn_isolated;
 use crate::export::live::PictureEncoder;
 use crate::room::server::Rejection;
-use crate::tui::theme::Theme;
 
 /// How often closed seats are dropped, and overdue searches are stopped.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
@@ -222,8 +224,9 @@ impl SeatSession {
 mod tests {
     use std::net::Ipv4Addr;
 
+    use retryscope_screen::internal::screens::challenges::state::Challenges;
+
     use super::*;
-    use crate::tui::challenges::Challenges;
 
     /// Opens or reloads the page of a device, and returns whether it got a frame.
     fn load(worker: &mut WorkerState, device: u128) -> bool {

@@ -51,10 +51,6 @@ impl Picture {
         })
     }
 
-    pub(crate) fn is_struck_out(&self, x: u16, y: u16) -> bool {
-        self.0[(x, y)].modifier.contains(Modifier::CROSSED_OUT)
-    }
-
     /// The width and the content of each cell in a row, skipping those covered by a wide character.
     fn cells(&self, y: u16) -> impl Iterator<Item = (u16, &Cell)> {
         let row_width = usize::from(self.0.area.width);
@@ -172,4 +168,9 @@ fn resolve_style(cell: &Cell) -> ResolvedStyle {
     let text = if has(Modifier::DIM) { text.blended_over(ground, DIM_OPACITY_PERCENT) } else { text };
     let (text, ground) = if has(Modifier::REVERSED) { (ground, text) } else { (text, ground) };
     ResolvedStyle { text, ground, bold: has(Modifier::BOLD), underlined: has(Modifier::UNDERLINED) }
+}
+
+/// Whether a cell is struck out. [`ResolvedStyle`] is released, so it cannot say that.
+pub fn is_struck_out(picture: &Picture, x: u16, y: u16) -> bool {
+    picture.0[(x, y)].modifier.contains(Modifier::CROSSED_OUT)
 }

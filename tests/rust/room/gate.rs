@@ -9,7 +9,12 @@ use retryscope::tui::app::{App, Screen};
 use retryscope::tui::ballot::{Ballot, Phones, Question};
 use retryscope::tui::lesson::{LessonState, Page, PageKind};
 use retryscope::tui::theme::Appearance;
-use retryscope_screen::internal::{Audience, Broadcast, WorkshopServer, enable_animation, host_workshop, timed_key};
+use retryscope_screen::internal::app::broadcast::host_workshop;
+use retryscope_screen::internal::app::player::enable_animation;
+use retryscope_screen::internal::app::workshop::WorkshopServer;
+use retryscope_screen::internal::lesson::workshop::Broadcast;
+use retryscope_screen::internal::screens::challenges::audience::Audience;
+use retryscope_screen::internal::timed_key;
 
 use super::screen;
 use crate::support::effort;

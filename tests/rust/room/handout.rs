@@ -16,7 +16,7 @@ use retryscope::tui::choice::StepDirection;
 use retryscope::tui::keys::Action;
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::theme::Appearance;
-use retryscope_screen::internal::announce_handout;
+use retryscope_screen::internal::lesson::voting::announce_handout;
 use serde_json::{Value, json};
 
 use super::{Phone, Response, room};

@@ -13,7 +13,10 @@ use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::runtime::Runtime;
 use retryscope::tui::theme::Appearance;
 use retryscope::tui::{ControlFlow, Program as _};
-use retryscope_screen::internal::{Audience, enable_animation, start_hosting, unsaved_quizzes};
+use retryscope_screen::internal::app::player::enable_animation;
+use retryscope_screen::internal::app::quizzes::unsaved_quizzes;
+use retryscope_screen::internal::screens::challenges::audience::Audience;
+use retryscope_screen::internal::start_hosting;
 use serde_json::{Value, json};
 
 use super::seats::Browser;

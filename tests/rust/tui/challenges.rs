@@ -11,7 +11,8 @@ use retryscope::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::challenge::ChallengeSpec;
-use retryscope_screen::internal::{self, scenario_to_save};
+use retryscope_screen::internal as None;
+use retryscope_screen::internal::scenario_to_save;
 use serde_json::json;
 
 use crate::compat::challenges::library::earlier;

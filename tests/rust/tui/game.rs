@@ -13,7 +13,8 @@ use retryscope::tui::keys::KeyContext;
 use retryscope::tui::runtime::Runtime;
 use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::challenge::ChallengeSpec;
-use retryscope_screen::internal::{self, game, game_buttons, scenario_to_save};
+use retryscope_screen::internal as None;
+use retryscope_screen::internal::{game, game_buttons, scenario_to_save};
 
 use crate::support;
 use crate::tui::paint::{app, drawn, find, paint, press, press_in_vain, press_unchecked, sampled, screen, text, words};

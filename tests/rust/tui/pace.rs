@@ -7,8 +7,9 @@ use proptest::sample::{Index, select};
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::trace::{EventKind, Trace};
-use retryscope_screen::internal::{
-    FRAME_INTERVAL, Pace, PlaybackPosition, PlaybackRange, PlaybackSchedule, SpeakerStop,
+use retryscope_screen::internal::runs::pace::Pace;
+use retryscope_screen::internal::runs::schedule::{
+    FRAME_INTERVAL, PlaybackPosition, PlaybackRange, PlaybackSchedule, SpeakerStop,
 };
 
 use crate::support::generators::{run, sensible, times};

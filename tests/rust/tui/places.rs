@@ -8,7 +8,8 @@ use retryscope::tui::challenges::Challenges;
 use retryscope::tui::runtime::Runtime;
 use retryscope::tui::theme::Theme;
 use retryscope::tui::why::Why;
-use retryscope_screen::internal::{Seat, SeatInput, SeatTemplate, Spawner};
+use retryscope_screen::internal::app::seat::{Seat, SeatInput, SeatTemplate};
+use retryscope_screen::internal::runs::task::Spawner;
 
 use crate::support::effort::sampled;
 use crate::tui::lesson::{EXPLORE, forward, lesson};

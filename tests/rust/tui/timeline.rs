@@ -11,7 +11,8 @@ use retryscope::trace::world::Activity;
 use retryscope::trace::{Payload, Snapshot};
 use retryscope::tui::app::App;
 use retryscope::tui::theme::{Appearance, StyleRole, Theme};
-use retryscope_screen::internal::{page_schedule, show_position};
+use retryscope_screen::internal::app::player::show_position;
+use retryscope_screen::internal::page_schedule;
 use serde_json::{Value, json};
 
 use crate::support::generators::{sensible, times};

@@ -106,10 +106,6 @@ impl LessonState {
         }
     }
 
-    pub(crate) fn question_wordings(&self) -> Vec<QuestionWording<'_>> {
-        self.questions_with_polls().map(|(_, question, _)| wording_of(question)).collect()
-    }
-
     /// The polls of the questions that `edited` no longer has.
     pub(crate) fn polls_dropped_by(&self, edited: &Self) -> impl Iterator<Item = &Poll> {
         let polls = self.questions_with_polls().map(|(.., poll)| poll).zip(self.questions_in(edited));
@@ -145,4 +141,9 @@ impl LessonState {
 
 fn wording_of(question: &ResolvedQuestion) -> QuestionWording<'_> {
     (question.ask.as_str(), question.options.iter().map(|option| option.text.as_str()).collect())
+}
+
+/// The words of each question and of its options, which identify a saved workshop.
+pub fn question_wordings(lesson: &LessonState) -> Vec<QuestionWording<'_>> {
+    lesson.questions_with_polls().map(|(_, question, _)| wording_of(question)).collect()
 }

@@ -11,7 +11,9 @@ use retryscope::model::text::escape_markup;
 use retryscope::model::{Scenario, Time, gallery};
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope_core::internal::recipe;
-use retryscope_screen::internal::{Pace, PlaybackRange, PlaybackSchedule, offers_next_steps};
+use retryscope_screen::internal::offers_next_steps;
+use retryscope_screen::internal::runs::pace::Pace;
+use retryscope_screen::internal::runs::schedule::{PlaybackRange, PlaybackSchedule};
 use serde_json::{Value, json};
 
 use super::{run, scenario};

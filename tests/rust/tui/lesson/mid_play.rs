@@ -6,7 +6,9 @@ use retryscope::lesson::Talk;
 use retryscope::tui::app::{App, Medium};
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::theme::Appearance;
-use retryscope_screen::internal::{PlaybackSchedule, page_schedule, show_position};
+use retryscope_screen::internal::app::player::show_position;
+use retryscope_screen::internal::page_schedule;
+use retryscope_screen::internal::runs::schedule::PlaybackSchedule;
 use serde_json::{Value, json};
 
 use crate::tui::paint::{find, paint, text};

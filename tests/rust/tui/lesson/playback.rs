@@ -7,7 +7,8 @@ use retryscope::tui::app::{App, Screen};
 use retryscope::tui::keys::KeyContext;
 use retryscope::tui::lesson::PageKind;
 use retryscope::tui::theme::Appearance;
-use retryscope_screen::internal::{enable_animation, timed_key};
+use retryscope_screen::internal::app::player::enable_animation;
+use retryscope_screen::internal::timed_key;
 use serde_json::json;
 
 use super::{first_question, is_question, lesson, page, play_out, present, question};

@@ -10,7 +10,10 @@ use retryscope::tui::app::App;
 use retryscope::tui::ballot::Phones;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::runtime::Runtime;
-use retryscope_screen::internal::{ReloadedLesson, app_of, host_workshop, with_watched_lesson};
+use retryscope_screen::internal::app::broadcast::host_workshop;
+use retryscope_screen::internal::app::lesson_file::ReloadedLesson;
+use retryscope_screen::internal::app_of;
+use retryscope_screen::internal::terminal::runtime::with_watched_lesson;
 use serde_json::{Value, json};
 
 use super::{page, start};

@@ -477,7 +477,7 @@ fn only_the_digit_of_the_offered_fix_plays_its_run() {
 fn the_first_question_of_a_quiz_is_timed_from_its_appearance() {
     let quiz = retryscope::lesson::from_str(retryscope::lesson::quizzes()[0]).unwrap();
     let mut app = start(retryscope::tui::lesson::LessonState::quiz(quiz));
-    retryscope_screen::internal::enable_animation(&mut app);
+    retryscope_screen::internal::app::player::enable_animation(&mut app);
     // The event loop reports only the time that the app has asked for.
     app.advance(app.wake().expect("a timer"));
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use retryscope::tui::ControlFlow;
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::lesson::LessonState;
-use retryscope_screen::internal::enable_animation;
+use retryscope_screen::internal::app::player::enable_animation;
 
 use super::{EXPLORE, each_page, first_question, forward, is_question, lesson, page, play_out};
 use crate::tui::paint::{press, press_in_vain, press_unchecked, sampled, screen};

@@ -5,7 +5,8 @@ use regex_lite::Regex;
 use retryscope::lesson::full_text;
 use retryscope::tui::app::Medium;
 use retryscope::tui::theme::Appearance;
-use retryscope_screen::internal::{page_schedule, show_position};
+use retryscope_screen::internal::app::player::show_position;
+use retryscope_screen::internal::page_schedule;
 use serde_json::{Value, json};
 
 use super::{each_page, forward, is_question, lesson, page_named, page_where, present};

@@ -12,7 +12,7 @@ use retryscope_core::internal::advise::{
 };
 use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::SeatTemplate;
+use retryscope_screen::internal::app::seat::SeatTemplate;
 use serde_json::json;
 
 use super::{PHONES, Phone};
