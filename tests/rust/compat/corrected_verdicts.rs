@@ -1,4 +1,4 @@
-//! Files that earlier releases judged wrongly. They still open. `docs/reference/upgrading.md` lists the same.
+//! Files that earlier releases judged wrongly. They still open, and get the corrected verdict.
 
 use serde_json::{Value, json};
 
