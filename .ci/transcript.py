@@ -1,7 +1,8 @@
 """Follow a page as its reader would, and compare the output of its commands: transcript.py PAGE DIRECTORY.
 
-In a console block, a line that starts with "$ " is a command. The lines below it are its standard output, in which "…" stands
-for any text. Every warning in the output must be shown, and the command must exit with 0. These phrases add to that:
+In a console block, a line that starts with "$ " is a command, which runs in a pseudo-terminal. The lines below it are the text
+that it leaves there, in which "…" stands for any text. Every warning in the output must be shown, and the command must exit with 0.
+These phrases add to that:
 
     "exits with status N"     after a console block: the status of its last command.
     "Leave it running"        after a console block: its last command is a server, which prints one line when it is ready.
@@ -11,18 +12,25 @@ for any text. Every warning in the output must be shown, and the command must ex
 Each port that the page gives after 127.0.0.1 is replaced with a free one.
 """
 
+import os
+import pty
 import re
+import select
 import shlex
+import signal
 import socket
 import subprocess
 import sys
-import tempfile
+import termios
 import threading
-from contextlib import ExitStack
+import time
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 TIMEOUT_SECONDS = 300
+ROWS_AND_COLUMNS = (40, 120)
+ALTERNATE_SCREEN = b"\x1b[?1049h"
 
 
 @dataclass
@@ -70,11 +78,54 @@ def apply_diff(file: Path, diff: str) -> None:
     file.write_text(text.replace(old, new), encoding="utf-8")
 
 
+class Terminal:
+    """A command with a pseudo-terminal for its input and both outputs."""
+
+    def __init__(self, command: str, directory: Path) -> None:
+        self.command = command
+        self.output = b""
+        self.master, slave = pty.openpty()
+        termios.tcsetwinsize(slave, ROWS_AND_COLUMNS)
+        self.process = subprocess.Popen(
+            shlex.split(command), cwd=directory, stdin=slave, stdout=slave, stderr=slave, start_new_session=True
+        )
+        os.close(slave)
+
+    def read(self, deadline: float) -> bool:
+        """Waits for more output. Returns False once the command has closed the terminal."""
+        if not select.select([self.master], [], [], max(0, deadline - time.monotonic()))[0]:
+            sys.exit(f"$ {self.command}\n{self.text()}\nIt did not finish within {TIMEOUT_SECONDS} s.")
+        try:
+            self.output += os.read(self.master, 65536)
+        except OSError:
+            return False
+        if ALTERNATE_SCREEN in self.output:
+            sys.exit(f"$ {self.command}\nIn a terminal, this opens a screen instead of printing.")
+        return True
+
+    def discard_output(self) -> None:
+        """Keeps a server from blocking on a full terminal."""
+        with suppress(OSError):
+            while os.read(self.master, 65536):
+                pass
+
+    def text(self) -> str:
+        """The lines without their colours, and without the progress that later text has overwritten."""
+        plain = re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", self.output.decode(errors="replace"))
+        return "\n".join(line.rstrip("\r").rsplit("\r", 1)[-1].rstrip() for line in plain.split("\n"))
+
+    def close(self) -> None:
+        with suppress(ProcessLookupError):
+            os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.wait()
+        os.close(self.master)
+
+
 @dataclass
 class Reader:
     page: Path
     directory: Path
-    servers: ExitStack
+    cleanups: ExitStack
     command_count: int = 0
 
     def follow(self, block: Block) -> None:
@@ -106,34 +157,33 @@ class Reader:
             self.directory /= words[1]
             return
 
-        result = subprocess.run(
-            words, cwd=self.directory, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", timeout=TIMEOUT_SECONDS
-        )
-        if not matches(shown, result.stdout) or result.returncode != status:
-            actual = f"{result.stderr}\n$ {command}\n{result.stdout}\nIt exited with {result.returncode}."
+        terminal = self.start(command)
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while terminal.read(deadline):
+            pass
+        exit_status = terminal.process.wait(TIMEOUT_SECONDS)
+        if not matches(shown, terminal.text()) or exit_status != status:
+            actual = f"$ {command}\n{terminal.text()}\nIt exited with {exit_status}."
             sys.exit(f"{actual} {self.page} shows status {status}, and:\n{shown}")
 
     def start_server(self, command: str, shown: str) -> None:
-        log = self.servers.enter_context(tempfile.TemporaryFile("w+"))
-        server = subprocess.Popen(shlex.split(command), cwd=self.directory, stdout=subprocess.PIPE, stderr=log, encoding="utf-8")
-        self.servers.enter_context(server)
-        self.servers.callback(server.kill)
+        terminal = self.start(command)
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while b"\n" not in terminal.output and terminal.read(deadline):
+            pass
+        if not matches(shown, terminal.text()):
+            sys.exit(f"$ {command}\n{terminal.text()}\n{self.page} shows:\n{shown}")
+        threading.Thread(target=terminal.discard_output, daemon=True).start()
 
-        # Killing a silent server ends the wait for its first line.
-        deadline = threading.Timer(TIMEOUT_SECONDS, server.kill)
-        deadline.start()
-        self.servers.callback(deadline.cancel)
-        assert server.stdout
-        line = server.stdout.readline()
-        deadline.cancel()
-        if not matches(shown, line):
-            log.seek(0)
-            sys.exit(f"{log.read()}\n$ {command}\n{line}\n{self.page} shows:\n{shown}")
+    def start(self, command: str) -> Terminal:
+        terminal = Terminal(command, self.directory)
+        self.cleanups.callback(terminal.close)
+        return terminal
 
 
 def main(page: Path, directory: Path) -> None:
-    with ExitStack() as servers:
-        reader = Reader(page, directory, servers)
+    with ExitStack() as cleanups:
+        reader = Reader(page, directory, cleanups)
         for block in read_blocks(with_free_ports(page.read_text(encoding="utf-8"))):
             reader.follow(block)
     if not reader.command_count:
