@@ -93,7 +93,7 @@ fn the_reference_lists_the_commands_as_the_help_groups_them() {
 /// Each example parses, runs and has the outcome that it expects.
 #[test]
 fn documented_scenarios_are_valid() {
-    for (name, count) in [("docs/guides/explore.md", 1), ("docs/reference/scenarios.md", 6)] {
+    for (name, count) in [("docs/guides/explore.md", 2), ("docs/reference/scenarios.md", 6)] {
         let text = read(name);
         let blocks: Vec<&str> = text.split("```json\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
         assert_eq!(blocks.len(), count, "{name}");

@@ -101,7 +101,7 @@ fn a_dangling_symlink_is_not_followed() {
 fn the_guide_shows_the_real_output() {
     let directory = empty_directory("guide");
     let mut command = support::program();
-    let output = command.args(["starter", "python", "exercise"]).current_dir(directory).output().unwrap();
+    let output = command.args(["starter", "python", "practice"]).current_dir(directory).output().unwrap();
     // The guide says `python3`, which Windows lacks.
     let text = String::from_utf8(output.stdout).unwrap().replace("python check.py", "python3 check.py");
     assert!(output.status.success() && text.contains("README.md"));
