@@ -39,7 +39,8 @@ impl ToolCall<'_> {
     }
 }
 
-/// Sets `is_behind_guard` and `is_confirmed_by_guard`. The calls must be in sending order.
+/// Sets `is_behind_guard`, `is_confirmed_by_guard` and `is_reworded_after_confirmation`.
+/// The calls must be in sending order.
 pub(super) fn apply(calls: &mut [ToolCall<'_>]) {
     let guarded_servers: HashSet<_> =
         calls.iter().filter(|it| it.call.has_guard_reply()).map(ToolCall::server).collect();
@@ -53,15 +54,29 @@ pub(super) fn apply(calls: &mut [ToolCall<'_>]) {
 
         let ToolCall { tool, scope, call } = &calls[index];
         let sent = sent_by_tool.entry((*scope, *tool)).or_default();
+        let latest_first: Vec<usize> = sent.iter().rev().take(CANDIDATES_MAX).copied().collect();
         if call.outcome() != Some(CallOutcome::NotSent) && !call.is_guard_replay() {
             sent.push(index);
+            for earlier in latest_first {
+                if calls[earlier].call.is_confirmed_by_guard && may_be_rewording(calls[earlier].call, calls[index].call)
+                {
+                    calls[earlier].call.is_reworded_after_confirmation = true;
+                }
+            }
             continue;
         }
-        let latest_first: Vec<usize> = sent.iter().rev().take(CANDIDATES_MAX).copied().collect();
         for confirmed in confirmed_by(call, &latest_first, calls) {
             calls[confirmed].call.is_confirmed_by_guard = true;
         }
     }
+}
+
+fn may_be_rewording(earlier: &Call, later: &Call) -> bool {
+    earlier
+        .arguments
+        .as_ref()
+        .zip(later.arguments.as_ref())
+        .is_some_and(|(first, second)| first.may_be_reworded_as(second))
 }
 
 /// The candidates that ended ambiguously, and whose success the warning to `withheld` states.

@@ -6,7 +6,7 @@
 //! | The log ends, or the agent calls `pay_v2` | Open |
 //! | `pay` succeeds under the same idempotency key | Settled, if the service honours that key |
 //! | The guard replays its result to an identical call | Settled |
-//! | A warning of the guard says that it succeeded | Settled |
+//! | A warning of the guard says that it succeeded | Settled, unless the guard then sends a rewording |
 //! | The service's spans show whether it wrote | Settled, apart from the next row |
 //! | They show an effect, the client never gets a success, and it makes another write | Open |
 //!
@@ -107,9 +107,14 @@ fn calls_with_unknown_effect(task: &Task) -> Vec<usize> {
 /// another task follows, because the client may have tried again in another way.
 pub(super) fn unseen_effect(task: &Task) -> Option<usize> {
     let index = task.calls.iter().position(|call| call.is_logged_by_client && call.effect_count() > 0)?;
-    let has_seen_success = successes(task).next().is_some()
-        || task.calls.iter().any(|call| call.is_confirmed_by_guard || call.client_view().outcome.looks_successful());
+    let has_seen_success = successes(task).next().is_some() || task.calls.iter().any(is_known_to_have_succeeded);
     (!has_seen_success && may_hide_duplicate(task)).then_some(index)
+}
+
+/// A client that sends a rewording after the guard's warning has evidently not taken that warning for a success.
+fn is_known_to_have_succeeded(call: &Call) -> bool {
+    call.client_view().outcome.looks_successful()
+        || (call.is_confirmed_by_guard && !call.is_reworded_after_confirmation)
 }
 
 /// Two identical calls that both succeeded, if neither a key nor their responses show that they had one effect.

@@ -137,3 +137,19 @@ fn a_call_that_the_guard_saw_succeed_is_one_effect() {
     assert_eq!(after_warning(&mail, "send_fax", None), "2 unknown");
     assert_eq!(after_warning(&json!({"to": "ann", "idempotency_key": "k1"}), "send_mail", Some("Sent.")), "1 unknown");
 }
+
+#[test]
+fn a_rewording_that_the_guard_sends_after_its_warnings_does_not_pass() {
+    let first = json!({"to": "ann", "text": "The report is attached."});
+    let warning = warning_about("succeeded.", &first.to_string());
+    for (second, expected) in [
+        (json!({"to": "ann", "text": "Here is the report."}), INCOMPLETE),
+        (json!({"to": "bob", "text": "Lunch is at noon."}), PASS),
+    ] {
+        let steps = [(&first, TIMEOUT), (&second, &warning), (&first, WARNING), (&second, "Sent.")];
+
+        let log = chat(&steps.map(|(input, result)| call("send_mail", input, result)));
+
+        assert_eq!(strict_status(&log, &[]), expected, "{second}");
+    }
+}

@@ -133,15 +133,19 @@ fn command_step() -> impl Strategy<Value = Step> {
 fn verdict(format: &Format, steps: &[Step]) -> Value {
     let output = retryscope(&["import", "-", "--check", "--strict", "--format", "json"], (format.write)(steps));
     let report: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
-    let each =
-        |list: &Value, part: &dyn Fn(&Value) -> Value| list.as_array().unwrap().iter().map(part).collect::<Value>();
+    let each = |list: &Value, part: &dyn Fn(&Value) -> Value| -> Vec<Value> {
+        list.as_array().unwrap().iter().map(part).collect()
+    };
+    // Open calls are listed by their line, and some formats have only one line.
+    let mut open_calls = each(&report["openCalls"], &|it| json!([it["kind"], it["outcome"], it["arguments"]["text"]]));
+    open_calls.sort_by_key(Value::to_string);
 
     let outcomes = |item: &Value| each(&item["calls"], &|call| call["outcome"].clone());
     json!({
         "status": output.status,
         "findings": each(&report["findings"], &|it| json!([it["kind"], it["effectsMin"], it["effectsMax"], outcomes(it)])),
         "doubts": each(&report["doubts"], &|it| json!([it["kind"], outcomes(it)])),
-        "openCalls": each(&report["openCalls"], &|it| it["outcome"].clone()),
+        "openCalls": open_calls,
         "summary": report["summary"],
     })
 }

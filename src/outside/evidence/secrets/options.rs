@@ -19,7 +19,7 @@ const PASSWORD_OPTIONS: [(&str, &str); 5] = [
     ("secret", "--body"),
 ];
 
-/// How the names of the programs of MySQL and MariaDB start, such as `mysqldump` and `mariadb-admin`.
+/// How the names of the programs of `MySQL` and `MariaDB` start, such as `mysqldump` and `mariadb-admin`.
 const MYSQL_FAMILY: [&str; 2] = ["mysql", "mariadb"];
 /// The short options of those programs that take no value, and so may precede `p` in one word, as in `-NBp`.
 const MYSQL_FLAGS: &str = "ABCEFGHKLNQRTUVWXabcdefijlnoqrstvwx";

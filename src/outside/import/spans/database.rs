@@ -13,12 +13,12 @@ use crate::import::write_kind::WriteKind;
 const REFUSING_SQLSTATES: &str = "08001 08004 0A 21 22 23 25 28 3D 3F 40001 40002 40P01 42 44 55 P0";
 /// A connection exception, an unknown completion, and a server's shutdown or I/O error.
 const UNCERTAIN_SQLSTATES: &str = "08 40003 57P 58";
-/// The products whose five-digit codes are SQLSTATEs. The error numbers that MySQL and MariaDB send have four digits.
+/// The products whose five-digit codes are SQLSTATEs. The error numbers that `MySQL` sends have four digits.
 /// Those of Oracle and SQL Server may have five, as ORA-25405, "transaction status unknown", does.
 const SYSTEMS_WITH_SQLSTATES: &str = "postgresql cockroachdb aws.redshift redshift h2database h2 mysql mariadb";
 /// The attribute in which Go's otelpgx logs a SQLSTATE.
 const SQLSTATE_ATTRIBUTE: &str = "pgx.sql_state";
-/// The errors of MySQL and MariaDB that roll a statement back, or keep it from running: a violated constraint, a
+/// The errors of `MySQL` and `MariaDB` that roll a statement back, or keep it from running: a violated constraint, a
 /// deadlock, a value that does not fit, a faulty statement, and a missing privilege.
 const MYSQL_REFUSALS: &str = "1022 1048 1062 1169 1216 1217 1451 1452 1586 3819 1205 1213 \
     1264 1265 1292 1364 1365 1366 1406 1690 1054 1064 1136 1146 1142";

@@ -53,6 +53,8 @@ pub(in crate::import) struct Call {
     pub is_behind_guard: bool,
     /// Whether the client got no result, and a later warning of the guard says that the call succeeded.
     pub is_confirmed_by_guard: bool,
+    /// Whether the guard, after it had confirmed this call, sent another that may be a rewording of it.
+    pub is_reworded_after_confirmation: bool,
 
     // Its place in the log.
     /// The call's line in the log, or 0 if that is unknown.
