@@ -11,7 +11,7 @@ use retryscope::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::challenge::ChallengeSpec;
-use retryscope_screen::internal as None;
+use retryscope_screen::internal;
 use retryscope_screen::internal::scenario_to_save;
 use serde_json::json;
 
@@ -333,7 +333,7 @@ fn the_level_editor_gives_an_original_value_in_the_words_of_the_lesson() {
 #[test]
 fn a_changed_setting_plays_the_run_again() {
     let mut app = level(REWORDED_RETRY);
-    internal::enable_animation(&mut app);
+    internal::app::player::enable_animation(&mut app);
     assert_contains(&screen(&app), "[hashed key]");
     assert_contains(&screen(&app), "2 charges");
 

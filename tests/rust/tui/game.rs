@@ -13,7 +13,7 @@ use retryscope::tui::keys::KeyContext;
 use retryscope::tui::runtime::Runtime;
 use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::challenge::ChallengeSpec;
-use retryscope_screen::internal as None;
+use retryscope_screen::internal;
 use retryscope_screen::internal::{game, game_buttons, scenario_to_save};
 
 use crate::support;
@@ -152,7 +152,7 @@ fn a_result_appears_only_when_the_last_move_has_arrived() {
         ("deliver deliver", "Not this time"),
     ] {
         let mut app = level(1, "");
-        internal::enable_animation(&mut app);
+        internal::app::player::enable_animation(&mut app);
         play(&mut app, moves);
         assert!(screen(&app).contains("Goal:") && !screen(&app).contains(result), "{}", screen(&app));
         app.advance(Duration::from_secs(1));
