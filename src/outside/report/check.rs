@@ -286,9 +286,8 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
 /// For example, a client that sends once has no effect if its request is lost, and rightly reports "unknown".
 fn needed_expectation(changes: &Changes, run: &Trace) -> Option<String> {
     // Simulate the file as it would be after the fix: with the corrected client, and its present `expect`.
-    let fixed_spec = changes
-        .spec_with_client_changes()
-        .edited(|parts| parts.base_scenario.expect.clone_from(&run.scenario().expect));
+    let fixed_spec =
+        changes.spec_with_own_changes().edited(|parts| parts.base_scenario.expect.clone_from(&run.scenario().expect));
     let fixed = fixed_spec.simulate().ok()?;
     let outcome = fixed.worst();
     let is_honest_but_fails = outcome.is_honest() && !fixed.unmet_expectations().is_empty();

@@ -357,6 +357,12 @@ fn a_lease_that_corrects_the_run_alone_is_the_first_step_of_every_command() {
         assert!(lease < client, "{output}");
         assert_eq!(output.matches("Raise the queue's lease").count(), 1, "{output}");
     }
+
+    let (_, checked) = folder.run("check mine.json --details");
+    let pasted: Value = serde_json::from_str(&format!("{{{}}}", snippet(&checked)[1..].concat())).expect(&checked);
+    let mut fixed = file;
+    fixed.as_object_mut().expect("an object").extend(pasted.as_object().expect("an object").clone());
+    assert_eq!(Folder::with("longer-lease", &fixed).run("check mine.json").0, 0, "{checked}");
 }
 
 #[test]

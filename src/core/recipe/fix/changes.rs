@@ -110,6 +110,17 @@ impl Changes {
         with_fix(&self.run, &self.client_steps())
     }
 
+    /// The file with the changes of its client and its queue, against today's service.
+    pub fn spec_with_own_changes(&self) -> RunSpec {
+        with_fix(&self.run, self.split_before_service().0)
+    }
+
+    /// The steps for the client and the queue, and those that begin with the service's.
+    fn split_before_service(&self) -> (&[FixStep], &[FixStep]) {
+        let service_start = self.steps.iter().position(|step| step.service_change().is_some());
+        self.steps.split_at(service_start.unwrap_or(self.steps.len()))
+    }
+
     /// The file with all changes.
     pub fn spec_with_all_changes(&self) -> RunSpec {
         with_fix(&self.run, &self.steps)

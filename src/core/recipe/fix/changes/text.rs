@@ -56,8 +56,7 @@ impl Changes {
             lines.push(AdviceLine::Remark("Your client already follows the recipe.".to_owned()));
         }
 
-        let service_start = self.steps.iter().position(|step| step.service_change().is_some());
-        let (own_steps, service_steps) = self.steps.split_at(service_start.unwrap_or(self.steps.len()));
+        let (own_steps, service_steps) = self.split_before_service();
         let mut taken = Vec::new();
         let mut is_corrected = false;
         for group in own_steps.chunk_by(|one, next| one.client_change().is_some() && next.client_change().is_some()) {
@@ -118,12 +117,12 @@ impl Changes {
         Some(AdviceLine::Remark(format!("The material arguments, which a retry must not change, are {listed}.")))
     }
 
-    /// The top-level fields of the file that the client's changes replace, with their new values.
+    /// The top-level fields of the file that the changes of the client and the queue replace, with their new values.
     pub fn changed_fields(&self) -> Vec<(&'static str, Value)> {
-        let fixed = self.spec_with_client_changes();
+        let fixed = self.spec_with_own_changes();
         let before = json!(self.run);
         let mut after = json!(fixed);
-        let mut names = vec!["strategy", "others", "whatIf"];
+        let mut names = vec!["strategy", "others", "whatIf", "fault"];
         names.retain(|name| before[name] != after[name]);
 
         // The user pastes this strategy, so leave out its name and the fields that have their default.
