@@ -755,7 +755,10 @@ fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it(
             "{summary}"
         );
         let strategy = &recipe.base_scenario().strategy;
-        assert!(strategy.max_attempts == scenario.strategy.max_attempts && !strategy.verify.looks_alike(), "{summary}");
+        // A harness that resends gets the attempts of its SDK.
+        let sdk = scenario.strategy.transport.as_ref().filter(|_| !lifetime.is_zero());
+        let attempts = scenario.strategy.max_attempts.get() * sdk.map_or(1, |sdk| sdk.retries.get() + 1);
+        assert!(strategy.max_attempts.get() == attempts && !strategy.verify.looks_alike(), "{summary}");
         assert!(!summary.contains("nothing goes wrong") && summary.matches(" runs").count() <= 2, "{summary}");
         let is_never_wrong = advice.meanwhile.as_ref().is_some_and(|today| today.swept.wrong.is_none());
         assert!(is_never_wrong || !matches!(advice.mend, Remedy::None), "{scenario:?}\n{summary}");

@@ -69,10 +69,14 @@ fn rebuilt_from_rows(mut row_of: impl FnMut(&Question) -> Option<String>) -> Run
     let mut listed = Vec::new();
     for question in &questions {
         let Some(row) = row_of(question) else { continue };
+        let row = row.trim_end_matches(" (a guess)");
         if let Some(answer) = question.answers.iter().find(|answer| answer.say.as_str() == row) {
             listed.push(answer);
         } else if let Some(timeout) = row.strip_suffix(", no SDK retries") {
             strategy["timeout"] = json!(duration(timeout));
+        } else if let Some(attempts) = row.strip_suffix(", then ask a person") {
+            strategy["maxAttempts"] = json!(attempts.parse::<u32>().unwrap());
+            strategy["onExhausted"] = json!("escalate");
         } else if row == "after a crash at 3 seconds, with only its key" {
             strategy["crash"] = json!({ "at": "3s", "resumeAfter": "30s", "key": "kept", "progress": "lost" });
         } else {
