@@ -19,10 +19,11 @@ use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Canvas;
 use retryscope::tui::theme::Appearance;
 use retryscope::tui::view;
+use retryscope_screen::internal::app::lesson::turn_page;
 use retryscope_screen::internal::app::player::show_position;
+use retryscope_screen::internal::page_schedule;
 use retryscope_screen::internal::runs::pace::Pace;
 use retryscope_screen::internal::runs::schedule::{FRAME_INTERVAL, PlaybackRange, PlaybackSchedule};
-use retryscope_screen::internal::{page_schedule, turn_page};
 
 #[global_allocator]
 static ALLOCATIONS: divan::AllocProfiler = divan::AllocProfiler::system();

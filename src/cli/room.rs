@@ -15,9 +15,9 @@ use retryscope_core::model::text::cause;
 use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::app::broadcast::set_earlier_quiz;
 use retryscope_screen::internal::app::quizzes::is_workshop_over;
+use retryscope_screen::internal::app::role::start_hosting;
 use retryscope_screen::internal::lesson::join_address::JoinAddress;
 use retryscope_screen::internal::lesson::voting::{Phones, phones_with_addresses};
-use retryscope_screen::internal::start_hosting;
 
 use super::output::warn;
 use super::quiz_results;

@@ -8,16 +8,13 @@ use std::time::Duration;
 use crossterm::event::KeyEvent;
 use retryscope_core::internal::challenge::{ChallengeSpec, Game};
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::model::Fault;
 
 use crate::app::App;
 use crate::app::player::enable_animation;
 use crate::keys::{Action, ControlFlow};
 use crate::lesson::quiz_score::QuestionScore;
 use crate::lesson::state::LessonState;
-use crate::lesson::workshop::StillId;
 use crate::runs::schedule::PlaybackSchedule;
-use crate::screens::challenges::audience::Audience;
 use crate::screens::challenges::state::{Challenges, Progress};
 use crate::screens::findings::state::FindingEntry;
 use crate::screens::game::buttons::GameButton;
@@ -61,17 +58,7 @@ pub fn timed_key(app: &mut App, key: KeyEvent, repeated_after: Option<Duration>)
     app.timed_key(key, repeated_after)
 }
 
-// Rooms and workshops
-
-/// Makes the list of challenges show how to join a room, and count its seats.
-pub fn start_hosting(app: &mut App, audience: Audience) {
-    app.host_seats(audience);
-}
-
-/// Which still picture the phones show: the open page at its start, at its pause for the speaker, or at its end.
-pub fn current_still_id(app: &App) -> StillId {
-    app.current_still_id()
-}
+// Quizzes
 
 /// The counts of each question's answers, as saved in a results file.
 pub fn quiz_results(quiz: &LessonState) -> Vec<QuestionScore> {
@@ -84,11 +71,6 @@ pub fn is_quiz_finished(quiz: &LessonState) -> bool {
 }
 
 // A lesson's pages
-
-/// Opens the lesson's next page, at the end of its playback. Returns `false` on a last page.
-pub fn turn_page(app: &mut App) -> bool {
-    app.load_next_page()
-}
 
 /// Opens the lesson's next chapter, at the end of its first page's playback.
 pub fn turn_chapter(app: &mut App) {
@@ -126,11 +108,6 @@ pub fn summary_sentences(app: &App) -> Vec<String> {
 /// Whether the summary says `All 16 runs report "completed"` above its table, instead of repeating that in each cell.
 pub fn should_state_common_report(app: &App) -> bool {
     app.with_page_input(summary::should_state_common_report)
-}
-
-/// A description in everyday words of one of the summary's four faults.
-pub fn fault_description(fault: &Fault) -> Option<&'static str> {
-    crate::explain::wording::summary_fault_descriptions(fault).map(|[long, _]| long)
 }
 
 /// The fixes that the lesson has tried up to the open page, such as `× naive retry  ✓ pinned key`. `None` if that page

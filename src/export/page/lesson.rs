@@ -17,13 +17,12 @@ use retryscope_core::internal::lesson::{bars, headline_while_playing, stop_of};
 use retryscope_core::internal::recipe;
 use retryscope_core::lesson::{Choice, Lesson, ResolvedQuestion, Slide};
 use retryscope_core::model::Text;
+use retryscope_screen::internal::app::lesson::turn_page;
 use retryscope_screen::internal::app::{App, Screen};
 use retryscope_screen::internal::frame::input::Medium;
 use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
 use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::{
-    advanced_heading, offers_next_steps, summary_sentences, tried_fixes, turn_chapter, turn_page,
-};
+use retryscope_screen::internal::{advanced_heading, offers_next_steps, summary_sentences, tried_fixes, turn_chapter};
 
 use super::clips::Clips;
 use super::summary::Summaries;

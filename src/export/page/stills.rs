@@ -8,9 +8,10 @@
 
 use retryscope_core::internal::lesson::{hides_picture, stop_of};
 use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::app::broadcast::current_still_id;
 use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
 use retryscope_screen::internal::lesson::workshop::{PageMoment, StillId};
-use retryscope_screen::internal::{current_still_id, page_schedule};
+use retryscope_screen::internal::page_schedule;
 use serde_json::json;
 
 use super::{clips, figure, lesson, outcomes, progress, speech, summary};

@@ -1,6 +1,7 @@
 //! Starts a [`Workshop`], and tells it what the projector shows, so that the phones can follow.
 
 use super::App;
+use super::role::start_hosting;
 use super::workshop::{Workshop, WorkshopServer};
 use crate::lesson::workshop::{Activity, EarlierQuiz, JoinNotice, PageMoment, Part, StillId};
 
@@ -47,7 +48,7 @@ impl App {
         } else {
             Activity::on_page(&self.lesson_or_quiz, self.phones())
         };
-        let visible_page = (self.is_on_lesson_page() && !self.has_popup()).then(|| self.current_still_id());
+        let visible_page = (self.is_on_lesson_page() && !self.has_popup()).then(|| current_still_id(self));
         let needs_seats = activity == Activity::Levels && !self.role.is_host();
         let Some(workshop) = &mut self.workshop else { return };
         let Some(broadcast) = workshop.changed_broadcast(&self.lesson_or_quiz, activity, visible_page) else { return };
@@ -57,24 +58,10 @@ impl App {
         let new_seats = needs_seats.then(|| workshop.open_seats(&self.analysis.challenges));
         workshop.publish(broadcast);
         match new_seats {
-            Some(Ok(audience)) => self.host_seats(audience),
+            Some(Ok(audience)) => start_hosting(self, audience),
             Some(Err(problem)) => self.show_problem(problem),
             None => {}
         }
-    }
-
-    /// Identifies the still picture that matches the projector. A page has up to three: the start of its run, the
-    /// planned stop at which it waits for the speaker, and the end.
-    pub(crate) fn current_still_id(&self) -> StillId {
-        let has_finished = !self.is_page_unfinished();
-        let moment = if has_finished {
-            PageMoment::End
-        } else if self.has_reached_planned_stop() {
-            PageMoment::Stop
-        } else {
-            PageMoment::Start
-        };
-        StillId { page: self.lesson_or_quiz.page_index(), moment }
     }
 
     pub(super) fn current_part(&self) -> Part {
@@ -84,4 +71,18 @@ impl App {
             None => Part::Lesson,
         }
     }
+}
+
+/// Identifies the still picture that matches the projector. A page has up to three: the start of its run, the
+/// planned stop at which it waits for the speaker, and the end.
+pub fn current_still_id(app: &App) -> StillId {
+    let has_finished = !app.is_page_unfinished();
+    let moment = if has_finished {
+        PageMoment::End
+    } else if app.has_reached_planned_stop() {
+        PageMoment::Stop
+    } else {
+        PageMoment::Start
+    };
+    StillId { page: app.lesson_or_quiz.page_index(), moment }
 }

@@ -19,7 +19,11 @@ impl App {
     /// Copies the phones' votes into the lesson, and sends the lesson's state to the phones.
     pub(super) fn sync_phones(&mut self) {
         self.collect_votes();
-        self.sync_phone_results();
+        // Phones show the result only once the answer has finished playing.
+        let is_revealed = self.lesson_or_quiz.page().kind == PageKind::Answer && !self.places.is_page_on_first_play();
+        if let Some(phones) = &mut self.analysis.phones {
+            phones.show_answer(&self.lesson_or_quiz, is_revealed);
+        }
         self.sync_workshop();
     }
 
@@ -47,14 +51,6 @@ impl App {
         // continues after the program restarts, because phones are still sending their answers.
         let is_vote_open = self.phones().is_some_and(|phones| phones.open_question.is_some());
         is_vote_open || self.has_workshop_just_resumed()
-    }
-
-    /// Phones show the result only once the answer has finished playing.
-    fn sync_phone_results(&mut self) {
-        let is_revealed = self.lesson_or_quiz.page().kind == PageKind::Answer && !self.places.is_page_on_first_play();
-        if let Some(phones) = &mut self.analysis.phones {
-            phones.show_answer(&self.lesson_or_quiz, is_revealed);
-        }
     }
 
     /// Clears the votes on the open lesson or quiz.

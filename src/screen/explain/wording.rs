@@ -63,7 +63,7 @@ pub(crate) fn faults_clause(plan: &FaultPlan) -> String {
 }
 
 /// What one of the summary's four faults does, in a long and a short form.
-pub(crate) fn summary_fault_descriptions(fault: &Fault) -> Option<[&'static str; 2]> {
+pub fn summary_fault_descriptions(fault: &Fault) -> Option<[&'static str; 2]> {
     // In the order of the presets: none, lost-ack, late-commit and redelivery.
     const WORDS: [[&str; 2]; 4] = [
         ["nothing fails", "no fault"],

@@ -15,12 +15,12 @@ use retryscope::tui::ballot::{Ballot, Phones, Question, Reveal};
 use retryscope::tui::challenges::Challenges;
 use retryscope::tui::lesson::{LessonState, Page, PageKind};
 use retryscope::tui::theme::Appearance;
-use retryscope_screen::internal::app::broadcast::host_workshop;
+use retryscope_screen::internal::app::broadcast::{current_still_id, host_workshop};
 use retryscope_screen::internal::app::player::enable_animation;
 use retryscope_screen::internal::app::workshop::WorkshopServer;
 use retryscope_screen::internal::lesson::workshop::Broadcast;
 use retryscope_screen::internal::screens::challenges::audience::Audience;
-use retryscope_screen::internal::{current_still_id, timed_key};
+use retryscope_screen::internal::timed_key;
 
 use crate::support::effort;
 use crate::tui::lesson::{each_page, lesson};

@@ -15,8 +15,8 @@ use retryscope::tui::theme::Appearance;
 use retryscope::tui::{ControlFlow, Program as _};
 use retryscope_screen::internal::app::player::enable_animation;
 use retryscope_screen::internal::app::quizzes::unsaved_quizzes;
+use retryscope_screen::internal::app::role::start_hosting;
 use retryscope_screen::internal::screens::challenges::audience::Audience;
-use retryscope_screen::internal::start_hosting;
 use serde_json::{Value, json};
 
 use super::seats::Browser;

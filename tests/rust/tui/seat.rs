@@ -15,10 +15,10 @@ use retryscope::tui::ControlFlow;
 use retryscope::tui::app::{App, Overlay, Screen};
 use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::theme::{Appearance, Theme};
+use retryscope_screen::internal::app::role::start_hosting;
 use retryscope_screen::internal::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
 use retryscope_screen::internal::runs::task::{Job, Spawner};
 use retryscope_screen::internal::screens::challenges::audience::{Audience, Standing};
-use retryscope_screen::internal::start_hosting;
 
 use crate::support::effort;
 use crate::tui::game::play;
