@@ -1,4 +1,4 @@
-//! Starts a [`Workshop`], and tells it what the projector shows, so that the phones can follow.
+//! Starts a `Workshop`, and tells it what the projector shows, so that the phones can follow.
 
 use super::App;
 use super::role::start_hosting;
@@ -11,14 +11,14 @@ pub fn host_workshop(app: &mut App, server: impl WorkshopServer + 'static) {
     app.sync_phones();
 }
 
-/// Sets [`Workshop::saved_first_quiz`].
+/// Gives the workshop the results of a first quiz that an earlier session has saved.
 pub fn set_earlier_quiz(app: &mut App, quiz: Option<EarlierQuiz>) {
     if let Some(workshop) = &mut app.workshop {
         workshop.saved_first_quiz = quiz;
     }
 }
 
-/// Sets [`Workshop::join_notice`].
+/// Makes the join screen show a message until that screen is first closed.
 pub fn set_join_notice(app: &mut App, notice: JoinNotice) {
     if let Some(workshop) = &mut app.workshop {
         workshop.join_notice = notice;

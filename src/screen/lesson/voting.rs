@@ -2,8 +2,8 @@
 //!
 //! The server implements [`Ballot`]. [`Phones::sync`] sends it the current page, and copies its votes into the lesson.
 //!
-//! The server knows nothing of pages, and keeps the votes of each [round](super#terms) under a [round
-//! number](round_numbers), which identifies both the question and the round.
+//! The server knows nothing of pages, and keeps the votes of each round under a *round
+//! number*, which identifies both the question and the round.
 
 mod round_numbers;
 

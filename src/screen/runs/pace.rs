@@ -1,5 +1,5 @@
 //! How long each part of a run takes to play. A [`PlaybackSchedule`](super::schedule::PlaybackSchedule) applies a pace
-//! to runs. The parent module defines [playing time and hold](super#terms).
+//! to runs. The parent module defines playing time and hold.
 
 use std::time::Duration;
 

@@ -4,7 +4,7 @@
 //! played as a game, move by move. A solution is *optimal* if it is at [par](retryscope_core::challenge#terms). For
 //! example, if the par is 1, a win with two tricks solves the challenge, but is not optimal.
 //!
-//! [`open`] acts on the open challenge, and [`grading`] runs its searches.
+//! `open` acts on the open challenge, and `grading` runs its searches.
 
 pub(crate) mod grading;
 mod open;
