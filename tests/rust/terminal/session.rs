@@ -156,8 +156,14 @@ impl Session {
         let is_playing =
             |session: &Self| session.title_bar().contains(" 1/27 ") && !session.screen().contains("2 charges");
         if is_playing(self) {
-            self.send(b"\x1b[H\x1b[15~");
+            self.send(b"\x1b[H");
             wait_for("the finished page", || !is_playing(self) && self.count(FRAME) == self.count(FRAME_END));
+            // Until F5 has been handled, the key bar offers to undo the jump.
+            self.send(b"\x1b[15~");
+            self.wait_until_read();
+            wait_for("the usual key bar", || {
+                !self.screen().contains("Esc back") && self.count(FRAME) == self.count(FRAME_END)
+            });
         }
     }
 
