@@ -255,7 +255,8 @@ fn nothing_is_dropped_if_the_earlier_state_cannot_be_set_aside() {
 
     workshop.start_with(&first.reworded(1));
     workshop.host.wait_for("cannot be set aside: It stays as it is,");
-    workshop.host.press(&format!("{FORWARD}{BACK}"));
+    // The warning may be due already, and any further key would clear it. So `→` is pressed alone.
+    workshop.host.press("\x1b[C");
     workshop.host.wait_for("cannot be saved:");
     workshop.host.end_by(Signal::TERM);
 
