@@ -338,11 +338,14 @@ fn the_internal_module_of_the_core_only_re_exports() {
     assert_eq!(code.find(|line| definition.is_match(line)), None);
 }
 
-/// The core's manifest sets `test = false`, so a unit test there would never run.
+/// The manifests of these crates set `test = false`, so a unit test there would never run.
 #[test]
-fn core_tests_live_in_the_tests_directory() {
-    for file in rust_files(&support::repository("src/core")) {
-        assert!(!fs::read_to_string(&file).unwrap().contains("#[test]"), "{}", file.display());
+fn tests_of_the_core_and_io_crates_live_in_the_tests_directory() {
+    for folder in ["src/core", "src/io"] {
+        for file in rust_files(&support::repository(folder)) {
+            let source = fs::read_to_string(&file).unwrap();
+            assert!(!source.contains("#[test]") && !source.contains("#[tokio::test"), "{}", file.display());
+        }
     }
 }
 
