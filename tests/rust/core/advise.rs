@@ -292,7 +292,6 @@ fn lookup_by_key_is_only_recommended_if_the_service_supports_it() {
 }
 
 #[test]
-#[ignore = "slow: it judges a client"]
 fn a_service_side_fix_comes_with_the_recipe_for_today() {
     for (contract, request, lifetime) in [
         ("github-create-issue", "add support for idempotency keys", "0s"),
@@ -351,7 +350,6 @@ fn races_restarts_and_sdk_retries_are_taken_into_account() {
 }
 
 #[test]
-#[ignore = "slow: it judges a client"]
 fn a_recommendation_works_without_faults_and_adds_no_restarts() {
     let answers = [("waits", "sdk-no-key"), ("above", "restart"), ("above", "queue"), ("tries", "once")];
     let cases = ["stripe-v1", "github-create-issue"].map(|contract| answers.map(|answer| (contract, answer)));
@@ -441,7 +439,6 @@ fn the_checklist_omits_items_that_do_not_apply() {
 }
 
 #[test]
-#[ignore = "slow: it judges a client"]
 fn the_screen_can_answer_judge_fix_and_play() {
     let mut app = opened("naive-retry", "none");
     app.update(Some(Action::Advise));
@@ -498,7 +495,6 @@ fn retryscope(args: &[&str]) -> (String, String, Option<i32>) {
 }
 
 #[test]
-#[ignore = "slow: it judges a client"]
 fn the_printed_advice_has_a_checklist_a_counterexample_and_a_working_ci_command() {
     let file = std::env::temp_dir().join(format!("retryscope-advise-{}.json", std::process::id()));
     let index = file.to_str().expect("a plain path");
@@ -709,7 +705,6 @@ static CLIENTS: LazyLock<Vec<Scenario>> = LazyLock::new(|| {
 /// Every service with every client. The recipe does not depend on a search, so one result stands in for all, and each
 /// recipe is simulated once. A quick run takes a sample.
 #[test]
-#[ignore = "slow: it tries every combination of answers"]
 fn for_all_answers_the_recipe_pins_the_key_and_survives_a_rewording_and_a_restart() {
     let services = &*SERVICES;
     let clients = &*CLIENTS;
@@ -787,7 +782,6 @@ fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it(
 }
 
 #[test]
-#[ignore = "slow: it tries every combination of answers"]
 fn a_service_without_keys_is_sent_to_once_until_it_has_changed() {
     let keyless = answered(&default_scenario(Contract::default()), "keys", "no");
     let services = combinations(keyless, &["lookup"]);

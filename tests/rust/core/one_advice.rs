@@ -218,7 +218,6 @@ fn the_lifetime_is_the_retention_minus_one_timeout_or_a_24th() {
 }
 
 #[test]
-#[ignore = "slow: it judges a client"]
 fn a_service_is_not_told_to_change_what_does_no_harm() {
     for contract in [
         json!("stripe-v1"),
@@ -349,7 +348,6 @@ fn explore_gives_one_wait_which_outlasts_the_request_that_it_found() {
 }
 
 #[test]
-#[ignore = "slow: it judges a client"]
 fn a_lease_that_corrects_the_run_alone_is_the_first_step_of_every_command() {
     let fault = json!([{ "call": 1, "request": { "lease": "5s", "deliveries": 3 } }]);
     let file =
@@ -392,7 +390,6 @@ fn the_recommended_lease_is_saved_and_only_a_call_that_is_never_made_causes_a_wa
 }
 
 #[test]
-#[ignore = "slow: it judges a client"]
 fn advice_leads_with_the_files_own_duplicate_and_says_how_to_get_the_file_for_ci() {
     let fault = json!([{ "call": 1, "request": { "copies": 2, "apart": "368s" } }]);
     let file = json!({ "strategy": { "key": "per-intent" }, "contract": { "retention": "5m" }, "fault": fault });

@@ -154,7 +154,6 @@ fn every_fix_has_one_procedure_which_agrees_with_its_scenario() {
 }
 
 #[test]
-#[ignore = "slow: it judges a client"]
 fn a_safe_client_gets_one_procedure_which_agrees_with_its_scenario() {
     let may_be_safe = |Answered { run, .. }: &Answered| {
         let contract = &run.settings().contract;

@@ -91,7 +91,6 @@ fn too_many_words_are_reported() {
 }
 
 #[test]
-#[ignore = "slow: it reaches the limit of the shell reader"]
 fn too_many_reruns_of_a_script_are_reported() {
     let copies = numbered(100, "|cat >", ".sh");
     let line = format!("echo '{}'{copies}; {}", "ls; ".repeat(1_000), numbered(100, "sh ", ".sh; "));

@@ -61,7 +61,6 @@ fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
 }
 
 #[test]
-#[ignore = "slow: it judges a client"]
 fn one_key_previews_the_fix_from_any_page_of_the_advice() {
     for keys in ["=", "Enter =", "Enter Enter ="] {
         let mut app = opened();

@@ -131,7 +131,6 @@ fn a_key_that_a_crash_loses_fails_the_search_and_the_advice_at_every_size() {
 }
 
 #[test]
-#[ignore = "slow: it waits for a search or a map"]
 fn a_search_mentions_a_false_report_that_only_exhaustion_reaches() {
     let policy = r#"{"strategy": {"key": "per-intent", "maxAttempts": 5}, "fault": "none"}"#;
     let mut app = open(&Scenario::from_json(policy).expect("a scenario"), Appearance::default());
@@ -144,7 +143,6 @@ fn a_search_mentions_a_false_report_that_only_exhaustion_reaches() {
 }
 
 #[test]
-#[ignore = "slow: it waits for a search or a map"]
 fn a_map_with_one_outcome_is_a_sentence() {
     for (strategy, outcome) in [("naive-retry", "duplicate"), ("escalate-at-once", "unknown, asks a person")] {
         let mut app = app(strategy, "lost-ack", Appearance::default());
@@ -161,7 +159,6 @@ fn a_map_with_one_outcome_is_a_sentence() {
 }
 
 #[test]
-#[ignore = "slow: it waits for a search or a map"]
 fn the_counterexample_opens_as_a_run_and_is_still_there_on_return() {
     let mut app = opened();
     app.set_clock(Time::from_ms(37_000));
@@ -265,7 +262,6 @@ fn a_suggested_fix_can_be_applied() {
 }
 
 #[test]
-#[ignore = "slow: it waits for a search or a map"]
 fn the_cursor_moves_over_the_map_and_enter_opens_its_run() {
     let mut app = opened();
     app.resized(Size::new(80, 24));

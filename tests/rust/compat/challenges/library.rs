@@ -209,7 +209,6 @@ fn a_policy_solves_its_challenge_only_after_its_last_flaw_is_fixed() {
 
 /// Under two faults, more attempts mean fewer escalations.
 #[test]
-#[ignore = "slow: it searches every plan of a challenge"]
 fn a_correct_policy_is_compared_with_the_best_score() {
     let challenge = earlier("Survive two faults");
     let par = challenge.par().expect("a solvable challenge");

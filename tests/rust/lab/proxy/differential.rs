@@ -246,7 +246,7 @@ fn verdicts_agree_with_the_services_own_count() {
 
 #[test]
 fn generated_clients_get_the_same_verdicts_over_both_schemes() {
-    let seeds = seeds(if effort::is_thorough() { DEFAULT_CASES / 4 } else { QUICK_CASES / 4 });
+    let seeds = seeds(if effort::is_thorough() { DEFAULT_CASES / 4 } else { QUICK_CASES });
 
     let pairs = on_threads(&seeds, |seed| {
         // The order of overlapping requests varies from run to run, and the verdict with it.

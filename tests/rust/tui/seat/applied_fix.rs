@@ -180,7 +180,6 @@ fn the_pages_after_the_fix_still_list_its_changes() {
 }
 
 #[test]
-#[ignore = "slow: it judges a client"]
 fn an_answer_that_changes_after_the_fix_applies_to_the_players_own_client() {
     let mut phone = Phone::in_advice(LAPTOP);
     phone.get_advice();
