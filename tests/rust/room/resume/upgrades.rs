@@ -1,9 +1,9 @@
 //! A workshop resumes although the program or the lesson's file has changed.
 //!
-//! 6a7b9910 saved the first format, 8bba9724 and 4dd6dff7 the second, and 5bb2a00f the third. In the workshop of
-//! 8bba9724, three phones have voted on the whole first quiz, the lesson's first question and half of the second quiz.
-//! Ctrl-C then saved the two files of results. In the others, they have voted on the first question of the first quiz,
-//! and on every question of the lesson up to the open page.
+//! 6a7b9910 saved the first format, 8bba9724 and 4dd6dff7 the second, and 5bb2a00f the third, which 563d978f extended.
+//! In the workshop of 8bba9724, three phones have voted on the whole first quiz, the lesson's first question and half of
+//! the second quiz. Ctrl-C then saved the two files of results. In the others, they have voted on the first question of
+//! the first quiz, and on every question of the lesson up to the open page.
 
 use std::fs;
 
@@ -210,6 +210,20 @@ fn the_second_format_resumes_after_an_edited_question_only_once_this_version_has
     host.start_again();
     host.wait_for("at page 4 of the lesson, A reworded question keeps its 3 votes.");
     assert_eq!(state(&mut phone)["mine"], 1);
+}
+
+#[test]
+fn a_workshop_of_563d978f_keeps_the_first_wording_of_its_reworded_question() {
+    let (mut host, mut phone) = upgraded("first-wording", "563d978f-reworded");
+    write_edited_lesson(&host, |beats| beats[3]["question"]["ask"] = json!("Which status does the agent report?"));
+    let saved: Value = serde_json::from_str(&fixture("563d978f-reworded")).unwrap();
+
+    host.start_again();
+    host.wait_for("at page 5 of the lesson, and 3 had joined.");
+
+    let asked = state(&mut phone);
+    assert_eq!(asked["mine"], 1);
+    assert_eq!(asked["wording"], saved["state"]["firstWordings"][round_of(&asked).to_string()]);
 }
 
 #[test]
