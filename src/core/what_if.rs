@@ -46,6 +46,8 @@ pub enum RunChange {
 pub enum NoRunReason {
     /// The run is like that already.
     AlreadyTrue,
+    /// The model would reword a retry already, but the run has none.
+    NoRetryToReword,
     /// A key cannot expire in a service that stores none.
     NoStoredKeys,
     /// The strategy's key is `per-intent`, which does not say what the harness sends after a rewording. The harness

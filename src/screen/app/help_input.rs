@@ -51,11 +51,21 @@ impl App {
         {
             left.help = "go back";
         }
-        // The page keys are no aliases of `]` and `[` while they return to a lesson page.
-        if self.page_keys_lead_back() {
-            for binding in listed.iter_mut().filter(|binding| matches!(binding.action, Action::JumpToEvent(_))) {
+
+        // A page key that closes the screen loses its usual row, and joins that of the lesson's key.
+        for way in [Forward, Back].into_iter().filter(|way| self.page_key_leads_back(*way)) {
+            listed.retain(|binding| binding.main_key() != keys::page_key_name(way));
+            for binding in listed.iter_mut().filter(|binding| binding.action == Action::JumpToEvent(way)) {
                 binding.keys = binding.main_key();
             }
+        }
+        if let Some(lesson) = listed.iter_mut().find(|binding| binding.action == Action::Lesson) {
+            lesson.keys = match [Forward, Back].map(|way| self.page_key_returns_to_page(way)) {
+                [true, true] => "l F5 PgDn PgUp",
+                [true, false] => "l F5 PgDn",
+                [false, true] => "l F5 PgUp",
+                [false, false] => lesson.keys,
+            };
         }
         listed
     }
@@ -122,13 +132,7 @@ impl App {
             // The key that opens the lesson is of no use if the lesson is already open.
             Action::Lesson => !self.is_on_lesson_page(),
             Action::Close if self.escape_effect().is_none() => false,
-            action => {
-                // If a screen such as Why was opened from a lesson page, PgDn and PgUp return to that page. The
-                // binding's description would then be wrong.
-                let leads_to_lesson_instead =
-                    matches!(binding.main_key(), "PgDn" | "PgUp") && self.is_side_screen_of_page();
-                !leads_to_lesson_instead && self.refusal_reason(action).is_none()
-            }
+            action => self.refusal_reason(action).is_none(),
         }
     }
 }

@@ -32,6 +32,8 @@ pub(crate) struct ViewInput<'a> {
     pub(crate) shows_future: bool,
     /// `None` outside the lesson.
     pub(crate) presentation: Option<PagePresentation<'a>>,
+    /// Whether the screen was opened from a slide, which has a run but does not show it.
+    pub(crate) covers_slide: bool,
     pub(crate) message: Option<&'a StatusMessage>,
     /// Whether the screen shows errors and confirmations in its caption, and not in place of the key bar.
     pub(crate) has_caption: bool,

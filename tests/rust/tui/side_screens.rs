@@ -2,6 +2,7 @@
 
 mod clicker;
 mod compare;
+mod page_keys;
 
 use std::collections::BTreeMap;
 
@@ -11,8 +12,8 @@ use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::internal::what_if::WhatIfQuestion;
 
-use crate::tui::lesson::{each_page, forward, is_question, lesson, page_named};
-use crate::tui::paint::{paint, press, press_unchecked, row, text, words};
+use crate::tui::lesson::{each_page, first_question, forward, is_question, lesson, page_named};
+use crate::tui::paint::{open_file, paint, press, press_unchecked, row, screen, text, words};
 use crate::tui::sample::staggered;
 use crate::tui::what_if::answers::{assert_answer_agrees, counts, has_completed, has_event, requests};
 use crate::tui::what_if::questions::answer;
@@ -233,4 +234,76 @@ fn a_lost_conflict_is_not_explained() {
     press(&mut app, "x 3");
 
     assert!(!answer(&app, LARGE).contains("409"), "{}", answer(&app, LARGE));
+}
+
+#[test]
+fn what_if_names_the_run_of_a_slide_which_does_not_show_it() {
+    for (page, is_slide) in [("Pin the key in code", true), ("The recipe", true), ("A late request again", false)] {
+        let mut app = page_named(page);
+        press(&mut app, "x");
+
+        let shown = text(&paint(&app, (120, 40)));
+
+        assert_eq!(shown.contains("╭ pinned key"), is_slide, "{shown}");
+        assert_eq!(shown.contains("This run"), !is_slide, "{shown}");
+    }
+}
+
+#[test]
+fn a_rewording_without_a_retry_is_not_called_already_true() {
+    let mut app = open_file(r#"{ "strategy": "pinned-key", "fault": "none", "whatIf": ["model-rewords"] }"#);
+    press(&mut app, "x 4");
+
+    let shown = words(&text(&paint(&app, LARGE)));
+
+    assert!(shown.contains("the model rewords its retry no retry to reword"), "{shown}");
+    assert!(!shown.contains("already"), "{shown}");
+}
+
+#[test]
+fn compare_opens_finished_from_a_page_that_has_shown_every_effect() {
+    let mut pages_that_end_early = 0;
+    each_page(lesson(), |app| {
+        let shows_run = app.screen == Screen::Run && app.slide().is_none() && !is_question(app.lesson_state());
+        if !shows_run || app.trace().ledger().iter().any(|effect| effect.at > app.at()) {
+            return;
+        }
+        pages_that_end_early += usize::from(app.at() < app.end_of_run());
+
+        press(app, "c");
+        assert!(!screen(app).contains("paused"), "{}", screen(app));
+        press(app, "Esc");
+    });
+    assert!(pages_that_end_early >= 2);
+}
+
+#[test]
+fn the_title_of_compare_counts_its_strategies_once() {
+    let mut app = page_named("The same key, new words");
+
+    press(&mut app, "c");
+
+    assert!(screen(&app).starts_with("─ Compare 5 of 6 strategies under lost-ack "), "{}", screen(&app));
+}
+
+#[test]
+fn the_second_vote_starts_without_a_marked_option() {
+    let mut app = first_question();
+    press(&mut app, "V 5 Enter 1 Enter");
+    press_unchecked(&mut app, "0 Enter");
+    assert!(screen(&app).contains('▸'), "{}", screen(&app));
+
+    press(&mut app, "Tab");
+
+    assert!(!screen(&app).contains('▸'), "{}", screen(&app));
+}
+
+#[test]
+fn the_link_of_the_incident_is_on_one_row_at_every_size() {
+    let app = page_named("It happens");
+
+    for (size, scheme) in [((60, 18), " "), ((80, 24), "https://")] {
+        let shown = text(&paint(&app, size));
+        assert!(shown.contains(&format!("{scheme}github.com/databricks-solutions/ai-dev-kit/issues/65")), "{shown}");
+    }
 }

@@ -37,6 +37,7 @@ pub(crate) fn phrases(answer: Result<&RunEnding, NoRunReason>, effect: &Effect) 
 const fn phrases_without_run(reason: NoRunReason) -> [&'static str; 2] {
     match reason {
         NoRunReason::AlreadyTrue => ["already true"; 2],
+        NoRunReason::NoRetryToReword => ["no retry to reword", "no retry"],
         NoRunReason::NoStoredKeys => ["no key is stored", "no keys"],
         // The strategy does not say whether its key is pinned or hashed, and the answer depends on that.
         NoRunReason::KeyUnknownAfterRewording => ["depends on the key", "it depends"],
@@ -54,7 +55,9 @@ pub(crate) fn headlines(question: WhatIfQuestion, run: &Trace, answer: Result<&R
             let luck = if ending.is_lucky { ", but only by luck" } else { "" };
             ending.clauses(&before, task.effect()).iter().map(|clause| format!("{clause}{luck}")).collect()
         }
-        Err(NoRunReason::AlreadyTrue | NoRunReason::NoStoredKeys) => vec!["nothing changes".to_owned()],
+        Err(NoRunReason::AlreadyTrue | NoRunReason::NoRetryToReword | NoRunReason::NoStoredKeys) => {
+            vec!["nothing changes".to_owned()]
+        }
         Err(NoRunReason::KeyUnknownAfterRewording) => vec!["the outcome depends on the key".to_owned()],
         Err(NoRunReason::TooLarge | NoRunReason::Contradiction) => vec!["the run cannot be shown".to_owned()],
     };

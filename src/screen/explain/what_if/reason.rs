@@ -81,7 +81,8 @@ pub(crate) fn of_caveat(caveat: Caveat, changed: &Trace) -> String {
 /// Why a question has no changed run to show.
 pub(crate) fn of_missing_run(reason: NoRunReason) -> String {
     match reason {
-        NoRunReason::AlreadyTrue => "This run already assumes that.".to_owned(),
+        NoRunReason::AlreadyTrue => "The run already assumes that.".to_owned(),
+        NoRunReason::NoRetryToReword => "Only a retry would be reworded.".to_owned(),
         NoRunReason::NoStoredKeys => "This service stores no keys, so none can expire.".to_owned(),
         NoRunReason::KeyUnknownAfterRewording => {
             "The key per-intent could be pinned or hashed. Set the key to \"pinned\" or \"hashed\" to find out."

@@ -178,6 +178,12 @@ impl LessonState {
         self.page().kind == PageKind::Question && !self.is_answer_final()
     }
 
+    /// Whether the page is a question whose answer, which is the next page, has been on screen.
+    pub(crate) fn was_answer_shown(&self) -> bool {
+        let is_answer_seen = self.poll().is_closed || self.seen_pages.contains(&(self.page_index + 1));
+        self.page().kind == PageKind::Question && is_answer_seen && !self.is_quiz_hiding_answers()
+    }
+
     /// Moves the cursor. For a single user this also picks the option.
     pub(crate) fn move_selection(&mut self, way: StepDirection) {
         let has_audience = self.has_voting_audience();
@@ -222,10 +228,11 @@ impl LessonState {
         self.poll_mut().is_shown ^= true;
     }
 
-    /// Switches between the two rounds. Hides the votes so that they do not bias the second round.
+    /// Switches between the two rounds. Hides the votes and the cursor, so that they do not bias the second round.
     pub fn switch_round(&mut self) {
         let poll = self.poll_mut();
         poll.is_shown = false;
+        poll.choice = None;
         poll.set_round(if poll.is_second_round() { FIRST_ROUND } else { SECOND_ROUND });
     }
 

@@ -12,6 +12,7 @@ pub(crate) fn act(page: &mut usize, action: Action) -> ScreenReply {
         Action::PageForward => StepDirection::Forward,
         Action::PageBack => StepDirection::Back,
         Action::Close | Action::Help => return ScreenReply::Close,
+        Action::Lesson => return ScreenReply::CloseAndPassOn,
         _ => return ScreenReply::Handled,
     };
     // The number of pages depends on the terminal's size, so there is no limit here. The view wraps the index around.

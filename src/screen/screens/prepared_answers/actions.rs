@@ -28,7 +28,7 @@ pub(crate) fn act(selected: &mut usize, action: Action, lesson: &LessonState) ->
         }
         // This opens the first answer, and the others follow in order.
         Action::Chapter(_) => ScreenReply::Go(NavigationTarget::AllPreparedAnswers),
-        Action::Close | Action::PageBack | Action::Summary | Action::Lesson => ScreenReply::Close,
+        Action::Close | Action::PageBack | Action::Summary => ScreenReply::Close,
         // The app handles these while the list stays open.
         Action::Help | Action::Theme | Action::Blank | Action::Notes | Action::LargeType => ScreenReply::Ignored,
         _ => {

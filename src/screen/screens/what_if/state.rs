@@ -12,6 +12,7 @@ use retryscope_core::trace::Trace;
 
 use crate::explain::what_if::answer::RunEnding;
 use crate::explain::what_if::reason;
+use crate::explain::wording::has_changed_call;
 use crate::runs::grid::Grid;
 use crate::runs::side_by_side::{Row, Runs};
 
@@ -105,7 +106,13 @@ fn original_with_same_task(variation: &Variation, original: &Trace) -> Option<Ar
 
 impl Variation {
     fn simulate(grid: &Grid, question: WhatIfQuestion, rewording: Option<&Rewording>) -> Result<Self, NoRunReason> {
-        let change = question.change(grid.current_run(), &grid.circumstances(), rewording)?;
+        let run = grid.current_run();
+        let change = match question.change(run, &grid.circumstances(), rewording) {
+            Err(NoRunReason::AlreadyTrue) if question == WhatIfQuestion::Rewording && !has_changed_call(run) => {
+                return Err(NoRunReason::NoRetryToReword);
+            }
+            change => change?,
+        };
         let spec = grid.spec_after(&change);
         let (tally, outcome) = spec.outcome_with(&mut Simulator::default()).map_err(|_| NoRunReason::TooLarge)?;
         // Finding a caveat or luck takes a full trace, so only runs with an honest outcome are checked. The others are
@@ -113,7 +120,7 @@ impl Variation {
         let honest_run = if outcome.is_honest() { spec.simulate().ok() } else { None };
         let ending = RunEnding::new(spec.settings(), &tally, outcome, honest_run.as_ref().and_then(caveat::of_run));
         let ending = match honest_run {
-            Some(run) => ending.answering(question, grid.current_run(), &run),
+            Some(changed) => ending.answering(question, run, &changed),
             None => ending,
         };
         Ok(Self { change, spec, ending })

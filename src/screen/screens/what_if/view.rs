@@ -5,6 +5,7 @@ mod questions;
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
+use retryscope_core::internal::names;
 
 use super::state::QuestionList;
 use crate::frame::input::ViewInput;
@@ -17,7 +18,6 @@ use crate::theme::{Glyph, StyleRole};
 use crate::widgets::geometry;
 use crate::widgets::pane::fill;
 
-const TITLES: [&str; 2] = ["This run", "What if"];
 /// The heights of the list and the runs on a phone, where the runs are below the list.
 const LIST_ROWS_MIN: u16 = 7;
 const PICTURE_ROWS: u16 = 14;
@@ -49,7 +49,13 @@ struct DrawnRuns {
 ///
 /// Both submodules use this layout. The runs are to the right of the list, or below it on a phone. If only one run
 /// fits, it is the changed run.
-fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<Scene<'_>>) -> DrawnRuns {
+fn draw_runs(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    input: &ViewInput<'_>,
+    list_columns: u16,
+    scenes: Vec<Scene<'_>>,
+) -> DrawnRuns {
     let [list_and_divider, beside_list] = geometry::split_at_column(area, list_columns + 1);
     let fits_beside = narrow::runs_that_fit(beside_list.width) > 0;
     let fits_below = area.height >= LIST_ROWS_MIN + PICTURE_ROWS;
@@ -57,13 +63,13 @@ fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<S
         // On a phone, draw the runs even if they must scroll. Hiding them for some questions would resize the list
         // under the user's finger.
         let [list, below_list] = Layout::vertical([Constraint::Fill(1), Constraint::Length(PICTURE_ROWS)]).areas(area);
-        let runs = runs_within(below_list.width, scenes);
+        let runs = runs_within(below_list.width, input, scenes);
         narrow::draw(frame, below_list, &runs);
         return DrawnRuns { count: runs.len(), area_left_for_list: list };
     }
 
     // Beside the list, every ledger entry must be visible. Otherwise drop the original run, and then the changed run.
-    let mut runs = runs_within(beside_list.width, scenes);
+    let mut runs = runs_within(beside_list.width, input, scenes);
     while !runs.is_empty() && !narrow::shows_every_effect(beside_list.height, &runs) {
         runs.remove(0);
     }
@@ -78,10 +84,15 @@ fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<S
 }
 
 /// Gives the runs their titles, and drops runs from the front until the others fit side by side.
-fn runs_within(columns: u16, scenes: Vec<Scene<'_>>) -> Vec<narrow::NarrowRun<'_>> {
+fn runs_within<'a>(columns: u16, input: &ViewInput<'_>, scenes: Vec<Scene<'a>>) -> Vec<narrow::NarrowRun<'a>> {
+    let titles_of_original = if input.covers_slide {
+        // The audience has not seen that run, so it needs its name.
+        vec![circumstances::run_name(input), names::client_title(input.trace())]
+    } else {
+        vec!["This run".to_owned()]
+    };
+
     let dropped = scenes.len().saturating_sub(narrow::runs_that_fit(columns).into());
-    let titled = scenes.into_iter().zip(TITLES).skip(dropped);
-    titled
-        .map(|(scene, title)| narrow::NarrowRun { titles: vec![title.to_owned()], is_selected: false, scene })
-        .collect()
+    let titled = scenes.into_iter().zip([titles_of_original, vec!["What if".to_owned()]]).skip(dropped);
+    titled.map(|(scene, titles)| narrow::NarrowRun { titles, is_selected: false, scene }).collect()
 }

@@ -69,8 +69,8 @@ fn no_text_is_truncated_on_small_screens() {
             for part in &expected {
                 assert!(flowing.contains(&part.replace('`', "")), "{part}\n{shown}");
             }
-            // A long link continues on the next row.
-            assert!(staging.source.iter().all(|link| shown.replace("\n ", "").contains(&**link)), "{shown}");
+            // A long link loses its scheme, so that it stays on one row.
+            assert!(staging.source.iter().all(|link| shown.contains(link.trim_start_matches("https://"))), "{shown}");
             assert!(app.screen != Screen::Summary || shown.matches("2 CHARGES").count() == 7 + 1, "{shown}");
         }
     });

@@ -46,7 +46,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, wha
 
     let list_columns = (body.width / 3).clamp(LIST_COLUMNS_MIN, LIST_COLUMNS_MAX) - DIVIDER_COLUMNS;
     let scenes = runs.traces().map(|trace| comparison::scene(input, trace)).collect();
-    let list_area = draw_runs(frame, body, list_columns, scenes).area_left_for_list;
+    let list_area = draw_runs(frame, body, input, list_columns, scenes).area_left_for_list;
     draw_options(frame, list_area, input, what_if);
 }
 

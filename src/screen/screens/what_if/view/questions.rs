@@ -82,7 +82,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, que
     let columns = Columns::within(body);
 
     let scenes: Vec<Scene<'_>> = questions.runs.traces().map(|trace| comparison::scene(input, trace)).collect();
-    let runs = draw_runs(frame, body, capped_u16(columns.total()), scenes);
+    let runs = draw_runs(frame, body, input, capped_u16(columns.total()), scenes);
     write_paragraph(frame, area, &text_above(runs.count));
     draw_list(frame, runs.area_left_for_list, input, questions, columns);
 }
