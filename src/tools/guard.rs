@@ -62,4 +62,5 @@ pub use options::Options;
 pub(crate) use output_schema::pattern::Pattern;
 pub use proxy::serve;
 pub use record::Resolution;
+pub(crate) use review::WAIT_BEFORE_CHECK;
 pub use review::{UnresolvedCall, resolve, resolve_all, unresolved};

@@ -10,6 +10,9 @@ pub fn mask_secrets(text: &str) -> String {
     crate::evidence::secrets::mask_text(text)
 }
 
+/// What a person must do before they look for the effect of a call that the guard lists.
+pub const GUARD_WAIT_BEFORE_CHECK: &str = crate::guard::WAIT_BEFORE_CHECK;
+
 /// The option with which a suggested `guard` command selects this journal.
 pub fn guard_journal_option(journal: &std::path::Path) -> String {
     crate::guard::journal_option(journal)

@@ -10,7 +10,7 @@ use retryscope_core::model::Text;
 use retryscope_core::model::text::fit;
 use retryscope_core::report::json;
 use retryscope_tools::guard::{self, Options, Resolution, UnresolvedCall};
-use retryscope_tools::internal::guard_journal_option;
+use retryscope_tools::internal::{GUARD_WAIT_BEFORE_CHECK, guard_journal_option};
 use serde::Serialize;
 
 use crate::cli::input;
@@ -40,7 +40,7 @@ pub(in crate::cli) struct GuardArgs {
     /// Journal file [default: in the state directory]
     ///
     /// The default is retryscope/guard.db below `$XDG_STATE_HOME`, or else below ~/.local/state (%LOCALAPPDATA% on
-    /// Windows).
+    /// Windows). The file must survive a redeploy, or the guard forgets its calls, and sends their retries.
     #[arg(long, value_name = "FILE", global = true, display_order = 100)]
     journal: Option<PathBuf>,
     #[command(flatten)]
@@ -116,7 +116,8 @@ fn list(journal: &Path, is_default_journal: bool, format: Format) -> Result<Stri
     let option = if is_default_journal { String::new() } else { format!(" {}", guard_journal_option(journal)) };
     _ = writeln!(
         text,
-        "Check whether each call took effect, then run: retryscope guard resolve ID...{option} --applied|--not-applied"
+        "First {GUARD_WAIT_BEFORE_CHECK}, and then look.\n\
+         For each call, record whether it took effect: retryscope guard resolve ID...{option} --applied|--not-applied"
     );
     Ok(text)
 }

@@ -8,6 +8,7 @@ use retryscope_core::model::text::{cause, reason};
 use rusqlite::ErrorCode;
 
 use super::record::CallId;
+use super::reply::quote_result;
 use crate::process::StartError;
 
 /// The reason that a guard command failed.
@@ -25,6 +26,11 @@ pub(super) enum ErrorKind {
     NoSuchCall(PathBuf, CallId),
     /// `guard resolve` was given a call that the server did not run, so there is nothing for a person to decide.
     HadNoEffect(CallId),
+    /// `guard resolve --not-applied` was given a call whose success the server has reported. Secrets are masked.
+    Succeeded {
+        call: CallId,
+        response: String,
+    },
 }
 
 impl From<ErrorKind> for Error {
@@ -47,6 +53,12 @@ impl fmt::Display for Error {
                 write!(f, "{journal}: there is no call {id}; see `retryscope guard list {option}`")
             }
             ErrorKind::HadNoEffect(id) => write!(f, "call {id} needs no resolution: the server did not run it"),
+            ErrorKind::Succeeded { call, response } => write!(
+                f,
+                "nothing was resolved, because the server has reported that call {call} succeeded: {}. If you are sure \
+                 that it had no effect, resolve it with --applied, and then with --not-applied",
+                quote_result(&Text::new(response))
+            ),
         }
     }
 }

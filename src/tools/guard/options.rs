@@ -44,6 +44,9 @@ pub struct Options {
     ///
     /// Calls with equal values run at most once in 7 days. Any error but a rejection leaves the call's outcome
     /// unknown. Calls with other values are always forwarded. May be repeated for other tools.
+    ///
+    /// Calls match only if the server's command line is the same. If a release changes its folder or its flags, start
+    /// the server through a script at a fixed absolute path.
     #[arg(long = "identity", value_name = "TOOL=ARG,...", value_parser = parse_identity)]
     identities: Vec<Identity>,
     /// Do not guard tools that match, such as "get_*"

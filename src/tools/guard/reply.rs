@@ -13,12 +13,14 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use self::wording::{cite_call, quote_result};
+use self::wording::cite_call;
+pub(super) use self::wording::quote_result;
 use super::coordinator::{CallLabel, ReplyContent};
 use super::error::printable_path;
 use super::outcome::response_text;
 use super::request::ToolRequest;
 use super::request::raw_json::{member, with_member};
+use super::review::WAIT_BEFORE_CHECK;
 use super::tools::SyntheticResultShape;
 use crate::evidence::guard_reply::{CALL_NOT_SENT, CONFIRMED_BY_PERSON, PREFIX, REPLAY_NOTE};
 use crate::evidence::reader::background_task_id;
@@ -65,7 +67,7 @@ impl ReplyComposer<'_> {
             }
             ReplyContent::EndedElsewhereAndDeleted => self.error(&format!(
                 "{CALL_NOT_SENT}. The same call has ended in another session, and its result is no longer \
-                stored. Do not repeat it. Ask the user to check whether it took effect."
+                stored. Do not repeat it. Ask the user to {WAIT_BEFORE_CHECK}, and then to check whether it took effect."
             )),
             ReplyContent::JournalUnavailable(reason) => self.error(&format!(
                 "{CALL_NOT_SENT}, because it could not be recorded. Tell the user: {}: {reason}.",

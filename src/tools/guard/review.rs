@@ -19,6 +19,9 @@ use crate::evidence::json_text;
 use crate::evidence::secrets::Masker;
 use crate::mcp::message::Message;
 
+/// A person who looks too early finds nothing, and lets a second write through.
+pub(crate) const WAIT_BEFORE_CHECK: &str = "wait for slow requests and for the service's search to catch up";
+
 /// The guard refuses a request that is nested more deeply, so this depth reads any stored call.
 const JSON_DEPTH_MAX: usize = 128;
 
@@ -102,6 +105,9 @@ fn raw_json(text: String) -> store::Result<Box<RawValue>> {
 }
 
 /// Records what a person found out about a call. Returns whether the call is still running.
+///
+/// [`Resolution::NotApplied`] is refused if the server has reported the call's success. To overrule the server, resolve
+/// the call as [`Resolution::Applied`] first.
 pub fn resolve(journal: &Path, id: i64, resolution: Resolution) -> Result<bool, Error> {
     let still_running = resolve_all(journal, &[id], resolution)?;
     Ok(!still_running.is_empty())
@@ -113,10 +119,15 @@ pub fn resolve_all(journal: &Path, ids: &[i64], resolution: Resolution) -> Resul
         let mut still_running = Vec::new();
         for &id in ids {
             let Some(record) = calls.find(&RecordSelector::Call(id))? else {
-                return Ok(ResolveOutcome::NoSuchCall(id));
+                return Ok(ResolveOutcome::Refused(ErrorKind::NoSuchCall(journal.to_owned(), id)));
             };
-            match calls.with_current_state(record, now()).current_state {
-                State::Rejected | State::NeedsInput => return Ok(ResolveOutcome::HadNoEffect(id)),
+            match record.state_at(now(), |process| calls.is_process_alive(process)) {
+                State::Rejected | State::NeedsInput => return Ok(ResolveOutcome::Refused(ErrorKind::HadNoEffect(id))),
+                // The success may have arrived while the person was looking.
+                state if state.is_success() && resolution == Resolution::NotApplied => {
+                    let response = describe(calls, record)?.response.unwrap_or_default();
+                    return Ok(ResolveOutcome::Refused(ErrorKind::Succeeded { call: id, response }));
+                }
                 State::Running | State::BackgroundTask => still_running.push(id),
                 _ => {}
             }
@@ -130,8 +141,7 @@ pub fn resolve_all(journal: &Path, ids: &[i64], resolution: Resolution) -> Resul
 
     match outcome {
         Some(ResolveOutcome::Resolved { still_running }) => Ok(still_running),
-        Some(ResolveOutcome::NoSuchCall(id)) => Err(ErrorKind::NoSuchCall(journal.to_owned(), id).into()),
-        Some(ResolveOutcome::HadNoEffect(id)) => Err(ErrorKind::HadNoEffect(id).into()),
+        Some(ResolveOutcome::Refused(reason)) => Err(reason.into()),
         // The journal does not exist, so it has none of the calls.
         None => match ids.first() {
             Some(&id) => Err(ErrorKind::NoSuchCall(journal.to_owned(), id).into()),
@@ -142,8 +152,7 @@ pub fn resolve_all(journal: &Path, ids: &[i64], resolution: Resolution) -> Resul
 
 enum ResolveOutcome {
     Resolved { still_running: Vec<CallId> },
-    NoSuchCall(CallId),
-    HadNoEffect(CallId),
+    Refused(ErrorKind),
 }
 
 /// Deletes the expired calls, and then runs `work` in a transaction. Returns `None` if the journal does not exist.

@@ -19,6 +19,8 @@ use crate::support;
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
 /// The end of a warning after which the call is sent.
 pub(crate) const ONCE: &str = "call the tool again, and it will be sent";
+/// The advice for a person who is about to look for an effect.
+pub(crate) const WAIT: &str = "wait for slow requests and for the service's search";
 /// A server that relays to the test, through the socket that it inherits as standard error.
 const RELAY: &str = "cat <&2 & exec >&2; cat; echo closed";
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::guard::harness::{Guard, Setup, assert_error, failure, mail, success};
+use crate::guard::harness::{Guard, Setup, WAIT, assert_error, failure, mail, success};
 
 /// A guard whose client has these capabilities, and whose call 1 is unknown.
 fn with_unknown_call(setup: &Setup, options: &[&str], capabilities: &Value) -> Guard {
@@ -50,7 +50,10 @@ fn a_call_that_did_not_happen_is_sent_again() {
     let mut guard = asking(&setup);
     let (id, question) = ask(&mut guard, "hi");
     let message = question["params"]["message"].as_str().unwrap();
-    assert!(["send", r#""to":"ada""#, "502 Bad Gateway", " s ago"].iter().all(|it| message.contains(it)), "{message}");
+    assert!(
+        ["send", r#""to":"ada""#, "502 Bad Gateway", " s ago", WAIT].iter().all(|it| message.contains(it)),
+        "{message}"
+    );
     guard.assert_quiet();
     answer(&mut guard, &question, &accept("not-applied"));
     guard.respond(&guard.server_receives(), &success("sent"));

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use crate::guard::harness::{Guard, Setup, assert_error, assert_replay, failure, mail, success};
+use crate::guard::harness::{Guard, Setup, WAIT, assert_error, assert_replay, failure, mail, success};
 
 const NOT_SENT: &str = "This call was not sent";
 const UNKNOWN: &str = "unknown: escalate";
@@ -107,7 +107,7 @@ fn an_ambiguous_error_blocks_the_operation_until_a_person_resolves_it() {
     guard.completes("send", &mail("hi"), &failure("502 Bad Gateway"));
     for _ in 0..2 {
         guard.completes("read", &json!({}), &success("nothing"));
-        assert_error(&guard.intercepted("send", &mail("hi")), &[UNKNOWN, NOT_SENT, "502", "guard resolve 1 "]);
+        assert_error(&guard.intercepted("send", &mail("hi")), &[UNKNOWN, NOT_SENT, "502", "guard resolve 1 ", WAIT]);
     }
     assert_error(&guard.intercepted("send", &mail("hello")), &[NOT_SENT, "unknown"]);
     guard.completes("send", &mail("hello"), &success("sent"));
@@ -143,6 +143,45 @@ fn several_calls_are_resolved_together_or_not_at_all() {
     assert_eq!(setup.unresolved().len(), 2);
     let (status, output, _) = setup.run(&["resolve", "1", "2", "--not-applied"]);
     assert_eq!((status, output.lines().count(), setup.unresolved().len()), (0, 2, 0));
+}
+
+#[test]
+fn not_applied_is_refused_after_a_success_until_the_call_is_resolved_as_applied() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    guard.completes("order", &mail("hi"), &failure("timed out"));
+    let request = guard.times_out("send", &mail("hi"));
+    guard.respond(&request, &success("sent as m-7 with sk_live_4eC39HqLyjWDarjtT1zdp7dc\u{1b}[2J"));
+    guard.assert_quiet();
+
+    let (status, output, errors) = setup.run(&["resolve", "1", "2", "--not-applied"]);
+
+    assert_eq!((status, output.as_str()), (2, ""));
+    assert!(errors.contains("call 2 succeeded: \"sent as m-7") && errors.contains("with --applied"), "{errors}");
+    assert!(!errors.contains("4eC39HqLyjWDarjt") && !errors.contains('\u{1b}'), "{errors}");
+    assert_eq!(setup.unresolved()[0]["id"], "1");
+    let by_library =
+        retryscope_tools::guard::resolve(&setup.journal(), 2, retryscope_tools::guard::Resolution::NotApplied);
+    assert!(by_library.is_err());
+    assert!(!guard.forwards("send", &mail("hi")));
+
+    for finding in ["--applied", "--not-applied"] {
+        assert_eq!(setup.run(&["resolve", "2", finding]).0, 0);
+    }
+    assert!(guard.forwards("send", &mail("hi")));
+}
+
+#[test]
+fn not_applied_is_accepted_after_any_response_that_is_no_success() {
+    for result in [failure("disk full"), failure("502 Bad Gateway"), success("The request timed out.")] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        guard.completes("send", &mail("hi"), &result);
+
+        assert_eq!(setup.run(&["resolve", "1", "--not-applied"]).0, 0, "{result}");
+
+        assert!(guard.forwards("send", &mail("hi")), "{result}");
+    }
 }
 
 #[test]

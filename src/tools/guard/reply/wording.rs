@@ -25,6 +25,7 @@ use crate::guard::decision::{WithheldUntil, WithholdReason};
 use crate::guard::error::{journal_option, printable_path};
 use crate::guard::outcome::response_text;
 use crate::guard::record::{CallId, SECOND, now};
+use crate::guard::review::WAIT_BEFORE_CHECK;
 use crate::mcp::message::Message;
 use crate::mcp::rpc::excerpt;
 
@@ -52,8 +53,8 @@ pub(super) fn refusal_text(blocking: &BlockingCall, journal_path: &Path) -> Stri
 
 fn escalation(call: CallId, journal_path: &Path) -> String {
     format!(
-        "Do not repeat or reword it, even if a lookup finds nothing. Ask the user to check whether it took effect, and \
-        then to run: {}. Do not run that command yourself.",
+        "Do not repeat or reword it, even if a lookup finds nothing. Ask the user to {WAIT_BEFORE_CHECK}, \
+        then to check whether it took effect, and to run: {}. Do not run that command yourself.",
         resolve_command(call, journal_path)
     )
 }
@@ -92,8 +93,8 @@ fn next_step(blocking_calls: &[BlockingCall], is_repeat: bool, journal_path: &Pa
         }
         // The options `--strict` and `--identity` can demand a person's check, even if the outcome is known.
         Some((WithheldUntil::ResolvedByPerson, call)) => format!(
-            "Do not send it again. Ask the user to check each earlier call, and then to run: {}. Do not run that command \
-            yourself.",
+            "Do not send it again. Ask the user to {WAIT_BEFORE_CHECK}, then to check each earlier call, and to run: {}. \
+            Do not run that command yourself.",
             resolve_command(call, journal_path)
         ),
         // `--identity` allows an operation only one effect, and a person has confirmed that effect.
@@ -133,7 +134,7 @@ pub(super) fn cite_call(CallLabel { call, sent_at }: CallLabel) -> String {
     format!("{call} at {time} ({age} ago)")
 }
 
-pub(super) fn quote_result(text: &str) -> String {
+pub(in crate::guard) fn quote_result(text: &str) -> String {
     quote(text, RESULT_COLUMNS_MAX)
 }
 
@@ -189,5 +190,6 @@ pub(in crate::guard) fn log_line(content: &ReplyContent, tool: &str, journal_pat
 }
 
 fn ask_to_check(call: CallId, journal_path: &Path) -> String {
-    format!("check whether call {call} took effect, then run: {}", resolve_command(call, journal_path))
+    let command = resolve_command(call, journal_path);
+    format!("{WAIT_BEFORE_CHECK}, check whether call {call} took effect, then run: {command}")
 }

@@ -10,6 +10,7 @@ use crate::evidence::guard_reply::QUOTED_ARGUMENTS;
 use crate::guard::coordinator::{BlockingCall, CallLabel};
 use crate::guard::decision::RelationToEarlierCall;
 use crate::guard::record::{ReplayLimit, State, now};
+use crate::guard::review::WAIT_BEFORE_CHECK;
 use crate::mcp::rpc::excerpt;
 
 /// `import` [recognises](crate::evidence::guard_reply::OTHER_ENVIRONMENT) the start of this sentence.
@@ -135,7 +136,8 @@ pub(in crate::guard) fn question_text(
     };
     format!(
         "retryscope guard: Did this call take effect? Its outcome is unknown, and the agent is calling the tool again. \
-        Check before you answer: if it did not happen, the new call is sent.\nCall {}\nTool: {}\nArguments: {}\nResponse: {}",
+        First {WAIT_BEFORE_CHECK}, and then look. If it did not happen, the new call is sent.\
+        \nCall {}\nTool: {}\nArguments: {}\nResponse: {}",
         cite_call(CallLabel { call: record.id, sent_at: record.started_at }),
         excerpt(&record.tool, REMINDER_COLUMNS_MAX),
         excerpt(&payload.arguments, RESULT_COLUMNS_MAX),
