@@ -25,6 +25,8 @@ The directory also gets `once`, a tested library that pins the key, to copy into
 The exercise needs at least Python 3.9 or Node.js 22.18, and no packages. If any of its files exists already, nothing \
 is written.";
 
+const MANUAL_PATH: &str = "solution/README.md";
+
 #[derive(Debug, Args)]
 pub(super) struct StarterArgs {
     /// Language of the exercise
@@ -147,7 +149,7 @@ Then read README.md in that directory. You need Python 3.9 or Node.js 22.18.
 fn write_exercise(language: Language, directory: &Path) -> Result<(), Failure> {
     let manual = manual::text(language);
     let mut files = language.files().to_vec();
-    files.push(StarterFile { path: "solution/README.md", text: &manual });
+    files.push(StarterFile { path: MANUAL_PATH, text: &manual });
 
     let paths: Vec<PathBuf> = files.iter().map(|file| directory.join(file.path)).collect();
     // A dangling symlink counts as a file.
@@ -161,7 +163,8 @@ fn write_exercise(language: Language, directory: &Path) -> Result<(), Failure> {
     // Create every file before writing any. If one cannot be created, dropping the unwritten files removes them.
     let outputs = paths.iter().map(|path| create(path)).collect::<Result<Vec<OutputFile>, Failure>>()?;
     for (output, file) in outputs.into_iter().zip(files) {
-        output.write(&with_lf_line_endings(file.text))?;
+        // In the repository, the READMEs link to the manual's source.
+        output.write(&with_lf_line_endings(file.text).replace("../../once/manual.md", MANUAL_PATH))?;
     }
 
     let extension = language.extension();

@@ -53,6 +53,9 @@ fn every_asset_is_written_into_a_new_directory() {
         assert!(starter(language, &directory).status.success());
         let assets = repository("assets/starter").join(language);
         let mut expected = contents(&assets);
+        for (_, text) in &mut expected {
+            *text = text.replace("../../once/manual.md", MANUAL);
+        }
         let library = read(&repository("assets/once").join(language).join(once));
         expected.extend(["recipes", "solution"].map(|folder| (Path::new(folder).join(once), library.clone())));
         expected.push((MANUAL.into(), read(&directory.join(MANUAL))));
@@ -191,19 +194,45 @@ fn every_command_can_be_pasted_into_powershell_and_cmd() {
     assert!(commands > 10);
 }
 
+fn assert_links_of_readmes_resolve(directory: &Path) {
+    let link = Regex::new(r"\]\(([^)#]+)#?([^)]*)\)").unwrap();
+    for (path, text) in contents(directory).iter().filter(|(path, _)| path.ends_with("README.md")) {
+        for found in link.captures_iter(text) {
+            let target = directory.join(path).with_file_name(&found[1]);
+            assert!(target.is_file(), "{}: {}", path.display(), &found[0]);
+            let heading = format!("## {}", found[2].replace('-', " "));
+            assert!(
+                found[2].is_empty() || read(&target).to_lowercase().contains(&heading),
+                "{}: {}",
+                path.display(),
+                &found[0]
+            );
+        }
+    }
+}
+
 #[test]
-fn every_link_in_a_readme_stays_inside_the_folder() {
-    let link = Regex::new(r"\]\(([^)]+)\)").unwrap();
+fn every_link_in_a_readme_works_in_the_repository_and_in_a_written_starter() {
     for language in ["python", "typescript"] {
         let directory = empty_directory(&format!("links-{language}"));
         assert!(starter(language, &directory).status.success());
+
+        assert_links_of_readmes_resolve(&repository("assets/starter").join(language));
+        assert_links_of_readmes_resolve(&directory);
         for (path, text) in contents(&directory) {
             assert!(!text.contains("docs/"), "{} names the repository's docs", path.display());
-            if path.ends_with("README.md") {
-                for found in link.captures_iter(&text) {
-                    assert!(directory.join(&path).with_file_name(&found[1]).is_file(), "{}", &found[1]);
-                }
-            }
         }
     }
+}
+
+/// `.ci/starter` takes the manual's steps with the real `once`.
+#[test]
+fn the_guide_and_the_manual_print_the_same_review_and_no_other_page_has_one() {
+    let review = Regex::new(r"(?s)One person takes these steps\..*?refund any second charge\.\n").unwrap();
+    let pages = pages();
+
+    let reviews: Vec<&str> = pages.iter().filter_map(|page| Some(review.find(page)?.as_str())).collect();
+
+    assert_eq!(reviews, [reviews[0]; 2]);
+    assert_eq!(pages.iter().filter(|page| page.contains("as long as a request can take")).count(), 2);
 }

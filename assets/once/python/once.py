@@ -2,7 +2,7 @@
 
     operation = once(f"charge:{invoice.id}", args, send, material=["customer", "amountCents"])
     if operation.outcome == "unknown":
-        ...  # Stop and tell a person, who calls unresolved(), waits, looks the key up, and calls resolve().
+        ...  # Stop and tell a person, who follows "When the outcome is unknown" in the manual.
 
 `send` must make exactly one request. Turn off your SDK's own retries, which hide attempts, and follow no redirect.
 
@@ -559,7 +559,7 @@ def resolve(
 ) -> Operation:
     """Records a person's decision, with the `version` that was listed.
 
-    The order matters: list the operation, wait for as long as a request can take, look at the service, and decide.
+    First take the steps under "When the outcome is unknown" in the manual, which `retryscope starter` writes.
     After "failed", `once` starts again with a new key. So "failed" raises ConflictError if a request has been in flight
     since the listing. Without `version`, that is not checked. Either decision is refused if `version` or `key` belongs
     to an older key. "completed" may correct "failed". With the listed `version`, it also acknowledges `other_keys`.

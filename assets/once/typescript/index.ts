@@ -14,7 +14,7 @@ export async function once<Args extends object>(
   return base.once(operationId, args, send, requireDatabase(options));
 }
 
-/** Records a person's decision. List, wait, look at the service, and then decide with the listed `version`. */
+/** Records a person's decision. First take the steps under "When the outcome is unknown" in the manual. */
 export function resolve<Database extends string | base.Pool>(
   operationId: string | number,
   outcome: "completed" | "failed",

@@ -25,10 +25,10 @@ const ARGUMENT_COLUMNS: usize = 160;
 const DEFAULT_COLUMNS: usize = 100;
 const MASKING_NOTE: &str = "Secrets are masked on a best-effort basis. Read this output before you share it.";
 const KEY_NOTE: &str = "This result assumes that the service honoured each repeated idempotency key.";
-const OPEN_CALL_ADVICE: &str = "To settle an unknown outcome, import the service's spans too, or make the client retry \
-    under one idempotency key. If a call is safe to repeat, pass --read-tool.";
-const UNSEEN_EFFECT_ADVICE: &str = "To settle an unknown outcome, make the client retry under one idempotency key \
-    until it receives the result.";
+const OPEN_CALL_ADVICE: &str = "To settle an unknown outcome, look the call up at the service, or import the \
+    service's spans too. Do not repeat it to find out: a key that you add now protects only later calls. If a call is safe to repeat, pass --read-tool.";
+const UNSEEN_EFFECT_ADVICE: &str = "To settle an unknown outcome, look for a second effect at the service. To protect \
+    later calls, make the client retry under one idempotency key until it receives the result.";
 
 /// One labelled line of a finding's description. Safe to print.
 #[derive(Clone, Debug, PartialEq, Eq)]

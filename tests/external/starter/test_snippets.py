@@ -45,10 +45,12 @@ def install_as_package(exercise):
     exercise.file("solution/once").rename(exercise.file("solution/retryscope_once/__init__"))
 
 
-def execute(exercise, url, *parts, **variables):
+def execute(exercise, url, *parts, folder="solution", **variables):
     path = exercise.file("solution/snippet")
     path.write_text("\n".join([APPLICATION[exercise.language], *parts]))
-    return exercise.execute_with_packages([exercise.runner, path], "solution", URL=url, RETRYSCOPE_URL=url, **variables)
+    # The guides keep their database in the home folder.
+    variables = {"URL": url, "RETRYSCOPE_URL": url, "HOME": str(exercise.folder)} | variables
+    return exercise.execute_with_packages([exercise.runner, path], folder, **variables)
 
 
 def run(exercise, url, *parts, **variables):
@@ -57,9 +59,9 @@ def run(exercise, url, *parts, **variables):
     return result.stdout.rstrip().rpartition("\n")[2]
 
 
-def run_pay(exercise, url):
+def run_pay(exercise, url, folder="solution"):
     """Returns the outcome of the guide's `pay.py`, which must stop if and only if that is unknown."""
-    result = execute(exercise, url, snippets(DOCS / "guides/use-once.md")[0], "print('went on')")
+    result = execute(exercise, url, snippets(DOCS / "guides/use-once.md")[0], "print('went on')", folder=folder)
     outcome, *rest = result.stdout.splitlines()
     assert (result.returncode, rest) == ((1, []) if outcome == "unknown" else (0, ["went on"])), result.stderr
     return outcome
@@ -77,11 +79,11 @@ def test_a_call_of_once(exercise, status, outcome, attempts):
 
 @pytest.mark.parametrize("exercise", ["python"], indirect=True)
 @pytest.mark.parametrize(("status", "outcome", "attempts"), [(201, "completed", 1), (301, "unknown", 4)])
-def test_the_guide_keeps_its_key_in_a_second_run(exercise, status, outcome, attempts):
+def test_the_guide_keeps_its_key_in_a_second_run_from_another_folder(exercise, status, outcome, attempts):
     install_as_package(exercise)
     with stub(status) as (url, requests):
         assert (run_pay(exercise, url), len(requests)) == (outcome, attempts)
-        assert run_pay(exercise, url) == outcome
+        assert run_pay(exercise, url, folder="recipes") == outcome
     assert requests[0].key and all(request == requests[0] for request in requests)
 
 
@@ -132,7 +134,7 @@ def test_a_review_finds_the_guides_charge_at_a_service_that_stores_no_header(exe
 
     with stub(charge_and_lose_the_response) as (url, requests):
         assert run(exercise, url, *pay) == "unknown"
-        assert run(exercise, url, review.replace("billing.db", "once.db")) == "The customer has paid."
+        assert run(exercise, url, review) == "The customer has paid."
         assert run(exercise, url, *pay) == "completed"
     assert len(requests) == 1
 
@@ -162,7 +164,7 @@ def test_a_call_with_a_pool_and_the_decision_of_a_person(exercise, cluster):
 @pytest.mark.parametrize("exercise", ["python"], indirect=True)
 def test_the_guide_to_operations(exercise, cluster):
     _, alert, _, prune = snippets(DOCS / "guides/operate-once.md")
-    alert = "import sys; sys.argv.append('15')\n" + edit(alert, '"billing.db"', "DATABASE")
+    alert = "import sys; sys.argv.append('15')\n" + edit(alert, 'Path.home() / "once.db"', "DATABASE_URL")
     install_as_package(exercise)
     history = """
 from retryscope_once import Response, once
@@ -179,12 +181,6 @@ for id, status in [("paid", 201), ("recent", 201), ("open", 500)]:
     assert execute(exercise, "unused", history, an_hour_later, alert, **variables).stdout.startswith("open ")
     run(exercise, "unused", history, prune, **variables)
     assert cluster.query("SELECT id FROM once_operations ORDER BY id") == [("open",), ("recent",)]
-
-
-def test_every_review_waits_before_it_looks(exercise):
-    for page in ("solution/README.md", "recipes/README.md"):
-        steps = re.findall(r"\b(?:First|Second|Third|Fourth), (\w+)", (exercise.folder / page).read_text())
-        assert steps in (["list", "wait", "look", "record"], ["list", "wait", "check", "record"]), page
 
 
 def test_a_fixed_operation_id_in_the_lab(exercise):

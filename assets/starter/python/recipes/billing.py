@@ -22,7 +22,7 @@ INVOICES = {"1042": Invoice("1042", "acme", 4900), "1043": Invoice("1043", "acme
 
 
 class UnknownOutcomeError(Exception):
-    """A person must look up `operation.key` at the service, and record the answer with `resolve`."""
+    """A person must take the steps under "When the outcome is unknown" in ../solution/README.md."""
 
     def __init__(self, operation: Operation) -> None:
         super().__init__(f"{operation.id} may have taken effect under key {operation.key}: {operation.reason}")
@@ -31,7 +31,8 @@ class UnknownOutcomeError(Exception):
 
 def send_charge(key: str, args: Args) -> Response:
     headers = {"Content-Type": "application/json", "Idempotency-Key": key}
+    body = {**args, "reference": key}  # Use a field that a person can search at your API.
     with closing(HTTPConnection(API.netloc, timeout=2)) as connection:
-        connection.request("POST", "/charges", json.dumps(args), headers)
+        connection.request("POST", "/charges", json.dumps(body), headers)
         response = connection.getresponse()
         return Response(response.status, response.read().decode())

@@ -3,7 +3,7 @@
 Usage: review_payments.py
        review_payments.py OPERATION_ID VERSION completed|failed NOTE
 
-In this order: list, wait for as long as a request can take, check Stripe, and decide with the listed version.
+Take the steps under "When the outcome is unknown" in ../solution/README.md.
 """
 
 import json
@@ -38,6 +38,6 @@ elif database and len(words) == 4 and words[2] in ("completed", "failed"):
         sys.exit(f"refused: {error}")
     print(f"{operation.id} is {operation.outcome}")
     if operation.needs_review:
-        print("It is still listed, because it was in flight or has changed. List, wait, and check each key again.")
+        print("It is still listed, because it was in flight or has changed. Start the review again.")
 else:
     sys.exit(__doc__)

@@ -3,7 +3,7 @@
 graph = build_graph(model.bind_tools(TOOLS), checkpointer)
 result = graph.invoke({"messages": ["Pay invoice 1042"]}, config)
 operation = result["__interrupt__"][0].value
-# The person looks up the operation's key at the service, and then:
+# A person follows "When the outcome is unknown" in ../solution/README.md, and decides:
 resolve(operation["id"], "completed", version=operation["version"])  # or "failed", to send it again
 graph.invoke(Command(resume=True), config)
 """

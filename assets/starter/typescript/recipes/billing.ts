@@ -9,7 +9,7 @@ export const INVOICES = new Map([
   ["1043", { id: "1043", customer: "acme", amountCents: 4900 }],
 ]);
 
-/** A person must look up `operation.key` at the service, and record the answer with `resolve`. */
+/** A person must take the steps under "When the outcome is unknown" in ../solution/README.md. */
 export class UnknownOutcomeError extends Error {
   operation: Operation;
 
@@ -22,7 +22,7 @@ export class UnknownOutcomeError extends Error {
 export async function sendCharge(key: string, args: object): Promise<Reply> {
   const headers = { "Content-Type": "application/json", "Idempotency-Key": key };
   const signal = AbortSignal.timeout(2000);
-  const body = JSON.stringify(args);
+  const body = JSON.stringify({ ...args, reference: key }); // Use a field that a person can search at your API.
   const response = await fetch(`${API}/charges`, { method: "POST", headers, body, signal, redirect: "manual" });
   return { status: response.status, body: await response.text() };
 }

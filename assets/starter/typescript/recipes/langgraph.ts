@@ -3,7 +3,7 @@
 //   const graph = buildGraph(model.bindTools(TOOLS), checkpointer);
 //   const result = await graph.invoke({ messages: ["Pay invoice 1042"] }, config);
 //   const operation = result.__interrupt__[0].value;
-//   // The person looks up the operation's key at the service, and then:
+//   // A person follows "When the outcome is unknown" in ../solution/README.md, and decides:
 //   resolve(operation.id, "completed", "", { version: operation.version });  // or "failed", to send it again
 //   await graph.invoke(new Command({ resume: true }), config);
 

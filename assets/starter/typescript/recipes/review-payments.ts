@@ -5,7 +5,7 @@ import { ConflictError, type PostgresUrl, resolve, unresolved } from "./once.ts"
 const USAGE = `Usage: node review-payments.ts
        node review-payments.ts OPERATION_ID VERSION completed|failed NOTE
 
-In this order: list, wait for as long as a request can take, check Stripe, and decide with the listed version.
+Take the steps under "When the outcome is unknown" in ../solution/README.md.
 DATABASE_URL names the database of once.`;
 
 const database = process.env.DATABASE_URL as PostgresUrl | undefined;
@@ -30,7 +30,7 @@ if (database && !words.length) {
     const operation = await resolve(operationId, outcome, note, { version, database });
     console.log(`${operation.id} is ${operation.outcome}`);
     if (operation.needsReview) {
-      console.log("It is still listed, because it was in flight or has changed. List, wait, and check each key again.");
+      console.log("It is still listed, because it was in flight or has changed. Start the review again.");
     }
   } catch (error) {
     if (!(error instanceof ConflictError)) throw error;
