@@ -9,8 +9,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 use names::{answer_name, list_answer_names, question_name};
-use retryscope_core::advise::{Answer, TOO_LONG, default_scenario};
-use retryscope_core::internal::advise::{GivenAnswers, SpecAdvice, all_questions, spec_with_answers};
+use retryscope_core::advise::{Answer, default_scenario};
+use retryscope_core::internal::advise::{GivenAnswers, SpecAdvice, all_questions, describe_refusal, spec_with_answers};
 use retryscope_core::internal::report::{ReportLength, advice_report};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Contract;
@@ -109,7 +109,8 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
 
     let spec = given.run_to_judge(&answered);
     if !SpecAdvice::is_affordable(&spec) {
-        return Err(input::prefix_with_file_name(file.map(PathBuf::as_path), &format!("strategy: {TOO_LONG}")).into());
+        let refusal = format!("strategy: {}", describe_refusal(&spec));
+        return Err(input::prefix_with_file_name(file.map(PathBuf::as_path), &refusal).into());
     }
 
     // Open the file first, so that a bad path fails before the search.

@@ -4,9 +4,7 @@ use std::io::{self, BufWriter};
 use std::path::{Path, PathBuf};
 
 use retryscope_core::internal::caveat;
-use retryscope_core::internal::report::{
-    CheckOptions, ReportLength, check_advice, check_file, write_check_json, write_run_json,
-};
+use retryscope_core::internal::report::{ReportLength, check_advice, write_check_json, write_run_json};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::json::{self, quote};
 use retryscope_core::model::task::Name;
@@ -40,9 +38,8 @@ pub fn summary(
 pub fn run(selection: &RunSelection, format: Format) -> Result<u8, Failure> {
     let run = selection.run()?;
     let file = selection.file().map(|(file, _)| file);
-    let late_warning = caveat::late_request(&run).map(|late| late.sentences().join(" "));
-    for warning in run.all_warnings().iter().chain(&late_warning) {
-        warn(&input::prefix_with_file_name(file, warning));
+    for warning in caveat::all_warnings(&run) {
+        warn(&input::prefix_with_file_name(file, &warning));
     }
 
     match format {
@@ -68,8 +65,7 @@ pub(super) struct CheckFlags {
 pub(super) fn check_files(files: &[PathBuf], flags: CheckFlags, format: CiFormat) -> Result<u8, Failure> {
     let CheckFlags { strict, details } = flags;
     let results = input::read_all(files, |file| {
-        let input::FileRun { run, has_explicit_horizon } = input::read_record_or_simulate(file)?;
-        Ok(check_file(input::shown(file), run, CheckOptions { strict, has_explicit_horizon }))
+        Ok(CheckResult::of(input::shown(file), input::read_record_or_simulate(file)?, strict))
     })?;
 
     let is_short = format == CiFormat::Text && !details;

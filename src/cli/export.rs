@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use clap::{Args, ValueEnum};
+use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::{Time, gallery};
 use retryscope_core::trace::Trace;
@@ -13,7 +14,7 @@ use retryscope_screen::internal::widgets::picture::Picture;
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::export::{Export, Format, export, keep, keep_advice, keep_scenario};
-use super::output::{Failure, print};
+use super::output::{Failure, print, warn};
 use super::output_file::OutputFile;
 use super::values::Which;
 use super::{input, progress};
@@ -200,6 +201,10 @@ impl ExportArgs {
             return Ok(page::matrix(self.ascii)?);
         }
         let run = self.selected_run()?;
+        // Most formats have no place for a caveat.
+        if let Some(warning) = caveat::warning(&run) {
+            warn(&warning);
+        }
         Ok(match self.format {
             ExportFormat::Html => page::run(&run, self.ascii)?,
             ExportFormat::Svg | ExportFormat::Txt | ExportFormat::Ansi | ExportFormat::Cast => {

@@ -63,12 +63,13 @@ fn move_values_to_long_help(arg: Arg) -> Arg {
 
     let mut text = arg.get_long_help().map_or(description, ToString::to_string);
     text.push_str("\n\nPossible values:");
-    if values.iter().all(|value| value.get_help().is_some()) {
-        for value in &values {
-            _ = write!(text, "\n- {}: {}", value.get_name(), value.get_help().unwrap_or_default());
-        }
-    } else {
+    if values.iter().any(|value| value.get_help().is_none()) {
         _ = write!(text, " {names}");
+    }
+    for value in &values {
+        if let Some(help) = value.get_help() {
+            _ = write!(text, "\n- {}: {help}", value.get_name());
+        }
     }
     arg.hide_possible_values(true).long_help(text)
 }

@@ -115,15 +115,8 @@ pub fn record(file: &Path) -> Result<Trace, String> {
     record_from(file, open_text(file)?)
 }
 
-/// The run of a file that `check` reads.
-pub(super) struct FileRun {
-    pub(super) run: Trace,
-    /// Whether the file's author chose a `horizon`: how long messages can still arrive after the last report.
-    pub(super) has_explicit_horizon: bool,
-}
-
 /// Reads a record, or runs a scenario. The file is opened only once, so it may be a pipe.
-pub(super) fn read_record_or_simulate(file: &Path) -> Result<FileRun, String> {
+pub(super) fn read_record_or_simulate(file: &Path) -> Result<Trace, String> {
     let mut reader = open_text(file)?;
     let mut head = Vec::new();
     reader.by_ref().take(BYTES_MAX as u64).read_to_end(&mut head).map_err(|error| describe_read_error(file, &error))?;
@@ -131,15 +124,9 @@ pub(super) fn read_record_or_simulate(file: &Path) -> Result<FileRun, String> {
     let reader = Cursor::new(head).chain(reader);
 
     if is_record {
-        // A record always lists its horizon, so only a value other than the default shows that someone chose one.
-        let run = record_from(file, reader)?;
-        return Ok(FileRun { has_explicit_horizon: run.scenario().horizon != Scenario::HORIZON, run });
+        return record_from(file, reader);
     }
-
-    let text = decode_utf8(file, read_within_limit(file, reader)?)?;
-    let run = simulate_text(file, &text)?;
-    let horizon = json::Document::parse(&text).ok().and_then(|document| document.read_at("horizon").ok());
-    Ok(FileRun { run, has_explicit_horizon: matches!(horizon, Some(serde_json::Value::String(_))) })
+    simulate_text(file, &decode_utf8(file, read_within_limit(file, reader)?)?)
 }
 
 /// Reads a recorded run from `lines`. `file` names it in errors.

@@ -1,6 +1,6 @@
 //! Parses the names of presets, such as `lost-ack`.
 
-use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use retryscope_core::internal::spec::{Policy, RunSpec};
 use retryscope_core::model::by_name::Preset;
 use retryscope_core::model::{Contract, Fault, Scenario, Strategy};
@@ -8,7 +8,13 @@ use retryscope_core::model::{Contract, Fault, Scenario, Strategy};
 const ALL: &str = "all";
 
 pub(super) fn preset_parser<T: Preset + Clone + Send + Sync>() -> impl TypedValueParser<Value = T> {
-    PossibleValuesParser::new(T::names()).map(|name| T::named(&name).expect("only names get here"))
+    PossibleValuesParser::new(T::names().into_iter().map(with_help))
+        .map(|name| T::named(&name).expect("only names get here"))
+}
+
+fn with_help(name: &'static str) -> PossibleValue {
+    let value = PossibleValue::new(name);
+    if name == "pinned-intent-key" { value.help("An older form without a record; use pinned-key") } else { value }
 }
 
 /// Accepts every strategy, including `pinned-key` and `hashed-key`.
@@ -23,7 +29,7 @@ pub(super) fn strategy_parser() -> impl TypedValueParser<Value = Strategy> {
 /// Unlike [`preset_parser`], this only checks the name, because `all` is not one preset. [`distinct_presets`] resolves
 /// it.
 pub(super) fn preset_or_all_parser<T: Preset>() -> PossibleValuesParser {
-    PossibleValuesParser::new(T::names().into_iter().chain([ALL]))
+    PossibleValuesParser::new(T::names().into_iter().chain([ALL]).map(with_help))
 }
 
 /// Resolves preset names in order, without duplicates. Clap has already refused any unknown name.

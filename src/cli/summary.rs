@@ -57,9 +57,8 @@ fn render_table(
     let columns = column_specs(selected, template, pinned_intent_key);
     let runs = simulate_cells(selected, template, &columns)?;
     for run in &runs {
-        // Warn if the simulation ended before a delayed request arrived that could change the result.
-        if let Some(late) = caveat::late_request(run) {
-            warn(&format!("{}: {}", run.title(), late.sentences().join(" ")));
+        if let Some(warning) = caveat::warning(run) {
+            warn(&format!("{}: {warning}", run.title()));
         }
     }
 

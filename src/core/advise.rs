@@ -12,7 +12,7 @@ pub mod checklist;
 pub(crate) mod ci;
 mod deprecated;
 pub(crate) mod given;
-mod limits;
+pub(crate) mod limits;
 pub(crate) mod questionnaire;
 mod recipe;
 mod released;

@@ -10,6 +10,7 @@ pub use crate::trace::key_miss::why_not_deduplicated;
 pub mod advise {
     pub use crate::advise::ci::CiSearch;
     pub use crate::advise::given::{Certainty, GivenAnswers};
+    pub use crate::advise::limits::describe_refusal;
     pub use crate::advise::questionnaire::{
         RETENTION, all_questions, answer_index_in, answer_text_in, default_task, is_relevant, is_same_spec,
         questions_on_screen, retention_answer, spec_with_answers,

@@ -37,7 +37,7 @@ mod state;
 pub(crate) mod steps;
 pub mod story;
 pub mod timeline;
-mod warnings;
+pub(crate) mod warnings;
 pub mod world;
 
 use std::sync::{Arc, OnceLock};

@@ -1,6 +1,6 @@
 //! The command line: output, errors and exit codes.
 //!
-//! `help`, `input` and `streams` cover rules that all commands share. Each of the other modules covers one command.
+//! `help`, `input`, `streams` and `whole_run` cover rules that the commands share. Each of the other modules covers one command.
 
 mod challenge;
 mod check;
@@ -13,6 +13,7 @@ mod lesson;
 mod run;
 mod streams;
 mod summary;
+mod whole_run;
 
 use std::ffi::OsStr;
 use std::fs;

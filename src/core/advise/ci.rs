@@ -4,6 +4,7 @@
 //! example, if the service takes no keys, no client survives a [copy](crate::model#terms) of its request. The command
 //! then gets `--no-copies`.
 
+use super::limits::with_affordable_pauses;
 use super::spec::SpecAdvice;
 use crate::model::spec::{PinOptions, RunSpec};
 use crate::recipe::fix::service::ServiceChange;
@@ -46,13 +47,15 @@ impl SpecAdvice {
     /// | Wide | The same, without the copies and long delays that this service cannot handle |
     /// | Narrow | Only a lost request, a lost response, and an error after the effect |
     pub fn ci_search(&self) -> Option<CiSearch> {
+        let recommended_run = self.recommended_spec();
+        let bounds = with_affordable_pauses(self.bounds(), &recommended_run);
+
         // If the recommended policy is safe without a change to the service, no fault has to be left out.
         if self.results().is_recommendation_safe() {
-            return Some(CiSearch { bounds: self.bounds(), skips_copies: false, replaces_incomplete_search: false });
+            return Some(CiSearch { bounds, skips_copies: false, replaces_incomplete_search: false });
         }
 
-        let recommended_run = self.recommended_spec();
-        let wide_search = self.search_avoiding_service_weaknesses(&recommended_run);
+        let wide_search = self.search_avoiding_service_weaknesses(&recommended_run, bounds.clone());
         let wide_verdict = wide_search.verdict_on(&recommended_run);
         if wide_verdict == SearchVerdict::Pass {
             return Some(wide_search);
@@ -60,7 +63,7 @@ impl SpecAdvice {
 
         // Fall back to the mildest faults. They include no copies, so `--no-copies` is not needed.
         let narrow_search = CiSearch {
-            bounds: Bounds { kinds: NARROW_SEARCH_FAULTS.to_vec(), ..self.bounds() },
+            bounds: Bounds { kinds: NARROW_SEARCH_FAULTS.to_vec(), ..bounds },
             skips_copies: false,
             replaces_incomplete_search: wide_verdict == SearchVerdict::Incomplete,
         };
@@ -68,7 +71,7 @@ impl SpecAdvice {
     }
 
     /// The full search, minus any long delays and copies that this service cannot handle.
-    fn search_avoiding_service_weaknesses(&self, run: &RunSpec) -> CiSearch {
+    fn search_avoiding_service_weaknesses(&self, run: &RunSpec, full: Bounds) -> CiSearch {
         let sends_once = run.key_source().pin_options().is_some_and(PinOptions::sends_once);
         let service_changes = self.changes().map(|changes| changes.service_changes()).unwrap_or_default();
         let keys_expire_too_soon = service_changes.contains(&ServiceChange::KeepKeysForever);
@@ -84,7 +87,7 @@ impl SpecAdvice {
 
         // A weakness that forbids a resend also lets a copy charge again. A guessed retention is no such weakness.
         let skips_copies = sends_once && !service_changes.is_empty();
-        CiSearch { bounds: Bounds { delays, ..self.bounds() }, skips_copies, replaces_incomplete_search: false }
+        CiSearch { bounds: Bounds { delays, ..full }, skips_copies, replaces_incomplete_search: false }
     }
 }
 
@@ -113,6 +116,9 @@ impl CiSearch {
     /// The options of the command.
     pub fn command_options(&self) -> String {
         let mut options = vec![self.bounds.options()];
+        if self.bounds.pauses != Bounds::default().pauses {
+            options.push(format!("--pauses {}", self.bounds.pauses));
+        }
         if self.skips_copies {
             options.push("--no-copies".to_owned());
         }

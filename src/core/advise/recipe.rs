@@ -11,9 +11,10 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
+use super::limits::search_bounds;
 use super::rewording::try_add_rewording;
 use super::searched::searched_spec;
-use super::{Remedy, bounds, released};
+use super::{Remedy, released};
 use crate::model::Text;
 use crate::model::spec::RunSpec;
 use crate::recipe::fix::{Changes, with_client_following_recipe};
@@ -75,7 +76,7 @@ fn prepared_for_safety_check(spec: &RunSpec) -> RunSpec {
 
 /// Pairs the changed client's strategy with the results of its safety check.
 pub(super) fn checked_policy(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fix {
-    let check = sweep::check(spec, &bounds(spec.settings()), stop, progress);
+    let check = sweep::check(spec, &search_bounds(spec), stop, progress);
     // `Fix` is a released type that cannot hold a pinned key, so it gets the most similar plain strategy.
     Fix { strategy: released::closest_scenario(spec).strategy, swept: check }
 }

@@ -10,9 +10,10 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use super::given::GivenAnswers;
+use super::limits::search_bounds;
 use super::searched::searched_spec;
 pub use super::searched::without_fault_or_expectations;
-use super::{Advice, bounds, recipe, released};
+use super::{Advice, recipe, released};
 use crate::judgement::caveat;
 use crate::model::fault::{CallFault, RequestDelivery};
 use crate::model::spec::{HasSpec, RunSpec};
@@ -38,12 +39,15 @@ pub struct SpecAdvice {
     /// Besides fault plans, the safety check tries some extra runs, such as an agent crash. `results` does not keep
     /// those runs, so they are simulated again when a report first needs them.
     extra_runs: OnceLock<ExtraRuns>,
+    /// Choosing the bounds takes many simulated runs.
+    bounds: OnceLock<Bounds>,
 }
 
 impl SpecAdvice {
     /// Whether the search will finish in reasonable time.
     pub fn is_affordable(spec: &RunSpec) -> bool {
-        searched_spec(spec).is_affordable(&bounds(spec.settings()))
+        let searched = searched_spec(spec);
+        searched.is_affordable(&search_bounds(&searched))
     }
 
     /// Judges the policy without looking for a fix. If `stop` is raised, the result is incomplete.
@@ -54,11 +58,10 @@ impl SpecAdvice {
     /// Like [`Self::judge`]. It adds each simulated run to `progress`.
     pub fn judge_with_progress(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Self {
         let searched = searched_spec(spec);
-        let mut outcomes = sweep::check(&searched, &bounds(spec.settings()), stop, progress);
+        let mut outcomes = sweep::check(&searched, &search_bounds(&searched), stop, progress);
 
         // The policy must also survive the fault that the user's file states.
-        let stated_fault = spec.base_scenario().fault.clone();
-        add_failure_under_stated_fault(&mut outcomes, &searched.with_fault(stated_fault));
+        add_failure_under_stated_fault(&mut outcomes, &whole_stated_run(spec));
 
         Self::new(spec.clone(), Advice::without_fix(&spec.to_scenario(), outcomes))
     }
@@ -88,7 +91,8 @@ impl SpecAdvice {
 
     /// Joins a spec to the results that [`Self::judge`] or [`Self::advise`] gave for it.
     pub fn new(spec: RunSpec, results: Advice) -> Self {
-        Self { answered: spec.clone(), spec, given: GivenAnswers::default(), results, extra_runs: OnceLock::new() }
+        let given = GivenAnswers::default();
+        Self { answered: spec.clone(), spec, given, results, extra_runs: OnceLock::new(), bounds: OnceLock::new() }
     }
 
     /// Names the answers from which [`GivenAnswers::run_to_judge`] made the spec. That affects only the advice's text.
@@ -117,7 +121,7 @@ impl SpecAdvice {
     }
 
     pub fn bounds(&self) -> Bounds {
-        bounds(self.spec.settings())
+        self.bounds.get_or_init(|| search_bounds(&self.searched_spec())).clone()
     }
 
     /// What has to change. Even a safe policy may need precautions.
@@ -141,7 +145,11 @@ impl SpecAdvice {
     /// Simulates the failure that [`Self::judge`] kept as its example, either from the check or under the file's own
     /// fault. `None` if no run did harm.
     pub fn simulate_example_failure(&self) -> Option<Failure> {
-        sweep::rebuild_failure(&self.searched_spec(), &self.bounds(), self.current_policy_results())
+        let results = self.current_policy_results();
+        let (plan, _) = results.example_failure()?;
+        let is_stated = *plan == self.spec.base_scenario().fault.plan;
+        let run = if is_stated { whole_stated_run(&self.spec) } else { self.searched_spec() };
+        sweep::rebuild_failure(&run, &self.bounds(), results)
     }
 
     /// The conditions that the current policy relies on, such as unexpired keys, and which of them have failed.
@@ -267,6 +275,11 @@ impl HasSpec for SpecAdvice {
     fn spec(&self) -> &RunSpec {
         &self.spec
     }
+}
+
+/// The searched run under the file's own fault, with a horizon that cuts off none of its requests.
+fn whole_stated_run(spec: &RunSpec) -> RunSpec {
+    caveat::whole_run(&searched_spec(spec).with_fault(spec.base_scenario().fault.clone()))
 }
 
 pub(super) fn lost_response() -> Fault {

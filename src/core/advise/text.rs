@@ -1,7 +1,8 @@
 //! The verdict of `retryscope advise` in a few lines. The [ticket](super::ticket) has the whole advice.
 
+use super::Advice;
+use super::limits::search_bounds;
 use super::spec::{SpecAdvice, without_fault_or_expectations};
-use super::{Advice, bounds};
 use crate::model::Scenario;
 use crate::model::contract::Keys;
 use crate::model::fault::{CallFault, RequestDelivery};
@@ -225,7 +226,7 @@ fn completes_with(run: &RunSpec, change: fn(&mut Scenario)) -> bool {
 /// Simulates the failure in `check` again, on `run`, and says "It can still …". `None` if there is no failure, or if
 /// the failure does not recur.
 pub(super) fn reproduce_and_describe_harm(run: &RunSpec, check: &SweepResult) -> Option<String> {
-    let failure = sweep::rebuild_failure(run, &bounds(run.settings()), check)?;
+    let failure = sweep::rebuild_failure(run, &search_bounds(run), check)?;
 
     // A client that sends once has done all that it can. If the network delivers its request twice to a service without
     // keys, say that only the service can help.

@@ -37,7 +37,7 @@ use std::collections::BTreeSet;
 use super::spec::SpecAdvice;
 use crate::model::spec::HasSpec as _;
 use crate::model::text::capital;
-use crate::recipe::fix::{Changes, FixStep};
+use crate::recipe::fix::{Changes, FixStep, longest_request_time};
 use crate::search::assumption::if_clause_suffix;
 use answers::AnswerSummary;
 pub use answers::service_title;
@@ -115,7 +115,8 @@ impl SpecAdvice {
         let recommended = changes.as_ref().map_or_else(|| own_run.clone(), Changes::spec_with_client_changes);
 
         let answers = AnswerSummary::new(self);
-        let blanks = Blanks { run: &recommended, lookup: answers.lookup() };
+        let longest_request = longest_request_time(&recommended).max(longest_request_time(own_run));
+        let blanks = Blanks { run: &recommended, lookup: answers.lookup(), longest_request };
         let (first_step, other_steps) = match changes.as_ref().map(Changes::steps).unwrap_or_default() {
             [lease @ FixStep::Lease(_), rest @ ..] => (Some(lease.sentence(own_run)), rest),
             all => (None, all),

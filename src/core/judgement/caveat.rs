@@ -2,13 +2,17 @@
 //!
 //! For example, a copy of a request is due after 25 hours, when its key has expired. With a horizon of one hour, the
 //! run ends with one charge. With 25 hours it has two, so the shorter run has the caveat [`LateRequest`].
+//!
+//! A request that a queue would still redeliver counts as in flight too.
 
 use super::Judgement;
+use crate::model::fault::RequestDelivery;
 use crate::model::kind::words;
-use crate::model::spec::HasSpec as _;
+use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::task::{Args, payee};
 use crate::model::text::capital;
 use crate::model::{SimDuration, Task, Time};
+use crate::trace::warnings::other_arguments_warning;
 use crate::trace::{ChargeId, EventKind, Message, OutcomeKind, Payload, Trace, Verdict};
 
 /// Longer than any chain of delays in a scenario, and too short to overflow a time.
@@ -53,30 +57,65 @@ pub fn of_run(trace: &Trace) -> Option<Caveat> {
     None
 }
 
+/// The warning for an output that prints the run's counts, but not its other warnings. Unlike [`of_run`], it also names
+/// a late request of a run that is wrong anyway.
+pub fn warning(trace: &Trace) -> Option<String> {
+    let caveat = late_request(trace).map(Caveat::LateRequest).or_else(|| of_run(trace))?;
+    let [statement, detail] = caveat.sentences(trace);
+    Some(match caveat {
+        Caveat::OtherArguments(charge) => format!("{} {detail}", other_arguments_warning(trace, charge)),
+        Caveat::LateRequest(_) | Caveat::CircumstanceNotSimulated => format!("{statement} {detail}"),
+    })
+}
+
+/// The warnings of `retryscope run`: those of the scenario and its events, and then that of a late request.
+pub fn all_warnings(trace: &Trace) -> Vec<String> {
+    let mut warnings = trace.all_warnings();
+    warnings.extend(late_request(trace).map(|late| late.sentences().join(" ")));
+    warnings
+}
+
 /// If the horizon has cut off a request, simulates the run again with no horizon to see if the result changes.
 ///
 /// `None` if every request has arrived, or if the late ones change nothing. Also `None` for an observed run, which
 /// cannot be simulated again.
 pub fn late_request(trace: &Trace) -> Option<LateRequest> {
-    let last_event = trace.event(trace.event_count().checked_sub(1)?)?;
-    let ended_with_message_in_flight = matches!(last_event.what, EventKind::Ended { never_landed: 1.. });
-    if trace.observed().is_some() || !ended_with_message_in_flight {
+    if !may_have_cut_off_request(trace) {
         return None;
     }
-    let needed_horizon = horizon_needed(trace);
-    // The message in flight may be a response or a lookup, which cannot add an effect.
-    let have_all_requests_arrived = needed_horizon <= trace.scenario().horizon;
-    if have_all_requests_arrived {
-        return None;
-    }
-
     let Ok(uncut) = trace.spec().with_horizon_for(ENDLESS).simulate() else {
-        return Some(LateRequest { sufficient_horizon: needed_horizon, outcome: None });
+        return Some(LateRequest { sufficient_horizon: horizon_needed(trace), outcome: None });
     };
     if has_same_result(trace, &uncut) {
         return None;
     }
     Some(LateRequest { sufficient_horizon: horizon_needed(&uncut), outcome: Some(uncut.worst()) })
+}
+
+/// The run with a horizon within which all its requests arrive, whether or not they change the verdict.
+pub(crate) fn whole_run(spec: &RunSpec) -> RunSpec {
+    if !spec.simulate().is_ok_and(|trace| may_have_cut_off_request(&trace)) {
+        return spec.clone();
+    }
+    let endless = spec.with_horizon_for(ENDLESS);
+    match endless.simulate() {
+        Ok(uncut) if lateness(&uncut) > spec.settings().horizon => spec.with_horizon_for(horizon_needed(&uncut)),
+        Ok(_) => spec.clone(),
+        // Its caller then finds that the whole run has too many events.
+        Err(_) => endless,
+    }
+}
+
+fn may_have_cut_off_request(trace: &Trace) -> bool {
+    let scenario = trace.scenario();
+    // A redelivery is no event until its lease ends, so only a longer run can show whether one is pending.
+    let has_queue = scenario.fault.plan.calls.iter().any(|call| matches!(call.request, RequestDelivery::Leased { .. }));
+    let last_event = trace.event_count().checked_sub(1).and_then(|last| trace.event(last));
+    let has_message_in_flight =
+        last_event.is_some_and(|event| matches!(event.what, EventKind::Ended { never_landed: 1.. }));
+
+    // The message in flight may be a response or a lookup, which cannot add an effect.
+    trace.observed().is_none() && (has_queue || (has_message_in_flight && lateness(trace) > scenario.horizon))
 }
 
 /// Whether each task has the same verdict in both runs. Two charges and three are the same verdict, a duplicate. But if
@@ -92,13 +131,17 @@ fn has_same_result(trace: &Trace, uncut: &Trace) -> bool {
     counts.into_iter().map(Verdict::of).eq(uncut_counts.into_iter().map(Verdict::of))
 }
 
-/// The time from the last report to the arrival of the last request, rounded up to whole hours.
-fn horizon_needed(trace: &Trace) -> SimDuration {
+/// The time from the last report to the arrival of the last request.
+fn lateness(trace: &Trace) -> SimDuration {
     let requests = trace.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
     let arrival = requests.filter_map(Message::arrives_at).max().unwrap_or(Time::ZERO);
     let report = trace.events().iter().rfind(|event| matches!(event.what, EventKind::Reported(_)));
-    let lateness = arrival.since(report.map_or(Time::ZERO, |event| event.at));
-    SimDuration::hours(lateness.as_ms().div_ceil(SimDuration::hours(1).as_ms()))
+    arrival.since(report.map_or(Time::ZERO, |event| event.at))
+}
+
+/// The [`lateness`], rounded up to whole hours.
+fn horizon_needed(trace: &Trace) -> SimDuration {
+    SimDuration::hours(lateness(trace).as_ms().div_ceil(SimDuration::hours(1).as_ms()))
 }
 
 /// The first effect that differs from its task in more than wording. Always `None` for an observed run, which shows

@@ -26,7 +26,6 @@ use super::fix::{self, ClientFix};
 use super::json::{self, RunJson};
 use super::junit::{Case, Found, suite};
 use super::outline::{Outline, ReportLength};
-use super::unreleased::CheckOptions;
 use super::{excerpt, truncated_name};
 
 /// The result of checking one file.
@@ -42,17 +41,7 @@ pub struct CheckResult {
 
 impl CheckResult {
     /// Checks a run. With `strict`, warnings are failures.
-    pub fn of(file: Text, run: Trace, strict: bool) -> Self {
-        let has_explicit_horizon = run.scenario().horizon != Scenario::HORIZON;
-        Self::of_file(file, run, CheckOptions { strict, has_explicit_horizon })
-    }
-
-    /// Like [`Self::of`], for a caller that knows whether the file states its horizon, even if that is the default one.
-    pub(crate) fn of_file(
-        file: Text,
-        mut run: Trace,
-        CheckOptions { strict, has_explicit_horizon }: CheckOptions,
-    ) -> Self {
+    pub fn of(file: Text, mut run: Trace, strict: bool) -> Self {
         let mut why = Vec::new();
         let is_recording_complete = record::is_complete(&run);
         if !is_recording_complete {
@@ -64,10 +53,11 @@ impl CheckResult {
 
         let mut warnings = run.all_warnings();
         // A request that is still in flight at the horizon fails the check, if it would change the verdict. That is
-        // only a warning if the file sets a horizon or has an `expect`, because its author may mean to stop early.
+        // only a warning if the file chooses a horizon or has an `expect`, because its author may mean to stop early.
+        // The default is no choice, because `scenario new` and `--scenario-out` write it into every file.
         if let Some(late) = caveat::late_request(&run) {
             let problem = late.sentences().join(" ");
-            if has_explicit_horizon || run.scenario().expect.is_some() {
+            if run.scenario().horizon != Scenario::HORIZON || run.scenario().expect.is_some() {
                 warnings.push(problem);
             } else {
                 why.push(problem.trim_end_matches('.').to_owned());
@@ -152,7 +142,7 @@ impl CheckResult {
             return reasons;
         }
 
-        // In such a run, every unmet expectation is a wrong count. `of_file` has copied these texts into `why`.
+        // In such a run, every unmet expectation is a wrong count. `of` has copied these texts into `why`.
         let wrong_counts = self.run.unmet_expectations();
         if !wrong_counts.is_empty() {
             reasons.retain(|reason| !wrong_counts.iter().any(|wrong_count| wrong_count == reason));

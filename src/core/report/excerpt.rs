@@ -25,7 +25,7 @@ use crate::search::safety::Failure;
 use crate::trace::steps::{self, StepKind};
 use crate::trace::story::brief::screen_sentence;
 use crate::trace::story::headline;
-use crate::trace::{Event, EventKind, OutcomeKind, Trace};
+use crate::trace::{Event, EventKind, OutcomeKind, Payload, Response, Trace};
 
 /// With this many, the verdict, the run and the fix fit in 20 lines.
 const MOMENTS_MAX: usize = 7;
@@ -138,7 +138,7 @@ fn timeline(run: &Trace, proof: &[&Event], moments_max: usize) -> Vec<String> {
 
 /// Each moment is as important as the most important thing that happens in it.
 fn importance_by_moment(run: &Trace, proof: &[&Event]) -> BTreeMap<Time, Importance> {
-    let events = run.events().iter().filter_map(|event| Some((event.at, importance(event)?)));
+    let events = run.events().iter().filter_map(|event| Some((event.at, importance(run, event)?)));
     let decisions = human_decisions(run).map(|step| (step.at, Importance::Cause));
     let last_report = run.events().iter().rfind(|event| matches!(event.what, EventKind::Reported(_)));
     let last_report = last_report.map(|event| (event.at, Importance::LastReport));
@@ -152,8 +152,8 @@ fn importance_by_moment(run: &Trace, proof: &[&Event]) -> BTreeMap<Time, Importa
     moments
 }
 
-/// `None` for an event that does not deserve a line, such as a message's arrival.
-const fn importance(event: &Event) -> Option<Importance> {
+/// `None` for an event that does not deserve a line, such as the arrival of a request.
+fn importance(run: &Trace, event: &Event) -> Option<Importance> {
     Some(match event.what {
         EventKind::HarnessCrashed { .. } | EventKind::ServiceCrashed { .. } | EventKind::Remembered => {
             Importance::Cause
@@ -166,6 +166,12 @@ const fn importance(event: &Event) -> Option<Importance> {
         | EventKind::ReadFailed { .. } => Importance::Response,
         EventKind::AttemptStarted { .. } | EventKind::Resending { .. } => Importance::Attempt,
         EventKind::TimedOut { .. } | EventKind::LookupTimedOut { .. } => Importance::Timeout,
+        // A broken connection ends its attempt, as a timeout does.
+        EventKind::Arrived(id)
+            if matches!(run.message(id).payload, Payload::Response { answer: Response::Broken { .. }, .. }) =>
+        {
+            Importance::Timeout
+        }
         _ => return None,
     })
 }
@@ -181,7 +187,7 @@ fn narration(run: &Trace, proof: &[&Event], at: Time) -> String {
     let mut narrated = Vec::new();
     for event in run.events_at(at) {
         let is_major = matches!(
-            importance(event),
+            importance(run, event),
             Some(Importance::Cause | Importance::EffectOrEarlierReport | Importance::Response)
         );
         // The proof is always narrated. A person's decision leaves no space on the line for other events.

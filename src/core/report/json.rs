@@ -21,6 +21,7 @@ use self::writer::Layout;
 pub use super::deprecated::EventForm;
 use super::duplicates;
 use super::gateway::narration;
+use crate::judgement::caveat;
 use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::{AgentId, Time};
 use crate::sim::KeyReuse;
@@ -74,7 +75,8 @@ fn summary_json<'a>(runs: &'a [Trace], key_reuse: &KeyReuse) -> SummaryJson<'a> 
     for run in runs {
         *outcomes.entry(run.worst().name()).or_default() += 1;
     }
-    let runs = runs.iter().map(RunJson::of).collect();
+    let with_caveat = |run| RunJson { warnings: caveat::warning(run).map(|only| vec![only]), ..RunJson::of(run) };
+    let runs = runs.iter().map(with_caveat).collect();
     let refusal = if let Response::Refused(refusal) = key_reuse.second { Some(refusal.to_string()) } else { None };
     let key_reuse =
         json!({ "amountsCents": key_reuse.amounts_cents, "charges": key_reuse.charges, "refusal": refusal });
@@ -176,7 +178,7 @@ impl Serialize for Events<'_> {
 impl<'a> RunJson<'a> {
     /// A run with its warnings and its events.
     fn with_events(run: &'a Trace) -> Self {
-        Self { events: Some(Events(run)), ..Self::with_warnings_and_steps(run, run.all_warnings()) }
+        Self { events: Some(Events(run)), ..Self::with_warnings_and_steps(run, caveat::all_warnings(run)) }
     }
 
     /// A run with the given warnings and its `harness_steps`, but without its events.

@@ -4,6 +4,8 @@ use std::fmt::{self, Write};
 
 use super::summary::{answered, footer_lines, outcome_label, setup_lines};
 use super::{build_string, truncated_name};
+use crate::judgement::caveat;
+use crate::model::Text;
 use crate::model::task::money;
 use crate::model::text::capital;
 use crate::sim::KeyReuse;
@@ -42,6 +44,15 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
     writeln!(out)?;
     for line in setup_lines(runs).iter().chain(&footer_lines(runs)) {
         writeln!(out, "- {}", cell(line))?;
+    }
+    for run in runs {
+        if let Some(warning) = caveat::warning(run) {
+            writeln!(
+                out,
+                "- {}",
+                cell(&format!("Warning for {}: {warning}", truncated_name(&Text::new(&run.title()))))
+            )?;
+        }
     }
 
     writeln!(out, "\n| One idempotency key, used for | Service |")?;

@@ -9,7 +9,6 @@ use super::check::{self, CheckResult};
 use super::odds::{self, OddsReport};
 use super::outline::ReportLength;
 use super::{explore, json, junit, story};
-use crate::model::Text;
 use crate::model::spec::{RunSpec, SetupDescription};
 use crate::search::Exploration;
 use crate::sim::KeyReuse;
@@ -23,20 +22,6 @@ pub fn write_run_json(run: &Trace, out: impl io::Write) -> io::Result<()> {
 /// The output of `retryscope summary --format json`, unless it is longer than `bytes_max`.
 pub fn summary_json(runs: &[Trace], key_reuse: &KeyReuse, bytes_max: usize) -> Option<String> {
     json::summary_within(runs, key_reuse, bytes_max)
-}
-
-/// What `check` needs to know besides the run.
-#[derive(Clone, Copy, Debug)]
-pub struct CheckOptions {
-    /// Whether warnings are failures.
-    pub strict: bool,
-    /// Whether the file spells out `horizon`, even with the default value.
-    pub has_explicit_horizon: bool,
-}
-
-/// Checks the run of a file.
-pub fn check_file(file: Text, run: Trace, options: CheckOptions) -> CheckResult {
-    CheckResult::of_file(file, run, options)
 }
 
 /// Writes one line of `retryscope check --format json` piece by piece, and flushes `out`.

@@ -4,19 +4,22 @@
 //! - [`describe_untested`] writes "more faults, other crashes, …".
 //! - [`without_copies`] narrows the coverage, for the option `--no-copies`.
 
+use std::ops::ControlFlow;
+
 use strum::VariantArray as _;
 
 use super::bounds::{Bounds, Delays, FaultKind, delay_limit};
 use super::extra::{Trigger, ordinary};
 use super::hazard::{Hazard, single_fault_plan};
 use super::safety::ExtraRuns;
+use super::walk::every_plan_while;
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::fault::Call;
 use crate::model::number::counted;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::Verify;
 use crate::model::{Scenario, SimDuration};
-use crate::trace::OutcomeKind;
+use crate::trace::{EventKind, Message, OutcomeKind, Payload};
 
 /// The same bounds without the faults that deliver a request more than once: a copy, or a queue's redelivery
 /// (`Leased`).
@@ -230,6 +233,9 @@ fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl I
         let example_plan = single_fault_plan(*kind, Call::new(1), SimDuration::ZERO);
         tested.extend(Hazard::all_in(&example_plan));
     }
+    if !can_redeliver(spec, bounds) {
+        tested.remove(&Hazard::ExpiredLease);
+    }
     if !bounds.outages.is_empty() {
         tested.insert(Hazard::Outage);
     }
@@ -243,6 +249,22 @@ fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl I
         let is_already_listed_as_crashes = *hazard == Hazard::ServiceCrash;
         can_occur && !is_already_listed_as_crashes && !tested.contains(hazard)
     })
+}
+
+/// Whether a plan of the search has a redelivery. A lease changes a run only if it expires, which takes a slow response
+/// or an outage, because no plan has another fault on the same call.
+fn can_redeliver(spec: &RunSpec, bounds: &Bounds) -> bool {
+    let mut has_redelivery = false;
+    if bounds.kinds.contains(&FaultKind::Leased) {
+        let leases =
+            Bounds { kinds: vec![FaultKind::Leased], faults: bounds.faults.min(2), pauses: 0, ..bounds.clone() };
+        every_plan_while(&spec.participants(), &leases, |_, _, events| {
+            let is_copy = |message: Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
+            has_redelivery = events.iter().any(|event| matches!(event.what, EventKind::Sent(sent) if is_copy(sent)));
+            if has_redelivery { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+    }
+    has_redelivery
 }
 
 /// The name of a circumstance, if no run had it, no other entry covers it, and it can happen to this client and

@@ -5,7 +5,7 @@
 //!
 //! A run that was [observed](crate::trace) on real systems may lack events, so some checks are skipped for it.
 
-use super::{Event, EventKind, Message, Payload, Refusal, Trace, steps};
+use super::{ChargeId, Event, EventKind, Message, Payload, Refusal, Trace, steps};
 use crate::model::fault::{
     CallFault, LookupFault, LookupOutcome, MessageDelivery, Outage, Pause as FixedBackoff, RequestDelivery,
     ServiceOutcome,
@@ -34,6 +34,10 @@ impl Target {
     }
 }
 
+pub(crate) fn other_arguments_warning(run: &Trace, charge: ChargeId) -> String {
+    format!("The arguments of {} differ from those of its task.", run.effect_id(charge))
+}
+
 impl Trace {
     /// Warns about unused faults, and about a charge whose arguments differ from its task's.
     pub fn run_warnings(&self) -> Vec<String> {
@@ -46,7 +50,7 @@ impl Trace {
         // A charge without a task was in the ledger before the run.
         let mut new_charges = self.ledger().iter().filter(|charge| charge.task.is_some());
         if let Some(charge) = new_charges.find(|charge| *self.args(charge.args) != self.task_of(charge.agent).args) {
-            warnings.push(format!("The arguments of {} differ from those of its task.", self.effect_id(charge.id)));
+            warnings.push(other_arguments_warning(self, charge.id));
         }
         warnings
     }

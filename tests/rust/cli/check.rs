@@ -334,17 +334,19 @@ fn late_copy(test: &str, more: &Value) -> String {
 }
 
 #[test]
-fn a_duplicate_beyond_the_default_horizon_fails() {
-    let output = run(["check", &late_copy("beyond-horizon", &json!({}))]);
+fn a_duplicate_beyond_the_default_horizon_fails_even_if_the_file_spells_it_out() {
+    for default in [json!({}), json!({ "horizon": "1h" }), json!({ "horizon": "60m" })] {
+        let output = run(["check", &late_copy("beyond-horizon", &default)]);
 
-    output.assert_status(1);
-    assert_contains(&output.stdout, HORIZON_ADVICE);
-    assert_lacks(&output.stderr, HORIZON_ADVICE);
+        output.assert_status(1);
+        assert_contains(&output.stdout, HORIZON_ADVICE);
+        assert_lacks(&output.stderr, HORIZON_ADVICE);
+    }
 }
 
 #[test]
 fn a_duplicate_beyond_a_stated_horizon_warns_and_fails_only_a_strict_check() {
-    for stated in [json!({ "horizon": "1h" }), json!({ "horizon": "2h" }), json!({ "expect": { "outcome": "right" } })]
+    for stated in [json!({ "horizon": "59m" }), json!({ "horizon": "2h" }), json!({ "expect": { "outcome": "right" } })]
     {
         let path = late_copy("stated-horizon", &stated);
 

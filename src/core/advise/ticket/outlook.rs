@@ -1,7 +1,7 @@
 //! The part of a [ticket](super) that says how far its steps go: the simulated result, and the remaining risks.
 
 use super::{TicketLine, without_repeats};
-use crate::advise::bounds;
+use crate::advise::limits::search_bounds;
 use crate::advise::spec::SpecAdvice;
 use crate::advise::text::why_it_never_completes;
 use crate::model::number::thousands;
@@ -79,7 +79,7 @@ fn describe_pass(run: &RunSpec, check: &SweepResult) -> String {
 }
 
 fn describe_untested(own_run: &RunSpec, changes: &Changes, checked_run: &RunSpec) -> String {
-    let bounds = bounds(checked_run.settings());
+    let bounds = search_bounds(checked_run);
     let extra_runs = ExtraRuns::of_spec(checked_run, &bounds);
 
     // The user's file may have a fault that the check never tries, such as an outage, so it is simulated separately.

@@ -12,7 +12,7 @@ use crate::model::SimDuration;
 use crate::model::number::counted;
 use crate::model::spec::{KeySource, PinOptions, RunSpec};
 use crate::recipe::fix::client::ClientChange;
-use crate::recipe::fix::{longest_request_time, resends_key};
+use crate::recipe::fix::resends_key;
 use crate::recipe::lifetime;
 use crate::recipe::vendor::{Vendor, is_retention_guessed};
 
@@ -69,6 +69,8 @@ pub(super) struct Blanks<'a> {
     /// The recommended client, with today's service.
     pub(super) run: &'a RunSpec,
     pub(super) lookup: Lookup,
+    /// How long a request can take. It covers the user's own fault, even on a call that the fixed client never makes.
+    pub(super) longest_request: SimDuration,
 }
 
 /// How the person can search for an effect.
@@ -183,7 +185,7 @@ impl Blanks<'_> {
     }
 
     fn wait(&self) -> SimDuration {
-        let longest_request = longest_request_time(self.run).max(self.run.person_wait_time().unwrap_or_default());
+        let longest_request = self.longest_request.max(self.run.person_wait_time().unwrap_or_default());
         let lag = if let Lookup::Lag(lag) = self.lookup { lag } else { SimDuration::ZERO };
         (longest_request + lag).rounded_up()
     }

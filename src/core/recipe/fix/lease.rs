@@ -19,9 +19,7 @@ pub(super) fn correcting_lease(run: &RunSpec) -> Option<SimDuration> {
     let run_duration = run.simulate().ok()?.end().since(Time::ZERO);
     let leases = [response_time + response_time, run_duration].map(|lease| lease.rounded_up().min(SimDuration::MAX));
 
-    // Without this, a redelivery that is only postponed beyond the horizon would seem to be prevented.
-    let endless = run.edited(|parts| parts.base_scenario.horizon = SimDuration::MAX);
-    leases.into_iter().find(|lease| is_corrected_by(&endless, &[FixStep::Lease(*lease)]))
+    leases.into_iter().find(|lease| is_corrected_by(run, &[FixStep::Lease(*lease)]))
 }
 
 pub(super) fn lengthen(parts: &mut SpecParts, minimum: SimDuration) {

@@ -3,6 +3,7 @@
 //! After a report of unknown, a person looks for the effect, and has the operation run again if there is none. A
 //! request that is still in flight then causes a duplicate, so the wait has to outlast the slowest request.
 
+use crate::judgement::caveat;
 use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::{RunSpec, SpecParts};
@@ -24,10 +25,15 @@ pub(super) fn wait_time_for_this_run(run: &RunSpec) -> Option<SimDuration> {
         return None;
     }
 
+    slowest_request_of_own_fault(run).filter(|needed| *needed > current_wait)
+}
+
+/// How long the slowest request of the run takes to arrive and end, even if that is after the horizon.
+fn slowest_request_of_own_fault(run: &RunSpec) -> Option<SimDuration> {
+    let trace = caveat::whole_run(run).simulate().ok()?;
     let longest_transit = trace.messages().filter_map(|message| request_transit_time(&trace, message)).max()?;
     // `MAX` is the longest wait that a scenario file can state.
-    let needed = (longest_transit + run.settings().contract.processing).min(SimDuration::MAX);
-    (needed > current_wait).then_some(needed)
+    Some((longest_transit + run.settings().contract.processing).min(SimDuration::MAX))
 }
 
 /// The time from sending a request until it arrives. `None` if the message is not a request, or never arrives.
@@ -45,14 +51,15 @@ pub(super) fn wait_time_for_all_faults(run: &RunSpec) -> Option<SimDuration> {
     (longest > run.person_wait_time()?).then_some(longest)
 }
 
-/// How long the slowest request of the safety check takes to arrive and end.
+/// How long the slowest request of the safety check, or of the run itself, takes to arrive and end.
 pub(crate) fn longest_request_time(run: &RunSpec) -> SimDuration {
     let settings = run.settings();
     // The longest delay that `explore` tries is the horizon.
     let most_delayed = settings.horizon + settings.contract.processing;
     // It also combines a delay (usually 3 timeouts) with slow work (1.5 timeouts), which can take longer.
     let late_request_to_slow_service = late_message_delay(settings) + slow_processing_time(settings);
-    most_delayed.max(late_request_to_slow_service).min(SimDuration::MAX)
+    let own = slowest_request_of_own_fault(run).unwrap_or_default();
+    most_delayed.max(late_request_to_slow_service).max(own).min(SimDuration::MAX)
 }
 
 pub(super) fn lengthen_wait(parts: &mut SpecParts, minimum: SimDuration) {

@@ -5,6 +5,7 @@
 
 use super::client::{allow_resends, sends_stable_keys};
 use super::{resends_key, with_client_following_recipe};
+use crate::judgement::caveat;
 use crate::model::circumstance::Circumstance;
 use crate::model::contract::{InProgress, KeyRecording, Keys, Repeat, Retention, UnfinishedKey};
 use crate::model::spec::{PinOptions, RunSpec, SpecParts};
@@ -164,20 +165,23 @@ fn can_outlast_retention(run: &RunSpec) -> bool {
     last_arrival(run).is_none_or(|arrival| arrival >= retention)
 }
 
-/// The whole number of hours for which keys must be kept, once the user's client follows the recipe. `None` if a run
+/// The whole number of hours or days for which keys must be kept, once the user's client follows the recipe. `None` if a run
 /// has too many events to simulate.
 fn needed_retention(run: &RunSpec) -> Option<SimDuration> {
     // Today's retention must not cut the client's retries short.
-    let fixed = with_client_following_recipe(&run.edited(|parts| {
+    let with_lasting_keys = run.edited(|parts| {
         ServiceChange::HonourKeys.apply(parts);
         ServiceChange::KeepKeysForever.apply(parts);
-    }));
-    // The file's own fault may delay a request for longer than any ordinary one.
-    let stated_run = fixed.simulate().ok()?.end().since(Time::ZERO);
+    });
+    let fixed = with_client_following_recipe(&with_lasting_keys);
+
+    // The file's own fault may delay a request for longer than any ordinary one, before or after the client's fix.
+    let duration = |run| caveat::whole_run(run).simulate().ok().map(|trace| trace.end().since(Time::ZERO));
+    let stated_run = duration(&with_lasting_keys)?.max(duration(&fixed)?);
     let kept_today = run.settings().contract.retention.limit().unwrap_or_default();
 
     let too_short = last_arrival(&fixed)?.max(stated_run).max(kept_today);
-    Some(SimDuration::hours(too_short.as_ms() / SimDuration::hours(1).as_ms() + 1))
+    Some(SimDuration::hours(too_short.as_ms() / SimDuration::hours(1).as_ms() + 1).rounded_up())
 }
 
 /// How long after the first request a delayed one can arrive. `None` if the run has too many events to simulate.

@@ -132,9 +132,10 @@ fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) ->
     if matches!(bounds.delays, Delays::Listed(_)) {
         return 0;
     }
+    let pauses = bounds.pauses.min(Bounds::default().pauses);
     let mut highest = 0;
     for &kind in bounds.kinds.iter().filter(|kind| kind.is_late()) {
-        let one_late_message = Bounds { calls: 1, faults: 1, kinds: vec![kind], ..Bounds::default() };
+        let one_late_message = Bounds { calls: 1, faults: 1, kinds: vec![kind], pauses, ..Bounds::default() };
         let mut critical_delays = 0;
         every_plan_while(participants, &one_late_message, |plan, _, _| {
             // This small search visits the empty plan, and one plan for each critical delay.

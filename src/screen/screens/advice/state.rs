@@ -92,6 +92,8 @@ pub struct AdviceState {
     simulated_runs: Arc<AtomicU64>,
     /// The advice in words. The background search writes it, because that takes too long for a frame.
     ticket: Arc<OnceLock<Ticket>>,
+    /// Set by the search instead of a result, if the answers are too large to search.
+    refusal: Arc<OnceLock<String>>,
     /// The user can preview the fix by applying it to their answers. During that preview, this is the advice on the
     /// original answers. Otherwise it is `None`.
     advice_before_fix: Option<OwnAdvice>,
@@ -149,6 +151,7 @@ impl AdviceState {
 
             simulated_runs: Arc::default(),
             ticket: Arc::default(),
+            refusal: Arc::default(),
             advice_before_fix: None,
             has_left_preview: false,
 

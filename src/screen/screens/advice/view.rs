@@ -9,7 +9,6 @@ pub(super) use details::first_sentence_of_next_screenful;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::advise::TOO_LONG;
 use retryscope_core::internal::advise::{Ticket, TicketLine};
 use retryscope_core::model::number::counted;
 
@@ -103,7 +102,8 @@ fn search_status(appearance: Appearance, state: &AdviceState, columns: usize) ->
     // A search that would take too long ends without a result.
     let has_ended = !search.is_running() && !is_waiting_to_start;
     if has_ended {
-        return lines::wrap_styled(appearance, StyleRole::WARNING, &format!("Not checked: {TOO_LONG}."), columns);
+        let reason = format!("Not checked: {}.", state.refusal());
+        return lines::wrap_styled(appearance, StyleRole::WARNING, &reason, columns);
     }
     let pending_save = if state.is_save_requested() { ", then saving" } else { "" };
     let progress = match state.simulated_runs() {

@@ -162,7 +162,7 @@ fn step_lines(appearance: Appearance, steps: &[(StepRole, String)], columns: usi
             StepRole::Needed => (StyleRole::Title, sentences),
             // "Only after that, resend …" says for itself that it comes later.
             StepRole::Precaution | StepRole::AfterService => (StyleRole::Text, sentences),
-            StepRole::Later => (StyleRole::Text, format!("Later, for other faults: {sentences}")),
+            StepRole::Later => (StyleRole::Text, format!("Further changes: {sentences}")),
         };
         let label = LineBuilder::new(appearance).text(StyleRole::Good, if lines.is_empty() { "Fix" } else { "" });
         lines.extend(lines::wrap_beside_heading(label, INDENT, style, &paragraph, columns));

@@ -289,7 +289,7 @@ fn why_and_check_give_the_same_steps_in_the_same_order() {
         let (said_steps, remark) = said.rsplit_once('\n').expect("three lines");
         assert_eq!(words(said_steps), steps.join(" "), "{checked}");
         assert_eq!(remark_on_service(remark), remark_on_service(&checked), "{checked}");
-        let shown = words(&text(&paint(&app, (80, 24)))).replace("Later, for other faults: ", "");
+        let shown = words(&text(&paint(&app, (80, 24)))).replace("Further changes: ", "");
         assert!(shown.contains(&format!("Fix {}", steps.join(" "))), "{checked}\n{}", screen(&app));
         for pair in steps.windows(2).filter(|pair| pair[1].starts_with("Only after that")) {
             assert!(pair[0].starts_with("The service must"), "{checked}");
@@ -309,7 +309,7 @@ fn a_lease_that_corrects_the_run_alone_is_played_and_the_rest_is_later() {
     press(&mut app, "Enter");
 
     assert!(shown.contains("Fix Raise the queue's lease"), "{shown}");
-    assert!(shown.contains("in time. Later, for other faults: Save the call"), "{shown}");
+    assert!(shown.contains("in time. Further changes: Save the call"), "{shown}");
     assert_eq!(app.trace().messages().count(), 2, "one request and its response");
 }
 
@@ -320,7 +320,7 @@ fn a_window_that_is_too_small_counts_the_remaining_steps() {
         let mut app = finished_run(run.spec());
         press_unchecked(&mut app, "w");
 
-        let shown = words(&text(&paint(&app, (60, 18)))).replace("Later, for other faults: ", "");
+        let shown = words(&text(&paint(&app, (60, 18)))).replace("Further changes: ", "");
 
         let steps: Vec<String> = Changes::for_run(run.spec()).sentences().collect();
         let hidden = steps.iter().skip_while(|step| shown.contains(*step)).count();

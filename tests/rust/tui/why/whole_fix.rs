@@ -184,7 +184,7 @@ fn check_names_what_the_simulated_client_does_with_its_key() {
         ),
         (
             json!({ "strategy": "naive-retry", "fault": "lost-ack", "contract": { "keys": "ignored", "retention": "24h" } }),
-            ["Later, for other faults:", "resend the pinned key for up to 23 h."],
+            ["Further changes:", "resend the pinned key for up to 23 h."],
         ),
     ] {
         let (_, text) = run_on_file("check", &file);

@@ -4,7 +4,7 @@
 //! Your service takes no keys, so send once:                      a heading
 //! - Save the call under its operation ID, and send it once. …    a step
 //! That corrects this run.                                        a remark
-//! Later, for other faults:
+//! Further changes:
 //! - The service must honour idempotency keys.
 //! - Only after that, resend the pinned key.
 //! ```
@@ -102,7 +102,7 @@ impl Changes {
             return lines;
         }
         if is_corrected {
-            lines.extend(self.under_heading("Later, for other faults".to_owned(), service_steps));
+            lines.extend(self.under_heading("Further changes".to_owned(), service_steps));
         } else {
             lines.extend(self.under_heading("Change the service".to_owned(), service_steps));
             lines.extend(self.stopgap_remark(failing).map(|remark| AdviceLine::Remark(remark.to_owned())));

@@ -10,8 +10,8 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use retryscope_core::advise::{Advice, Remedy};
-use retryscope_core::internal::advise::{SpecAdvice, Ticket};
+use retryscope_core::advise::{Advice, Remedy, TOO_LONG};
+use retryscope_core::internal::advise::{SpecAdvice, Ticket, describe_refusal};
 use retryscope_core::internal::spec::RunSpec;
 
 use super::{AdviceState, Assessment, OwnAdvice, Page};
@@ -33,6 +33,8 @@ impl AdviceState {
         let run_counter = Arc::clone(&self.simulated_runs);
         self.ticket = Arc::default();
         let ticket = Arc::clone(&self.ticket);
+        self.refusal = Arc::default();
+        let refusal = Arc::clone(&self.refusal);
         let given = self.given.clone();
         let run_to_judge = given.run_to_judge(&run_from_answers);
 
@@ -40,6 +42,7 @@ impl AdviceState {
         self.search_mut().start_with(spawner, result_to_show_meanwhile, move |publisher| {
             // A search that would take too long ends without a result, which the screen shows as "Not checked".
             if !SpecAdvice::is_affordable(&run_to_judge) {
+                refusal.get_or_init(|| describe_refusal(&run_to_judge));
                 return;
             }
 
@@ -80,6 +83,11 @@ impl AdviceState {
     /// [`Self::completed_advice`], paired with the run that the answers describe.
     pub(crate) fn completed_spec_advice(&self) -> Option<SpecAdvice> {
         self.completed_advice().map(|advice| self.spec_advice(advice))
+    }
+
+    /// Why the search has ended without a result, and which change would help.
+    pub(crate) fn refusal(&self) -> &str {
+        self.refusal.get().map_or(TOO_LONG, String::as_str)
     }
 
     /// The ticket for the answers on screen, once the search has ended.
