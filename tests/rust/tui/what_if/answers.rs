@@ -212,6 +212,13 @@ pub(crate) fn assert_answer_agrees(app: &App, question: WhatIfQuestion) {
             assert!(is_expiry_in_order(&format!("{phrase} {answer}"), changed), "{answer}");
         }
         [original] if phrase == "already true" => assert!(has_premise(question, original), "{answer}"),
+        [original] if phrase == "no retry to reword" => {
+            let has_first_arguments = |sent: &Message| match sent.payload {
+                Payload::Request { args, .. } => *original.args(args) == original.task_of(sent.agent).args,
+                _ => true,
+            };
+            assert!(has_premise(question, original) && requests(original).all(has_first_arguments), "{answer}");
+        }
         [original] if phrase == "no key is stored" => assert!(!original.scenario().contract.stores_keys()),
         _ => assert!(["cannot be shown", "depends on the key"].contains(&&*phrase), "{phrase}"),
     }
