@@ -108,6 +108,11 @@ pub(crate) fn listed_calls(warning: &str) -> Vec<ListedCall> {
     calls
 }
 
+/// Whether the guard's "unknown: escalate" occurs anywhere in a text. Outside its own place, it can only raise a doubt.
+pub(crate) fn has_escalation(text: &str) -> bool {
+    text.split(PREFIX).skip(1).any(|statement| statement.trim_start().starts_with(ESCALATE))
+}
+
 pub(crate) fn is_replay_note(line: &str) -> bool {
     line.strip_prefix(PREFIX).is_some_and(|note| note.trim_start().starts_with(CALL_NOT_SENT))
         && line.ends_with(REPLAY_NOTE)

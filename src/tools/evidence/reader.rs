@@ -12,6 +12,7 @@
 //! - `content` removes the wrappers around a body or a tool's result, and passes the inside to `json` or `text`.
 //! - `json` looks for members that report a failure.
 //! - `text` decides whether a message reports an error, partly by its `opening`, and `error` decides which kind.
+//! - `blank` finds an error whose message is empty.
 //! - `explicit_failure` finds a failure that a message names outright.
 //! - `foreign_field` finds a validator's complaint about a field that the call did not send.
 //! - `status` finds a timeout or the like inside a longer status, such as `queued_timeout`.
@@ -22,6 +23,7 @@
 //! Time and memory grow in proportion to the input. A response beyond a limit is ambiguous, and never a success.
 
 mod arguments;
+mod blank;
 mod content;
 mod context;
 mod error;
@@ -53,22 +55,26 @@ pub(crate) fn classify(response: RawResponse<'_>, call: CallInfo<'_>) -> Classif
     let arguments = ArgumentIndex::new(call.arguments);
     let origin = match response {
         RawResponse::Http { .. } | RawResponse::Rpc(_) => TextOrigin::Service,
-        RawResponse::Logged { .. } | RawResponse::ClientError(_) => TextOrigin::Log,
+        RawResponse::Logged { .. } | RawResponse::PrintedError(_) | RawResponse::ClientError(_) => TextOrigin::Log,
     };
     let context = Context::new(call.tool, &arguments, origin);
 
-    match response {
+    let classification = match response {
         RawResponse::Http { status, body } => http::classify(status, body, context),
         RawResponse::Rpc(response) => rpc::classify(response, context),
         RawResponse::Logged { text, is_error: false } => content::classify_text(text, context),
-        RawResponse::Logged { text, is_error: true } => content::classify_text(text, context.inside_error()),
+        RawResponse::Logged { text, is_error: true } | RawResponse::PrintedError(text) => {
+            content::classify_text(text, context.inside_error())
+        }
         RawResponse::ClientError(message) => {
             let classification = content::classify_text(message, context.inside_error());
             // "Connection refused" from a tool may follow an earlier step that had an effect. From the client itself,
             // it proves that the request was never sent.
             if classification.reason == Reason::ToolReportsNotSent { Reason::NotSent.into() } else { classification }
         }
-    }
+    };
+    let names_no_cause = matches!(classification.reason, Reason::OtherError | Reason::PartialFailure);
+    if names_no_cause && blank::is_blank_error(response) { Reason::ErrorWithoutCause.into() } else { classification }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -79,11 +85,22 @@ pub(crate) enum RawResponse<'a> {
     Rpc(&'a Value),
     /// A tool's result in a log, and whether the log flags it as an error.
     Logged { text: &'a str, is_error: bool },
+    /// One line of a failed command's output, or the output of a command whose exit code is not zero. Unlike a tool's
+    /// error, it hides nothing by being empty.
+    PrintedError(&'a str),
     /// The error of a client library that got no response to its own request.
     ClientError(&'a str),
 }
 
-impl RawResponse<'_> {
+impl<'a> RawResponse<'a> {
+    /// An error in a log, beside which the log may have a command's exit code.
+    pub(crate) const fn from_logged_error(text: &'a str, exit_code: Option<i64>) -> Self {
+        match exit_code {
+            None | Some(0) => Self::Logged { text, is_error: true },
+            Some(_) => Self::PrintedError(text),
+        }
+    }
+
     /// An HTTP response of which only the status is known.
     pub(crate) const fn from_status(status: u16) -> Self {
         Self::Http { status, body: Some(&Value::Null) }
@@ -220,7 +237,7 @@ pub(crate) enum Reason {
     // `ResponseKind::AmbiguousError`.
     /// A tool could not decode or validate its own API's response, or a gateway says the same. That API may have done the work.
     BadUpstreamResponse,
-    /// A wrapper has replaced the real error, which may have been a timeout.
+    /// The message is empty, or a wrapper has replaced the real error, which may have been a timeout.
     ErrorWithoutCause,
     /// The error says that something may have happened. That may be the write, as in "the ticket may have been
     /// created", or a cause, as in "the file may have been moved". Or it reports only the last of several attempts.

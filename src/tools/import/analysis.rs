@@ -1,6 +1,7 @@
 //! The result of an import: the [findings](Finding), a count of all tasks, and the runs that can be opened.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use retryscope_core::model::Text;
 use retryscope_core::model::number::thousands;
@@ -14,8 +15,9 @@ use super::open_call::{OpenCall, OpenCallList};
 use super::options::Options;
 use super::propose::{self, Proposal};
 use super::source_file::SourceFile;
-use super::task::{Call, Task};
+use super::task::{Call, CallOutcome, Task};
 use super::{memory, prepare, run, secrets};
+use crate::evidence::Source;
 
 /// How much was read, and how many tasks have each verdict.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -87,6 +89,33 @@ impl Summary {
     }
 }
 
+/// The writes that count as having no effect only because of how their errors are worded.
+#[derive(Debug, Default)]
+pub(super) struct TrustedErrors {
+    pub count: usize,
+    /// The first few, each as the index of a file and a line.
+    places: BTreeSet<(usize, usize)>,
+}
+
+impl TrustedErrors {
+    const PLACES_MAX: usize = 3;
+
+    fn add(&mut self, task: &Task) {
+        if task.effect_source == Some(Source::Observed) {
+            return;
+        }
+        for call in task.calls.iter().filter(|call| !call.is_counted_elsewhere && call.effect_count() == 0) {
+            if matches!(call.outcome(), Some(CallOutcome::UnexplainedError | CallOutcome::ApparentRejection)) {
+                self.count += 1;
+                self.places.insert((task.file_index, call.line));
+                if self.places.len() > Self::PLACES_MAX {
+                    self.places.pop_last();
+                }
+            }
+        }
+    }
+}
+
 /// The verdicts on all tasks in a set of logs.
 #[derive(Debug)]
 #[non_exhaustive]
@@ -98,6 +127,7 @@ pub struct Analysis {
     pub warnings: Vec<Text>,
     pub(super) doubts: Vec<Doubt>,
     pub(crate) open_calls: Vec<OpenCall>,
+    pub(super) trusted_errors: TrustedErrors,
     /// The task of each finding, in the same order.
     finding_tasks: Vec<Task>,
     /// The task with the highest [`notability`]. It is kept only if there are no findings.
@@ -160,6 +190,14 @@ impl Analysis {
         }
     }
 
+    /// Such as `agent.jsonl:12`.
+    pub(super) fn places_of_trusted_errors(&self) -> impl Iterator<Item = String> {
+        self.trusted_errors.places.iter().map(|&(file, line)| match line {
+            0 => self.files[file].name.to_string(),
+            _ => format!("{}:{line}", self.files[file].name),
+        })
+    }
+
     pub(crate) fn doubts_as_json(&self) -> serde_json::Value {
         serde_json::json!(self.doubts)
     }
@@ -178,6 +216,7 @@ pub(super) struct AnalysisBuilder {
     pub limit_hits: Vec<LimitHit>,
     pub doubts: DoubtList,
     pub open_calls: OpenCallList,
+    trusted_errors: TrustedErrors,
     /// The tasks that become findings.
     flagged_tasks: Vec<(FindingKind, Task)>,
     /// The task to show if there is no finding.
@@ -199,6 +238,7 @@ impl AnalysisBuilder {
             self.limit_hits.push(LimitHit { limit: Limit::Comparisons, file_index: task.file_index, line: last.line });
         }
 
+        self.trusted_errors.add(&task);
         let summary = &mut self.summary;
         summary.tasks += 1;
         summary.add_calls(&task.calls);
@@ -278,6 +318,7 @@ impl AnalysisBuilder {
             doubts: doubts.collect(),
             open_calls: open.listed.into_iter().map(|call| OpenCall::new(call, &files)).collect(),
             summary: Summary { files: files.len(), doubts: self.doubts.count, ..self.summary },
+            trusted_errors: self.trusted_errors,
             warnings,
             finding_tasks,
             fallback_task: fallback_task.map(Box::new),

@@ -72,7 +72,10 @@ pub(super) fn outcome_of_transport_error(message: &str) -> Option<CallOutcome> {
 /// The outcome of a failed OpenTelemetry span that is not an HTTP request, such as a tool call. `None` if the message
 /// is too vague even for a guess.
 pub(super) fn outcome_of_span_error(message: &str) -> Option<CallOutcome> {
-    let classification = classify_error(message);
+    if message.trim().is_empty() {
+        return None;
+    }
+    let classification = classify_error(message, None);
     if classification.reason != Reason::OtherError {
         return Some(to_outcome(classification));
     }
@@ -87,8 +90,8 @@ pub(super) fn outcome_of_span_error(message: &str) -> Option<CallOutcome> {
 }
 
 /// The outcome of a tool call that the log flags as failed.
-pub(super) fn outcome_of_error(message: &str) -> CallOutcome {
-    to_outcome(classify_error(message))
+pub(super) fn outcome_of_error(message: &str, exit_code: Option<i64>) -> CallOutcome {
+    to_outcome(classify_error(message, exit_code))
 }
 
 /// The outcome of a tool call whose result may report a success or an error.
@@ -103,8 +106,8 @@ pub(super) fn may_blame_upstream_response(text: &str, arguments: &Arguments) -> 
 }
 
 /// Classifies a text that is known to be an error message.
-fn classify_error(text: &str) -> Classification {
-    reader::classify(RawResponse::Logged { text, is_error: true }, UNKNOWN_CALL)
+fn classify_error(text: &str, exit_code: Option<i64>) -> Classification {
+    reader::classify(RawResponse::from_logged_error(text, exit_code), UNKNOWN_CALL)
 }
 
 /// Classifies a text that may report a success or an error.
@@ -114,9 +117,13 @@ fn classify_result(text: &str) -> Classification {
 
 // The lines of a command's output.
 
+fn classify_line(line: &str) -> Classification {
+    reader::classify(RawResponse::PrintedError(line), UNKNOWN_CALL)
+}
+
 /// The transport failure or HTTP error that a line of a text reports.
 fn network_or_http_error_in(text: &str) -> Option<CallOutcome> {
-    let failures = first_and_last_lines(text).map(classify_error).filter(|error| {
+    let failures = first_and_last_lines(text).map(classify_line).filter(|error| {
         // The program reports that its request made no connection, or got a 4xx status.
         let is_refusal = matches!(error.reason, Reason::ToolReportsNotSent | Reason::ToolReports4xx(_));
         error.kind == ResponseKind::AmbiguousError || is_refusal
@@ -147,7 +154,7 @@ fn has_output_before_error(printed: &str) -> bool {
 }
 
 fn says_program_did_not_start(text: &str) -> bool {
-    first_and_last_lines(text).any(|line| classify_error(line).reason == Reason::ProgramNotStarted)
+    first_and_last_lines(text).any(|line| classify_line(line).reason == Reason::ProgramNotStarted)
 }
 
 /// The lines in which to look for a failure: the first lines, and then the last lines in reverse order. As a heuristic,

@@ -442,6 +442,14 @@ impl Analysis {
         if self.summary.trusts_keys && !self.has_duplicates() {
             paragraphs.push(KEY_NOTE.to_owned());
         }
+        if self.trusted_errors.count > 0 {
+            let writes = counted(self.trusted_errors.count, "write");
+            let places = self.places_of_trusted_errors().collect::<Vec<_>>().join(", ");
+            let first = if self.trusted_errors.count > 1 { ", starting" } else { "," };
+            paragraphs.push(format!(
+                "This result assumes that {writes} with an ordinary error had no effect{first} at {places}."
+            ));
+        }
         if self.summary.rerun_commands > 0 {
             let commands = counted(self.summary.rerun_commands, "other command");
             paragraphs.push(format!(

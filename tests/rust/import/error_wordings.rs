@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::import::harness::strict_status;
+use crate::import::harness::{strict_status, text};
 use crate::import::spans::{otlp, tool};
 use crate::import::transcripts::{call, chat};
 
@@ -123,4 +123,32 @@ fn other_mentions_of_attempts_leave_an_error_ordinary() {
     for error in ["Invalid PIN, 2 attempts left", "Error 8: attempt to write a readonly database"] {
         assert!(passes_with_corrected_retry(error), "{error}");
     }
+}
+
+#[test]
+fn the_report_counts_the_errors_that_it_took_to_mean_no_effect() {
+    let log = |results: &[&str]| {
+        let lines = results.iter().enumerate().flat_map(|(id, result)| {
+            let call = json!({"type": "tool_use", "id": id, "name": format!("create_{id}"), "input": {"n": id}});
+            let result = json!({"type": "tool_result", "tool_use_id": id, "content": result});
+            [json!({"role": "assistant", "content": [call]}), json!({"role": "user", "content": [result]})]
+        });
+        lines.map(|line| line.to_string()).collect::<Vec<_>>().join("\n")
+    };
+    let (vague, refusal) = ("Error: the goblin is asleep", "Error: no such template");
+
+    for (results, expected) in [
+        (&["Created", vague][..], "1 write with an ordinary error had no effect, at standard input:3."),
+        (
+            &[refusal, "Created", vague, vague, refusal],
+            "4 writes with an ordinary error had no effect, starting at standard input:1, standard input:5, \
+             standard input:7.",
+        ),
+    ] {
+        let report = text(log(results));
+
+        assert!(report.contains(&format!("\nThis result assumes that {expected}\n")), "{report}");
+        assert_eq!(strict_status(&log(results), &[]), 0);
+    }
+    assert!(!text(log(&["Created", "Error: timed out"])).contains("assumes"));
 }

@@ -1,4 +1,4 @@
-//! A command that Copilot CLI or Gemini CLI has left running has an unknown outcome, until a poll shows its exit code.
+//! A command that Copilot CLI or Gemini CLI has left running has an unknown outcome, until the log shows its exit code.
 
 use serde_json::{Value, json};
 
@@ -6,6 +6,7 @@ use crate::import::harness::strict_status;
 
 const ORDER: &str = "curl -d item=tea https://shop.test/orders";
 const STILL_RUNNING: &str = "<command with shellId: 3 is still running after 30 seconds. Use read_bash to wait.>";
+const NOTIFICATION: &str = "system.notification";
 
 struct Step {
     tool: &'static str,
@@ -32,6 +33,10 @@ fn poll(output: &str) -> Step {
 fn copilot_status(steps: &[Step]) -> i32 {
     let mut lines = Vec::new();
     for (id, Step { tool, input, output }) in steps.iter().enumerate() {
+        if *tool == NOTIFICATION {
+            lines.push(json!({"type": NOTIFICATION, "data": {"content": output, "kind": input}}).to_string());
+            continue;
+        }
         let start = json!({"toolCallId": id, "toolName": tool, "arguments": input});
         let end = json!({"toolCallId": id, "success": true, "result": {"content": output}});
         lines.push(json!({"type": "tool.execution_start", "data": start}).to_string());
@@ -96,6 +101,37 @@ fn only_an_exit_code_settles_a_running_command() {
 
         assert_eq!(copilot_status(&steps), expected, "{}", steps[1].output);
     }
+}
+
+#[test]
+fn the_exit_code_in_a_notification_settles_its_own_command() {
+    let exit = |shell_id: &str, code: Option<i64>| {
+        step(NOTIFICATION, json!({"type": "shell_completed", "shellId": shell_id, "exitCode": code}), "")
+    };
+    let gateway_error = || poll("{\"error\":\"gateway timeout\"}\n<shellId: 3 completed with exit code 0>");
+    for (case, later, expected) in [
+        ("success", vec![exit("3", Some(0))], 0),
+        ("no connection", vec![exit("3", Some(7)), retry()], 0),
+        ("timeout", vec![exit("3", Some(28))], 2),
+        ("killed", vec![exit("3", Some(137)), retry()], 1),
+        ("no exit code", vec![exit("3", None)], 2),
+        ("another shell", vec![exit("4", Some(0))], 2),
+        ("repeated first", vec![retry(), exit("3", Some(7))], 1),
+        ("output afterwards", vec![exit("3", Some(0)), gateway_error()], 2),
+        ("output before", vec![gateway_error(), exit("3", Some(0))], 2),
+    ] {
+        let steps: Vec<Step> = [order(STILL_RUNNING)].into_iter().chain(later).collect();
+
+        assert_eq!(copilot_status(&steps), expected, "{case}");
+    }
+}
+
+#[test]
+fn a_command_that_fails_silently_has_its_exit_code_as_the_cause() {
+    for output in ["", "Error:\n", "Sending:\nfailed\n", "{\"ok\":false,\"error\":\"\"}\n"] {
+        assert_eq!(copilot_status(&[order(&format!("{output}<exited with exit code 1>"))]), 0, "{output}");
+    }
+    assert_eq!(copilot_status(&[order("{\"ok\":false,\"error\":\"\"}\n<exited with exit code 0>")]), 2);
 }
 
 #[test]

@@ -105,6 +105,11 @@ fn classify_as_json(text: &str, context: Context<'_>) -> Option<Classification> 
     }
 }
 
+/// Parses JSON or a printed Python dictionary.
+pub(super) fn parse(text: &str) -> Option<Value> {
+    payload::parse(text.as_bytes()).or_else(|| payload::parse(python_to_json(text)?.as_bytes()))
+}
+
 /// Reads both forms of an MCP tool result: its content blocks and its structured content.
 pub(super) fn classify_tool_result(result: &Value, context: Context<'_>) -> Classification {
     let has_error_flag = result["isError"] == true || result["is_error"] == true;

@@ -20,6 +20,7 @@ mod message;
 mod ordinary;
 mod unlabelled_status;
 
+pub(super) use self::hints::admits_possible_effect;
 use self::message::ErrorMessage;
 use super::context::{Context, TextOrigin};
 use super::lines::{self, FirstAndLastLine};
@@ -93,8 +94,8 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
     if lines.is_truncated {
         return Reason::TooLargeToRead;
     }
-    if hints::says_something_may_have_happened(&message)
-        || hints::hides_earlier_attempts(&message, explicit_ordinary_failure)
+    if hints::says_something_may_have_happened(message.phrases())
+        || hints::hides_earlier_attempts(&message, explicit_ordinary_failure, text)
     {
         return Reason::PossibleEffect;
     }

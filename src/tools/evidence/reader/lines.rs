@@ -49,6 +49,22 @@ pub(super) fn only_closes_brackets(line: &str) -> bool {
     line.trim_matches([')', ']', '}', '>']).is_empty()
 }
 
+/// Leaves out the frames of a stack trace: `at Socket.onTimeout (…)`, and Python's `File "…"` with the source below it.
+pub(super) fn outside_stack_frames(text: &str) -> impl Iterator<Item = &str> {
+    let mut frame_indent = None;
+    text.lines().filter(move |line| {
+        // Python draws a margin beside a group of exceptions.
+        let content = line.trim_start_matches([' ', '\t', '|']);
+        let indent = line.len() - content.len();
+        let is_source = frame_indent.is_some_and(|frame| indent > frame);
+        if !is_source {
+            frame_indent = content.starts_with("File \"").then_some(indent);
+        }
+        let is_call_site = indent > 0 && content.starts_with("at ") && !content.contains(": ");
+        frame_indent.is_none() && !is_call_site
+    })
+}
+
 /// Whether a message is followed by a line that holds only a link.
 pub(crate) fn ends_with_link(text: &str) -> bool {
     without_final_links(text).len() < text.len()

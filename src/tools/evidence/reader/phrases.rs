@@ -82,6 +82,8 @@ pub(super) enum PhraseList {
     HttpBodyPrefix,
     /// "after 5 attempts"
     SeveralAttempts,
+    /// "attempts left"
+    AllowedAttempts,
     /// "invalid response from the upstream server"
     BadResponse,
     /// "Unexpected end of JSON input"
@@ -231,6 +233,15 @@ impl PhraseMatches {
     pub(super) fn has_both_in_one_clause(&self, first: PhraseList, second: PhraseList) -> bool {
         let clauses: HashSet<usize> = self.clauses(first).collect();
         self.clauses(second).any(|clause| clauses.contains(&clause))
+    }
+
+    /// Whether the text counts attempts that were made, unlike "2 attempts left" and "5 attempts per minute".
+    pub(super) fn counts_attempts_made(&self) -> bool {
+        // In "after 3 attempts: remaining slots are reserved", a new clause begins.
+        let is_in_one_clause = |at: &Range<usize>| self.words[at.start].clause == self.words[at.end - 1].clause;
+        let allowed: HashSet<usize> =
+            self.word_ranges(PhraseList::AllowedAttempts).filter(is_in_one_clause).flatten().collect();
+        self.word_ranges(PhraseList::SeveralAttempts).any(|mut at| !at.any(|word| allowed.contains(&word)))
     }
 
     pub(super) fn starts_clause(&self, word: usize) -> bool {

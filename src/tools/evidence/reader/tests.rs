@@ -5,6 +5,7 @@
 //! a log, and `read_http` as an HTTP body.
 
 mod doubts;
+mod hidden_causes;
 mod limits;
 mod phrase_examples;
 mod wrapped;

@@ -9,6 +9,7 @@
 //! | Is flagged, as by `"isError": true` | Any text | An error |
 //! | Opens with a word such as "error", "failed" or "declined" | "Card declined" | That error |
 //! | Mentions an error status, a timeout, a failed connection or the like | "Payment API timed out" | That error |
+//! | Says that the call may have taken effect | "It may have completed" | That, as a guess |
 //! | Has a [`status`] that names a timeout | "status: `timeout_pending`" | `Timeout`, as a guess |
 //! | Says that the work goes on | "Still processing" | `StillRunning` |
 //! | Opens with a word such as "created", "sent" or "placed" | "Order placed" | `Confirmed` |
@@ -26,6 +27,7 @@ use super::opening::{Opening, before_colon, opening};
 use super::phrases::{PhraseList, PhraseMatches};
 use super::status::{self, Placement};
 use super::{Classification, Reason, ResponseKind, error, explicit_failure, page};
+use crate::evidence::guard_reply;
 
 /// A longer sentence is taken for data that the tool returned, and not for the tool's status.
 const STATUS_WORDS_MAX: usize = 8;
@@ -33,7 +35,16 @@ const STATUS_WORDS_MAX: usize = 8;
 const MARKUP: [char; 7] = ['#', '/', '*', '-', '+', '|', '>'];
 
 pub(super) fn classify(text: &str, context: Context<'_>) -> Classification {
-    if page::is_html(text) { classify_html(text, context) } else { classify_plain_text(text, context) }
+    let by_words = if page::is_html(text) { classify_html(text, context) } else { classify_plain_text(text, context) };
+    // A client may put the guard's reply inside words of its own. But an agent may also quote it, as in a ticket.
+    let wraps_escalation = by_words.reason != Reason::Confirmed
+        && guard_reply::has_escalation(text)
+        && !context.arguments.contain_text(guard_reply::ESCALATE);
+    if wraps_escalation {
+        by_words.max(Classification::from(Reason::UnknownOutcome).into_guess_if_ambiguous())
+    } else {
+        by_words
+    }
 }
 
 fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
@@ -64,7 +75,9 @@ fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
     }
 
     // A log may have lost the flag of an error such as "Unexpected end of JSON input".
-    if first_words == Opening::Neutral && is_only_about_bad_response(&lines) {
+    if (first_words == Opening::Neutral && is_only_about_bad_response(&lines))
+        || admits_possible_effect(text, &lines, first_words)
+    {
         return Classification::from(error::classify(text, context)).into_guess_if_ambiguous();
     }
 
@@ -75,6 +88,16 @@ fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
     } else {
         Reason::NoSignOfError.into()
     }
+}
+
+fn admits_possible_effect(text: &str, lines: &FirstAndLastLine, first_words: Opening) -> bool {
+    let confirms = first_words == Opening::Confirmation;
+    // In "Created ticket: The payment may have completed", the words describe the ticket.
+    let first = if confirms { before_colon(&lines.first) } else { &lines.first };
+    let last = if confirms || ends_with_data(text) { "" } else { &lines.last };
+    [first, last].into_iter().filter(|line| !line.starts_with(MARKUP) && !is_data_row(line)).any(|line| {
+        error::admits_possible_effect(&PhraseMatches::new(&mask_quotations(line, QuotesToRemove::All)), confirms)
+    })
 }
 
 fn is_only_about_bad_response(lines: &FirstAndLastLine) -> bool {

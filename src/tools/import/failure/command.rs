@@ -104,7 +104,7 @@ impl PlaceInCommand {
     fn outcome_after_error_in_line(&self, output: ShellOutput<'_>) -> CallOutcome {
         let printed = output.printed_text();
         // The agent's harness may refuse to run the line at all. There is then a message, but no exit code.
-        if output.exit_code.is_none() && classify_error(printed).reason == Reason::NotRunByHarness {
+        if output.exit_code.is_none() && classify_error(printed, None).reason == Reason::NotRunByHarness {
             return CallOutcome::DEFINITE_REJECTION;
         }
         // After a failure such as a timeout, the write may have had an effect, whichever command reported the failure.
@@ -126,7 +126,7 @@ impl PlaceInCommand {
 
         // The link may lead to the new object, so no single line rules out an effect.
         if reader::ends_with_link(printed) {
-            return outcome_of_error(printed);
+            return outcome_of_error(printed, output.exit_code);
         }
 
         // From here on, the error is the write's own. A shell exits with 126 or 127 if it cannot run or find a program.
@@ -144,7 +144,7 @@ impl PlaceInCommand {
         }
         // The wording decides: "template not found" is an apparent rejection, and "something went wrong" is
         // unexplained.
-        outcome_of_error(printed)
+        outcome_of_error(printed, output.exit_code)
     }
 
     /// Looks for a failure in the printed text, because `curl ... | tail` exits with 0 even if curl fails.

@@ -162,7 +162,7 @@ pub(super) fn was_refused(record: &SpanRecord) -> bool {
     let codes: Vec<_> = attributes.iter().filter_map(|name| record.attribute_as_text(&[name])).collect();
     let is_lock_wait_timeout = matches!(record.database(), Some("mysql" | "mariadb"))
         && codes.iter().any(|code| code == MYSQL_LOCK_WAIT_TIMEOUT);
-    let outcome = failure::outcome_of_error(&record.error_message());
+    let outcome = failure::outcome_of_error(&record.error_message(), None);
     if outcome == CallOutcome::ConnectionReset || (outcome == CallOutcome::TimedOut && !is_lock_wait_timeout) {
         return false;
     }

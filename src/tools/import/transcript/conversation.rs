@@ -148,6 +148,7 @@ impl Conversation {
             Entry::AssistantMessage(text) => self.set_last_message(&text),
             Entry::Call(call) => self.add_call(call, origin, format.unwrap_or(LogFormat::OpenAiChat), options),
             Entry::Result(result) => self.add_result(&result, origin),
+            Entry::CommandExit { shell_id, exit_code } => self.end_command(&shell_id, exit_code, origin),
         }
     }
 

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::content::message_text;
+use super::content::{identifier, message_text};
 use super::{Entry, ParsedRecord, framing};
 use crate::import::format::LogFormat;
 
@@ -24,6 +24,10 @@ pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
                 without_label.or_else(|| framing::without_copilot_footer(text))
             });
             Some(Entry::result(id, unframed.as_ref().unwrap_or(output), is_error))
+        }
+        "system.notification" if data["kind"]["type"] == "shell_completed" => {
+            let shell_id = identifier(&data["kind"]["shellId"]);
+            data["kind"]["exitCode"].as_i64().map(|exit_code| Entry::CommandExit { shell_id, exit_code })
         }
         _ => return None,
     };

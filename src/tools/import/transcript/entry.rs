@@ -25,6 +25,11 @@ pub(super) enum Entry {
     AssistantMessage(String),
     Call(ToolCall),
     Result(ToolResult),
+    /// Copilot CLI's notice that a command in the background has ended.
+    CommandExit {
+        shell_id: String,
+        exit_code: i64,
+    },
 }
 
 #[derive(Debug)]
@@ -84,10 +89,10 @@ impl ToolResult {
         if let Some(ending) = failure::GuardedEnding::of(&self.text, self.is_error, None) {
             ending.outcome
         } else if self.has_exit_code_of_signal() {
-            let by_text = failure::outcome_of_error(&self.text);
+            let by_text = failure::outcome_of_error(&self.text, self.exit_code);
             if by_text.is_ambiguous() { by_text } else { CallOutcome::AmbiguousError }
         } else if self.is_error {
-            failure::outcome_of_error(&self.text)
+            failure::outcome_of_error(&self.text, self.exit_code)
         } else {
             failure::outcome_of_unflagged_result(&self.text)
         }

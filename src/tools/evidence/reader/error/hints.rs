@@ -7,8 +7,9 @@ use std::collections::HashSet;
 
 use super::message::ErrorMessage;
 use super::unlabelled_status;
-use crate::evidence::reader::Reason;
-use crate::evidence::reader::phrases::PhraseList;
+use crate::evidence::reader::lines::{self, FirstAndLastLine};
+use crate::evidence::reader::phrases::{PhraseList, PhraseMatches};
+use crate::evidence::reader::{Reason, explicit_failure};
 
 /// The ambiguous failure at which a message hints.
 ///
@@ -25,8 +26,7 @@ pub(super) fn ambiguous_failure(message: &ErrorMessage<'_>, explicit: Option<Rea
 
 /// Looks for a construction such as "may have been created" or "might have already run", with any verb. "May have five
 /// labels" has no participle, and so does not count.
-pub(super) fn says_something_may_have_happened(message: &ErrorMessage<'_>) -> bool {
-    let matches = message.phrases();
+pub(super) fn says_something_may_have_happened(matches: &PhraseMatches) -> bool {
     let positions = |list| matches.word_ranges(list).flatten().collect::<HashSet<usize>>();
     let adverbs = positions(PhraseList::Adverb);
     // In "you may not have required permissions", the word of refusal is an adjective.
@@ -38,11 +38,37 @@ pub(super) fn says_something_may_have_happened(message: &ErrorMessage<'_>) -> bo
     })
 }
 
+/// Whether a text that is not marked as an error says that the call may have taken effect. "The list may have changed"
+/// does not, because it names neither finished work nor a failed connection. A text that `confirms` its work must name
+/// the connection, since "Saved. An e-mail may have been sent" is a success.
+pub(in crate::evidence::reader) fn admits_possible_effect(matches: &PhraseMatches, confirms: bool) -> bool {
+    let names_work = [PhraseList::Confirmation, PhraseList::Completed, PhraseList::Uncertainty]
+        .into_iter()
+        .any(|list| matches.has_both_in_one_clause(PhraseList::Possibility, list));
+    let names_failure =
+        hints_at_disconnect(matches) || explicit_failure::find(matches).is_some_and(Reason::is_ambiguous);
+    says_something_may_have_happened(matches) && (names_failure || (names_work && !confirms))
+}
+
 /// Whether the error is only the last of several, as in "giving up after 5 attempts: connection refused". An earlier
-/// attempt may have timed out. A plain refusal, such as "invalid PIN, 2 attempts left", is not about retries.
-pub(super) fn hides_earlier_attempts(message: &ErrorMessage<'_>, explicit: Option<Reason>) -> bool {
+/// attempt may have timed out. A plain refusal, such as "invalid PIN after 3 attempts", is not about retries.
+pub(super) fn hides_earlier_attempts(message: &ErrorMessage<'_>, explicit: Option<Reason>, text: &str) -> bool {
     let is_plain_refusal = message.is_refusal && explicit.is_none();
-    message.phrases().has(PhraseList::SeveralAttempts) && !is_plain_refusal
+    (message.phrases().counts_attempts_made() && !is_plain_refusal) || lists_ambiguous_attempt(message, text)
+}
+
+/// Whether an error ends with a connection that was not made, and an earlier line reports a timeout or the like.
+fn lists_ambiguous_attempt(message: &ErrorMessage<'_>, text: &str) -> bool {
+    let last_line = PhraseMatches::new(message.text.lines().nth(1).unwrap_or_default());
+    explicit_failure::find(&last_line) == Some(Reason::ToolReportsNotSent)
+        && lines::outside_stack_frames(text).any(|line| {
+            let line = FirstAndLastLine::new(line, message.arguments, lines::BYTES_KEPT_PER_END);
+            let matches = PhraseMatches::new(&line.first);
+            // "Attempt 1: timeout" reports one, and "timeout: 30" does not.
+            let ends_with_timeout =
+                matches.word_ranges(PhraseList::BareTimeout).any(|at| at.end == matches.words.len());
+            ends_with_timeout || explicit_failure::find(&matches).is_some_and(Reason::is_ambiguous)
+        })
 }
 
 fn first_hint(message: &ErrorMessage<'_>) -> Option<Reason> {
@@ -53,7 +79,7 @@ fn first_hint(message: &ErrorMessage<'_>) -> Option<Reason> {
         Some(Reason::ServerError(status))
     } else if matches.has(PhraseList::Aborted) {
         Some(Reason::Aborted)
-    } else if hints_at_disconnect(message) {
+    } else if hints_at_disconnect(matches) {
         Some(Reason::Disconnect)
     } else {
         matches.has(PhraseList::Uncertainty).then_some(Reason::UnknownOutcome)
@@ -61,8 +87,7 @@ fn first_hint(message: &ErrorMessage<'_>) -> Option<Reason> {
 }
 
 /// Looks for a whole phrase such as "fetch failed", or for a channel ("socket") together with its failure ("lost").
-fn hints_at_disconnect(message: &ErrorMessage<'_>) -> bool {
-    let matches = message.phrases();
+fn hints_at_disconnect(matches: &PhraseMatches) -> bool {
     matches.has(PhraseList::Network) || matches.has_both_in_one_clause(PhraseList::Channel, PhraseList::Break)
 }
 

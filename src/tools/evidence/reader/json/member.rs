@@ -37,8 +37,7 @@ impl<'a> Member<'a> {
 
     /// Whether this is like `"attempts": 5`. An error beside it is then only the last of several.
     pub(super) fn counts_several_attempts(&self) -> bool {
-        self.value.is_number()
-            && find_phrases(&format!("{} {}", self.name, self.value)).has(PhraseList::SeveralAttempts)
+        self.value.is_number() && find_phrases(&format!("{} {}", self.name, self.value)).counts_attempts_made()
     }
 }
 

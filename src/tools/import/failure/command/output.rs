@@ -24,7 +24,7 @@ const RUNNING_NOTICES: [(&str, &[&str]); 7] = [
     ("moved to the background (ID: ", CLAUDE_CODE_POLL_ARGUMENTS),
     ("running in background with ID: ", CLAUDE_CODE_POLL_ARGUMENTS),
     ("backgrounded by user with ID: ", CLAUDE_CODE_POLL_ARGUMENTS),
-    // Gemini CLI, whose polls do not say how a command ended.
+    // Gemini CLI. Its `list_background_processes` has the exit codes of several commands, and is not read.
     ("moved to background (PID: ", &[]),
     ("running in background. PID: ", &[]),
 ];

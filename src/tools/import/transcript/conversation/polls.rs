@@ -4,7 +4,7 @@
 //! *poll* is a later call that asks about that handle, such as `BashOutput {"bash_id": "bash_1"}`. Its result may
 //! replace the provisional outcome.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use retryscope_core::model::json::unquoted_text;
@@ -19,6 +19,8 @@ pub(super) struct BackgroundCommands {
     /// By the name of the argument that takes the handle, and then by the handle. A handle may be as short as `1`, so
     /// an argument with another name means something else.
     writes_by_handle: HashMap<&'static str, HashMap<String, WriteRange>>,
+    /// The first write of each command for which a poll has returned an exit code.
+    polled_to_end: HashSet<usize>,
     /// For each tool, its latest call that made a write. Each program in a shell counts as a tool, named like
     /// `Bash: curl`.
     pub latest_call_by_tool_name: HashMap<Arc<str>, ToolCallIndex>,
@@ -64,7 +66,17 @@ impl Conversation {
         // If the agent has already repeated the command, it did so without knowing this result. The provisional outcome
         // then stays, because that is what the agent acted on.
         if has_exited && !self.was_called_again(writes.start) {
+            self.background.polled_to_end.insert(writes.start);
             self.end_writes(writes, result, origin);
+        }
+    }
+
+    /// A notice has only an exit code. So it never replaces the result of a poll, which has the output too.
+    pub(super) fn end_command(&mut self, shell_id: &str, exit_code: i64, origin: EntryOrigin) {
+        let writes = self.background.writes_by_handle.get("shellId").and_then(|commands| commands.get(shell_id));
+        if let Some(writes) = writes.filter(|writes| !self.background.polled_to_end.contains(&writes.start)) {
+            let result = ToolResult { is_error: exit_code != 0, exit_code: Some(exit_code), ..ToolResult::default() };
+            self.end_poll(writes.clone(), &result, origin);
         }
     }
 

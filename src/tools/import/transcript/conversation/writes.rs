@@ -247,7 +247,8 @@ impl Write {
 
         let classify = |text: &str, arguments: Option<&Value>| {
             let call = CallInfo { tool: Some(&self.tool_name), arguments };
-            reader::classify(RawResponse::Logged { text, is_error: result.is_error }, call)
+            let error = result.is_error.then(|| RawResponse::from_logged_error(text, result.exit_code));
+            reader::classify(error.unwrap_or(RawResponse::Logged { text, is_error: false }), call)
         };
 
         // First classify the text alone. That is cheap, and is enough to recognise a success.

@@ -1,0 +1,122 @@
+//! Tests the errors that may hide a timeout, each beside the nearest errors that do not.
+
+use super::*;
+
+#[track_caller]
+fn assert_hides_cause(text: &str, hides_cause: bool) {
+    for reason in [read_flagged(text), read_logged(text, Flagged)] {
+        assert_eq!(reason.hides_cause_or_outcome(), hides_cause, "{text}: {reason:?}");
+        assert_eq!(reason.is_ambiguous(), hides_cause, "{text}: {reason:?}");
+    }
+}
+
+#[test]
+fn a_bare_failure_and_one_with_a_code_hide_nothing() {
+    for text in [
+        r#"{"success":false}"#,
+        r#"{"ok":false,"error":null,"errors":[]}"#,
+        r#"{"success":false,"status":404,"error":{"message":""}}"#,
+        r#"{"success":false,"status":"OVER_QUOTA","message":""}"#,
+        r#"{"success":false,"error":{"code":"E17","message":""}}"#,
+        r#"{"success":false,"error":{"code":17,"message":""}}"#,
+        r#"{"exit_code":1,"stdout":"","stderr":""}"#,
+        r#"{"ok":false,"error":"","description":"The goblin is asleep"}"#,
+        r#"{"ok":false,"title":""}"#,
+        r#"HTTP 424: {"error":{"message":""}}"#,
+        r#"Card declined: {"error":{"message":""}}"#,
+        "Error:\nThe goblin is asleep",
+    ] {
+        assert_hides_cause(text, false);
+    }
+    assert_eq!(read_unflagged(r#"{"id":7,"error":"","message":""}"#), Reason::Confirmed);
+    assert_eq!(read_http(400, r#"{"error":{"message":""}}"#), Reason::RefusalStatus(400));
+    assert_eq!(read_rpc_error(-32_000, ""), Reason::OtherError);
+}
+
+#[test]
+fn an_empty_message_hides_the_cause() {
+    for text in ["", " \n", "[]", r#"[{"type":"text","text":""}]"#] {
+        assert_hides_cause(text, true);
+    }
+    for text in [
+        r#"{"success":false,"error":{"message":""}}"#,
+        r#"{"success":false,"error":{}}"#,
+        r#"{"error":{"name":"Error","message":" "}}"#,
+        r#"{"errors":[{"message":""}]}"#,
+        r#"{"status":"error","message":""}"#,
+        r#"{"result":{"ok":false,"error":""}}"#,
+        r#"{"content":[],"isError":true}"#,
+        "{'success': False, 'error': ''}",
+        r#"Error: {"success":false,"error":{"message":""}}"#,
+        "Failed to pay: ",
+    ] {
+        assert_hides_cause(text, true);
+        assert_eq!(read_logged(text, Unflagged), Reason::ErrorWithoutCause, "{text}");
+        assert_eq!(read_http(200, text), Reason::ErrorWithoutCause, "{text}");
+    }
+}
+
+#[test]
+fn only_attempts_that_were_made_hide_a_cause() {
+    for (text, hides_cause) in [
+        ("HTTP 401: Invalid code, 2 attempts left", false),
+        ("HTTP 429: Too many requests, limit is 5 attempts per minute", false),
+        (r#"{"status":401,"remaining_attempts":2,"max_attempts":5}"#, false),
+        ("HTTP 429 after 3 attempts, 2 attempts left", true),
+        ("Connection refused after 3 attempts with no retries left", true),
+        ("Connection refused after 3 attempts: remaining slots are reserved", true),
+        ("Connection refused. The limit of 5 attempts was reached", true),
+        (r#"{"status":429,"attempts":5,"max_attempts":5}"#, true),
+    ] {
+        assert_hides_cause(text, hides_cause);
+    }
+}
+
+#[test]
+fn the_source_lines_of_a_stack_trace_are_no_attempts() {
+    for frames in [
+        "  File \"pay.py\", line 3, in pay\n    retry(send, on=TimeoutError,\n        unless=BrokenPipeError)\n    ^^^^^",
+        "  |   File \"pay.py\", line 3, in read_timeout\n  |     raise ReadTimeoutError()",
+        "\tat shop.TimeoutErrorHandler.run(Handler.java:3)",
+        "  timeout: 30,",
+        "Attempt 1: connect timeout",
+    ] {
+        assert_hides_cause(&format!("Traceback:\n{frames}\nConnectionRefusedError: Connection refused"), false);
+    }
+    // The last line decides whether the earlier ones are read.
+    assert_hides_cause("Tests failed\ncase 1: timed out\n1 of 9 failed", false);
+}
+
+#[test]
+fn a_refused_connection_hides_an_earlier_attempt_that_may_have_arrived() {
+    for attempt in [
+        "Attempt 1: timed out",
+        "  - attempt 1: timeout",
+        "  1. read ECONNRESET",
+        "  at 10:00:03: HTTP 504",
+        "  File \"<stdin>\", line 1, in <module>\nTimeoutError: timed out",
+    ] {
+        assert_hides_cause(&format!("Could not pay\n{attempt}\nLast error: connection refused"), true);
+    }
+}
+
+#[test]
+fn a_statement_of_a_possible_effect_is_a_guess_without_a_flag() {
+    let escalation = "retryscope guard: unknown: escalate. This call was not sent.";
+    for (text, is_guess) in [
+        ("The list may have changed since the last call.", false),
+        ("Saved. An e-mail may have been sent.", false),
+        ("Created ticket: The payment may have completed before the connection failed", false),
+        (r#"Note "It may have completed" is now pinned"#, false),
+        (&format!("Created ticket: {escalation}"), false),
+        ("The call may have completed before the connection failed. Verify the outcome.", true),
+        ("The result did not arrive. The ticket may have been created by the server all the same.", true),
+        ("Sent, but the connection failed, and it may have arrived", true),
+        (&format!(r#"Tool 'pay' said, for {{"note":"A. B."}}: [{{"text":"{escalation}"}}]"#), true),
+    ] {
+        let classification = classify(RawResponse::Logged { text, is_error: false }, PAY_CALL);
+
+        assert_eq!(classification.is_guess(), is_guess, "{text}: {classification:?}");
+        assert_eq!(classification.kind.is_error(), is_guess, "{text}: {classification:?}");
+    }
+}
