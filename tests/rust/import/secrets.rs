@@ -110,7 +110,17 @@ fn a_secret_is_masked_in_a_command_an_argument_a_result_and_a_message() {
 fn a_mysql_password_is_masked_after_any_flag() {
     let flags = ('a'..='z').chain('A'..='Z').chain('0'..='9').filter(|flag| !"uhpD".contains(*flag));
     let mut lines: Vec<String> = flags.map(|flag| format!("mysqldump -v{flag}pDUMMY shop")).collect();
-    lines.push("mariadb-binlog -DpDUMMY".to_owned());
+    let clients = [
+        "mariadb-binlog -D",
+        "docker exec db mysql -",
+        "ssh h /usr/bin/mysql -",
+        "ssh h /opt/tools/mysql -",
+        "sudo mysqldump -",
+        "/usr/lib/mysql/bin/mysql -",
+        "cannot find /usr/bin/mysql -",
+        "find /var/lib/mysql -name a -exec mysql -",
+    ];
+    lines.extend(clients.map(|client| format!("{client}pDUMMY")));
 
     for line in lines {
         let argv: Vec<&str> = line.split(' ').collect();
@@ -163,6 +173,8 @@ fn other_values_are_not_masked() {
         "text": "Reset your password today.", "argv": ["psql", "-U", "ann", "-p", "5432"],
         "input_tokens": 12, "tokens": ["a", "word"], "routing_key": "orders.created.eu", "cache_key": "9f86d081884c7d65",
         "script": ["./auth.sh", "production"],
+        "folders": ["find", "/var/lib/mysql", "-type", "f"], "data": "find /srv/mysql -type f; tar -C /etc/mysql -xpf a",
+        "parent": "ls /opt/mysql/data -lpa",
         "database": ["mysql", "-uapp", "-Bhprod", "-Dshop", "-S/tmp/db.sock", "--port", "3306"],
         "files": "services/payment-processor/pay.py .git/hooks/prepare-commit-msg src/auth.rs:12 npm_modules_backup_2024",
         "request": "curl -H 'Idempotency-Key: welcome:ann@shop.test' shop.test/hooks/useWindowDimensions",

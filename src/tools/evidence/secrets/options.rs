@@ -22,6 +22,19 @@ const PASSWORD_OPTIONS: [(&str, &str); 5] = [
 /// How the names of the programs of `MySQL` and `MariaDB` start, such as `mysqldump` and `mariadb-admin`.
 const MYSQL_FAMILY: [&str; 2] = ["mysql", "mariadb"];
 
+/// Folders that hold no programs. `/var/lib/mysql` is the folder of a database, but `/opt/tools/mysql` may be its client.
+const DATA_FOLDERS: &str = "lib etc log run share include";
+
+/// What the words so far say about the next one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum NextWord {
+    #[default]
+    MayBeProgram,
+    StartsPathOfFind,
+    ContinuesPathOfFind,
+    IsInDataFolder,
+}
+
 /// Follows a command line word by word, to know which options take a secret.
 #[derive(Debug, Default)]
 pub(super) struct CommandOptions {
@@ -30,21 +43,36 @@ pub(super) struct CommandOptions {
     /// Kept apart from `password_option`, because a host may have such a name too: `redis-cli -h mysql1 -a VALUE`.
     has_named_mysql: bool,
     has_named_mysqlbinlog: bool,
+    next_word: NextWord,
 }
 
 impl CommandOptions {
-    /// `word` may be a path, such as `C:\bin\mysql.exe`.
-    pub(super) fn remember_if_known_program(&mut self, word: &str) {
-        let name = word.rsplit(['/', '\\']).next().unwrap_or(word);
+    /// Takes the next word, or the next part of a path. A Windows path such as `C:\bin\mysql.exe` may come whole.
+    pub(super) fn remember_if_known_program(&mut self, word: &str, is_before_slash: bool) {
+        let is_folder =
+            is_before_slash || matches!(self.next_word, NextWord::ContinuesPathOfFind | NextWord::IsInDataFolder);
+        self.next_word = match (self.next_word, is_before_slash) {
+            (_, false) if word == "find" => NextWord::StartsPathOfFind,
+            (_, false) => NextWord::MayBeProgram,
+            (NextWord::StartsPathOfFind | NextWord::ContinuesPathOfFind, true) if word != "bin" => {
+                NextWord::ContinuesPathOfFind
+            }
+            _ if words::list_contains(DATA_FOLDERS, word) => NextWord::IsInDataFolder,
+            _ => NextWord::MayBeProgram,
+        };
+
+        let name = word.rsplit('\\').next().unwrap_or(word);
         // Windows ignores the case of a program's name.
         let program = match name.rsplit_once('.') {
             Some((stem, extension)) if extension.eq_ignore_ascii_case("exe") => Cow::Owned(stem.to_ascii_lowercase()),
             _ => Cow::Borrowed(name),
         };
 
-        self.has_named_mysql |= MYSQL_FAMILY.iter().any(|family| program.starts_with(family));
+        self.has_named_mysql |= !is_folder && MYSQL_FAMILY.iter().any(|family| program.starts_with(family));
         self.has_named_mysqlbinlog |= self.has_named_mysql && program.ends_with("binlog");
-        if let Some((_, option)) = PASSWORD_OPTIONS.iter().find(|(names, _)| words::list_contains(names, &program)) {
+        if let Some((_, option)) = PASSWORD_OPTIONS.iter().find(|(names, _)| words::list_contains(names, &program))
+            && !is_before_slash
+        {
             self.password_option = Some(option);
         }
     }

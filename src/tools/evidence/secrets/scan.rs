@@ -60,7 +60,7 @@ pub(super) fn find_secrets(text: &str) -> Vec<&str> {
         }
         // In `sshpass -pMyToken redis-cli -a abc`, the second is really a program.
         if let Some((_, next_word)) = attached.zip(introduced) {
-            scanner.options.remember_if_known_program(next_word);
+            scanner.options.remember_if_known_program(next_word.rsplit('/').next().unwrap_or_default(), false);
         }
         end = end.max(offset(text, word) + word.len());
     }
@@ -130,7 +130,7 @@ impl<'a> Scanner<'a> {
         let continues_path = gap == "/";
         // The text that follows is needed for Slack's webhooks, which are known by the ids after `/services`.
         self.is_in_access_path = continues_path && (self.is_in_access_path || opens_access_path(before_gap, from_word));
-        self.options.remember_if_known_program(word);
+        self.options.remember_if_known_program(word, from_word[word.len()..].starts_with('/'));
     }
 
     /// The secret that a word is, or that it introduces. The first form that the word fits decides.

@@ -108,7 +108,9 @@ impl MaskingPass<'_> {
         for item in items {
             let word = item.as_str().unwrap_or_default().to_owned();
             // `-pabc` has an attached password after `mysql`, but not after most other programs.
-            options.remember_if_known_program(&word);
+            for part in word.split_inclusive('/') {
+                options.remember_if_known_program(part.trim_end_matches('/'), part.ends_with('/'));
+            }
             if let Some(password) = options.attached_password(&word) {
                 if let Some(masked) = self.mask_slices(&word, vec![password]) {
                     *item = masked.into();
