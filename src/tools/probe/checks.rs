@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::judge::{self, Finding, Status};
+use super::judge::{self, Defect, Finding, Status};
 use super::observations::Observations;
 use super::progress::ProgressTracker;
 use super::runner::Runner;
@@ -52,6 +52,7 @@ pub(super) async fn run(target: &Target, progress: &ProgressTracker<'_>) -> Resu
         progress.begin(check, target, runner.pace());
         runner.add_request_budget_for(check);
         runner.run_check(check).await?;
+        runner.rule_out_general_error(check).await;
         runner.confirm_failure(check).await?;
         if check == Check::History {
             // A history is a long, random sequence of requests. If it fails, `shrink_history` searches for a shorter
@@ -117,6 +118,28 @@ impl Runner<'_> {
             Check::History => self.history().await,
         }
         Ok(())
+    }
+
+    /// A rate limiter may answer 503, as nginx's does. So a 5xx counts against a key only if a new key fares better.
+    async fn rule_out_general_error(&mut self, check: Check) {
+        let finding = judge::worst_finding(check, &self.observations);
+        if !matches!(finding.status, Status::Warn | Status::Fail) || finding.defect == Some(Defect::Duplicate) {
+            return;
+        }
+        let last = self.observations.trials_of(check)[finding.trial_index].last();
+        let Some(status) = last.status().filter(|status| *status >= 500) else { return };
+
+        self.send(Role::Control, &self.target.template.new_request()).await;
+        let control = self.take_settled_trial(self.current_trial.first_request_succeeded().into()).await;
+        if control.last().status() == Some(status) {
+            let problem =
+                format!("a new key got {status} too; lift any rate limit for the probe, or raise --lock-wait");
+            let trials = self.observations.trials.get_mut(&check).into_iter().flatten();
+            for trial in trials.skip(finding.trial_index).filter(|trial| trial.last().status() == Some(status)) {
+                trial.problem.get_or_insert(problem.clone());
+            }
+        }
+        self.observations.unjudged_trials.push(control);
     }
 
     /// Reruns a failed check, if the failure may be a false alarm.

@@ -195,6 +195,24 @@ fn a_used_up_quota_is_named_and_finished_checks_keep_their_results() {
 }
 
 #[test]
+fn a_503_that_a_new_key_gets_too_fails_no_check() {
+    // The limit is reached at a retry of `replay`, at that of `volatile-headers`, and at `missing-key`.
+    in_parallel([1, 7, 8], |writes| {
+        let service = Service::start(&[Quirk::BareLimit(writes)]);
+
+        let run = probe(&service, &[DATA, COUNT, &[&skip_slow("")]]);
+
+        assert_eq!(
+            (run.code, run.with_status("fail") + &run.with_status("warn")),
+            (1, String::new()),
+            "{}",
+            run.summary()
+        );
+        assert!(run.summary().contains("a new key got 503 too"), "{}", run.summary());
+    });
+}
+
+#[test]
 fn a_full_page_is_not_taken_for_a_defect_if_a_rate_limit_prevents_the_test_of_the_count() {
     // The fifth row is from `missing-key`, so its second order is not counted. The next request tests the count.
     let service =

@@ -96,6 +96,8 @@ pub(crate) enum Quirk {
         writes: u64,
         status: u16,
     },
+    /// Answers 503 without `Retry-After`, once it has received this many writes.
+    BareLimit(u64),
     /// Wraps each result in an envelope, and names no field like an id.
     OrderNumbers,
     /// Responds with an `authorId` for each operation, and a `commentId` for each row.
@@ -353,6 +355,9 @@ impl Service {
                 && turn > writes
             {
                 return Response { headers: "retry-after: 600\r\n".to_owned(), ..error(status, "no quota left") };
+            }
+            if matches!(*quirk, Quirk::BareLimit(writes) if turn > writes) {
+                return error(503, "");
             }
         }
         let key = self.key(request);
