@@ -19,26 +19,31 @@ use super::{fields, words};
 const PROOF_PARAMETERS: &str = "response cnonce nc mac hash sig";
 /// The claims that change when a token is reissued (RFC 7519, section 4.1).
 const REISSUED_CLAIMS: &str = "iat exp nbf jti";
+/// The first of these that a token has is its subject.
+const SUBJECT_CLAIMS: [&str; 4] = ["sub", "user_id", "userId", "uid"];
 /// The length of a 128-bit digest in Base64.
 const DIGEST_CHARS_MIN: usize = 22;
 
 /// Who is calling, from credential headers, tenant headers and session cookies. `None` if anonymous.
 pub fn caller<'a>(headers: impl IntoIterator<Item = (&'a str, &'a str)>) -> Option<Fingerprint> {
-    hash_credentials(headers, |claim| {
-        !words::list_contains(REISSUED_CLAIMS, claim) && !changes_per_signed_request(claim)
+    hash_credentials(headers, |claims| {
+        claims.retain(|claim, _| !words::list_contains(REISSUED_CLAIMS, claim) && !changes_per_signed_request(claim));
     })
 }
 
 /// Like [`caller`], but the same for all tokens with one issuer and subject.
 pub(super) fn principal<'a>(headers: impl IntoIterator<Item = (&'a str, &'a str)>) -> Option<Fingerprint> {
-    hash_credentials(headers, |claim| matches!(claim, "iss" | "sub"))
+    hash_credentials(headers, |claims| {
+        let subject = SUBJECT_CLAIMS.into_iter().find(|name| claims.get(*name).is_some_and(|value| !value.is_null()));
+        claims.retain(|claim, _| claim == "iss" || Some(claim.as_str()) == subject);
+    })
 }
 
 fn hash_credentials<'a>(
     headers: impl IntoIterator<Item = (&'a str, &'a str)>,
-    is_stable_claim: fn(&str) -> bool,
+    keep_stable_claims: fn(&mut Map<String, Value>),
 ) -> Option<Fingerprint> {
-    let stable_part = |credential| stable_credential_part(credential, is_stable_claim);
+    let stable_part = |credential| stable_credential_part(credential, keep_stable_claims);
     let mut parts = Vec::new();
     for (name, value) in headers {
         if name.eq_ignore_ascii_case("cookie") {
@@ -64,18 +69,18 @@ fn is_session_cookie(name: &str) -> bool {
 /// | Credential | Hashed part |
 /// |---|---|
 /// | `AWS4-HMAC-SHA256 Credential=KEY/DATE/…` | `KEY` |
-/// | A JSON Web Token | The claims that `is_stable_claim` accepts |
+/// | A JSON Web Token | The claims that `keep_stable_claims` leaves |
 /// | `Hawk id="ann", nonce="x1", mac="…"` | `Hawk` and `id="ann"` |
 /// | `SharedKey ann:SIGNATURE` | `SharedKey` and `ann` |
 /// | `HMAC-SHA256 SIGNATURE` | `HMAC-SHA256` |
 /// | A plain token, such as `Bearer abc` | All of it |
-fn stable_credential_part(credential: &str, is_stable_claim: fn(&str) -> bool) -> Fingerprint {
+fn stable_credential_part(credential: &str, keep_stable_claims: fn(&mut Map<String, Value>)) -> Fingerprint {
     // AWS Signature Version 4: `Credential=ACCESS_KEY/DATE/...`.
     if let Some((_, scope)) = credential.split_once("Credential=") {
         return Fingerprint::of(scope.split('/').next());
     }
     if let Some(mut claims) = jwt_claims(credential) {
-        claims.retain(|name, _| is_stable_claim(name));
+        keep_stable_claims(&mut claims);
         return Fingerprint::of(claims);
     }
     signer(credential).unwrap_or(Fingerprint::of(credential))
@@ -124,6 +129,20 @@ fn changes_per_signed_request(name: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_user_id_is_the_subject_only_of_a_token_without_sub() {
+        let principal_of = |claims: &str| {
+            principal([("authorization", format!("Bearer e30.{}.c2ln", URL_SAFE_NO_PAD.encode(claims)).as_str())])
+        };
+        for name in ["user_id", "userId", "uid"] {
+            let token = |others: &str, id: u8| principal_of(&format!(r#"{{{others},"{name}":{id}}}"#));
+
+            assert_eq!(token(r#""sub":"ann""#, 1), token(r#""sub":"ann""#, 2), "{name}");
+            assert_eq!(token(r#""session":1"#, 1), token(r#""session":2"#, 1), "{name}");
+            assert_ne!(token(r#""session":1"#, 1), token(r#""session":1"#, 2), "{name}");
+        }
+    }
 
     #[test]
     fn a_new_signature_is_the_same_caller_and_a_new_signer_is_not() {

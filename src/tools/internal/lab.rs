@@ -3,6 +3,8 @@
 
 use std::path::PathBuf;
 
+use retryscope_core::model::scenario::Expect;
+
 use retryscope_core::model::Fault;
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
@@ -13,6 +15,7 @@ use crate::lab::Lab;
 pub use crate::lab::config::contract::{KEYED_ANY_BODY, keyed_any_body};
 use crate::lab::engine::Engine;
 use crate::lab::options::{MatchOption, Options};
+use crate::lab::summary::RunSummary;
 
 /// The settings of the command line that [`Options`] keeps private. The default is what a user of the library gets.
 #[derive(Clone, Debug, Default)]
@@ -27,6 +30,8 @@ pub struct CommandOptions {
     /// Whether the command line had `--match`. `None` if the lab is used as a library.
     pub has_match_option: Option<bool>,
     pub contract: ContractChoice,
+    /// Whether `--faults` has `all`.
+    pub has_all_faults: bool,
 }
 
 /// Which contract the user has chosen for the mock.
@@ -53,6 +58,7 @@ impl CommandOptions {
             Some(false) => MatchOption::Omitted,
             None => MatchOption::NoCommandLine,
         };
+        options.has_all_faults = self.has_all_faults;
         options.has_default_contract = self.contract == ContractChoice::Omitted;
         options.has_explicit_keyed_contract = self.contract == ContractChoice::Keyed;
     }
@@ -61,6 +67,11 @@ impl CommandOptions {
 /// Why the client's command could not start, if its exit status shows that.
 pub fn client_start_error(engine: &Engine) -> Option<String> {
     engine.client_start_error()
+}
+
+/// The lines that say what a pass leaves out.
+pub fn coverage_text(summary: &RunSummary, expected: Option<&Expect>) -> String {
+    summary.coverage_text(expected)
 }
 
 /// The PEM file of the root certificate that a client must trust. `None` without `--https`.

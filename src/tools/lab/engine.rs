@@ -33,6 +33,7 @@ mod unmatched;
 // Judging a run and explaining the result. Start with `judgement`.
 mod at_most_once;
 mod expectation;
+mod fault_kind;
 mod giving_up;
 mod judgement;
 mod repeats;
@@ -58,6 +59,7 @@ pub(super) use self::baseline::Baseline;
 use self::call::Call;
 pub use self::deprecated::aliases::*;
 pub(super) use self::distrust::CertificateDistrust;
+pub(super) use self::fault_kind::FaultKind;
 pub use self::hooks::CallHooks;
 pub use self::invalid::InvalidRequests;
 pub(super) use self::judgement::{Judgement, NEVER_RETRIED, TRY_RESET, is_mock};

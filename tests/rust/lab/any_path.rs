@@ -64,7 +64,9 @@ fn a_key_that_sticks_to_the_next_operation_is_named() {
     let ping = ["a", r#"{"text":"ping"}"#];
     assert!(cause("none", &[ping, ping]).contains("key of a completed operation"));
     assert!(cause("lost-ack", &[ping, ping, ping]).contains("key of a completed operation"));
-    assert!(cause("none", &[ping, ["a", r#"{"text":"pong"}"#]]).contains("key"));
+    assert!(cause("none", &[ping, ["a", r#"{"text":"pong"}"#]]).contains("key of a completed operation"));
+    // The first request was not completed, so the second is a changed retry.
+    assert!(cause("lost-ack", &[ping, ["a", r#"{"text":"pong"}"#]]).contains("different parameters"));
     // Here the key is only that of a retry, and the second operation was never sent.
     assert!(cause("lost-ack", &[ping, ping]).contains("fewer effects than expected"));
 }

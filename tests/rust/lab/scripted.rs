@@ -4,6 +4,7 @@
 
 mod advice;
 mod at_most_once;
+mod coverage;
 mod untested;
 
 use std::io::{Read as _, Write as _};
@@ -160,7 +161,10 @@ impl Run {
 
     fn of_command(options: &[&str], client: &[&str], policy: &Policy) -> Self {
         let mut lab = support::program();
-        lab.args(["lab", "--port", "0", "--lost", "reset"]).args(options);
+        lab.args(["lab", "--port", "0"]).args(options);
+        if !options.contains(&"--lost") {
+            lab.args(["--lost", "reset"]);
+        }
         if !options.contains(&"--time-scale") {
             lab.args(["--time-scale", "0.0001"]);
         }

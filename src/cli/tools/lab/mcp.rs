@@ -13,6 +13,7 @@ use retryscope_core::model::text::cause;
 use retryscope_core::trace::feed::Feed as _;
 use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_tools::internal::lab::coverage_text;
 use retryscope_tools::lab::engine::{LossMode, Setup};
 use retryscope_tools::lab::event_log::EventLog;
 use retryscope_tools::lab::mcp::proxy::executions as executions_report;
@@ -146,6 +147,7 @@ fn proxy_report(lab: &StdioLab, summary: &RunSummary, expected: Option<&Expect>)
     }
     parts.push(executions_report(&lab.engine));
     parts.push(summary.advice_text(expected));
+    parts.push(coverage_text(summary, expected));
     parts.concat()
 }
 

@@ -69,15 +69,16 @@ pub(in crate::lab) const EARLY_RESET_SUFFIX: &str = " (early reset)";
 /// A copy of the fault with ` (reset)` added to its name, for a run with `--lost reset`. `None` if that option would
 /// make no difference.
 pub fn for_reset(fault: &Fault) -> Option<Fault> {
-    let loses_message = |entry: &CallFault| {
-        entry.request == RequestDelivery::Once(MessageDelivery::Lost)
-            || entry.response == MessageDelivery::Lost
-            || entry.service == ServiceOutcome::Crash
-    };
     let name = Text::new(&format!("{}{RESET_SUFFIX}", fault.name));
     // A fault with a substitute, such as `gateway-502`, ignores `--lost`.
     let can_reset = fault.plan.calls.iter().any(loses_message) && lost_response_substitute(fault).is_none();
     if can_reset { Some(Fault { name, ..fault.clone() }) } else { None }
+}
+
+pub(in crate::lab) fn loses_message(entry: &CallFault) -> bool {
+    entry.request == RequestDelivery::Once(MessageDelivery::Lost)
+        || entry.response == MessageDelivery::Lost
+        || entry.service == ServiceOutcome::Crash
 }
 
 /// Like [`for_reset`], but named as in `lost-ack (early reset)`.

@@ -10,6 +10,7 @@ mod conclusion;
 mod ledger_facts;
 mod warnings;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use retryscope_core::sim::live::Live;
@@ -21,7 +22,7 @@ pub(in crate::lab) use self::warnings::{NEVER_RETRIED, TRY_RESET};
 use super::key::{KeyPlace, KeyPlaces, Protocol};
 use super::side_requests::SideRequests;
 use super::state::EngineState;
-use super::{AtMostOnceViolation, Baseline, Engine, RepeatedEffect, RetryDifference, TestShortfall};
+use super::{AtMostOnceViolation, Baseline, Engine, FaultKind, RepeatedEffect, RetryDifference, TestShortfall};
 use crate::evidence::{Assessment, Expectation};
 use crate::lab::config::options::Options;
 
@@ -40,6 +41,7 @@ pub(crate) struct Judgement {
     pub at_most_once_violation: Option<AtMostOnceViolation>,
 
     // What the run has tested.
+    pub fault_kinds: BTreeSet<FaultKind>,
     /// A description of each task that no fault touched. Empty if no fault was configured.
     pub untested_tasks: Vec<String>,
     /// A description of each task whose route, such as `POST /login`, never changed the number that `--count` reads.
@@ -93,6 +95,8 @@ pub(crate) struct Judgement {
     pub has_success_for_every_task: bool,
     /// Whether the client's last request was answered with an error.
     pub last_response_was_error: bool,
+    /// Whether a real service refused that request for its content, as with 422.
+    pub last_request_was_invalid: bool,
     /// Whether the client gave up on its last request before the scenario's latency allowed any response.
     pub gave_up_before_response_was_due: bool,
     /// Whether the client gave up at the first error, which the lab had injected.
@@ -204,6 +208,7 @@ impl EngineState {
             has_success_for_every_task: ledger.has_success_for_every_task,
 
             // Recorded by the lab during the run, and passed on for the report's advice.
+            fault_kinds: self.injected_fault_kinds(),
             baseline_for_later_runs: self.baseline_for_later_runs(),
             has_unmatched_request: self.has_unmatched_request(),
             has_skipped_write: self.has_skipped_write(),
@@ -212,6 +217,7 @@ impl EngineState {
             key_places: run.key_places.clone(),
             key_refusal: run.key_refusal,
             last_response_was_error: run.last_error_call.is_some_and(is_last_call),
+            last_request_was_invalid: run.last_invalid_call.is_some_and(is_last_call),
             gave_up_before_response_was_due: run.call_abandoned_before_response_was_due.is_some_and(is_last_call),
         };
         self.update_warnings(&mut judgement, options);

@@ -337,6 +337,10 @@ impl Problem {
                 "The retry goes to another path than the first attempt, so the service does not take it for the same request.",
                 Fix::other(&[SAME_URL]),
             ),
+            Self::ChangedRetryRefused => (
+                "The service refused the retry, which has the key of the first attempt but a changed body.",
+                Fix::client(&[PIN_KEY]),
+            ),
             Self::SuccessIgnored => (
                 "The client reported a failure, although it had received a success for every write.",
                 Fix::other(&["Read the client's output, and check how it handles the last response."]),

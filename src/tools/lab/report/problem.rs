@@ -82,6 +82,8 @@ pub(super) enum Problem {
     DefectiveRetry(DefectKind),
     /// A retry went to another path.
     PathChanged,
+    /// A real service refused a retry that has the key of its first attempt, but another body.
+    ChangedRetryRefused,
     /// The client reported a failure, although it had received a success for every task.
     SuccessIgnored,
     /// The task took effect, but the client reported a failure.

@@ -21,6 +21,7 @@ use retryscope_core::trace::Report;
 use serde::{Serialize, Serializer};
 
 use super::advice::{Advice, AdviceContext};
+use super::coverage::Coverage;
 use super::problem::Problem;
 use super::request_facts::RequestFacts;
 use super::result::LabResult;
@@ -79,6 +80,8 @@ pub struct RunSummary {
     #[serde(skip)]
     baseline: Baseline,
     #[serde(skip)]
+    pub(super) coverage: Option<Coverage>,
+    #[serde(skip)]
     provisional_pass: Option<ProvisionalPass>,
 }
 
@@ -134,6 +137,7 @@ impl RunSummary {
         let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, client_report) };
         if let Some(judgement) = engine.judgement() {
             summary.add_evidence(&judgement, engine.options());
+            summary.coverage = Some(Coverage::of(engine, &judgement));
 
             let context = AdviceContext::of(engine, &judgement, &summary.result);
             if summary.needs_advice() {
@@ -173,6 +177,7 @@ impl RunSummary {
             at_most_once_violation: None,
             has_possible_retry: false,
             baseline: Baseline::default(),
+            coverage: None,
             provisional_pass: None,
         }
     }

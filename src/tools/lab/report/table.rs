@@ -14,6 +14,7 @@ use retryscope_core::report::markdown::cell;
 use retryscope_core::trace::{OutcomeKind, Verdict};
 
 use super::advice::Advice;
+use super::coverage;
 use super::request_facts::RequestFacts;
 use super::result::{LabResult, QUIET_DUPLICATE, seconds};
 use super::summary::RunSummary;
@@ -71,7 +72,7 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
     for (advice, faults) in faults_by_advice(runs) {
         _ = write!(out, "\nFailed under {}\n{}", faults.join(", "), advice.text());
     }
-    out
+    out + &coverage::of_table(runs)
 }
 
 /// Each run with its label. A rerun follows its original.
@@ -147,7 +148,7 @@ pub fn junit(client: &str, runs: &[RunSummary]) -> String {
             Some(reason) if run.result.cut_off => Found::Error(reason),
             Some(reason) => Found::Failure(reason),
         },
-        out: format!("{client}\n{}", run.text(NO_EXPECTED_OUTCOME)),
+        out: format!("{client}\n{}", run.text_without_coverage(NO_EXPECTED_OUTCOME)),
         err: String::new(),
     };
     junit::suite("retryscope lab", &runs.iter().map(case).collect::<Vec<_>>())

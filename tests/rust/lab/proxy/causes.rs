@@ -255,3 +255,47 @@ fn a_keyless_request_outside_the_match_is_doubted_by_name_unless_it_looks_like_a
         assert!(!text.contains("never retried"), "{text}");
     }
 }
+
+#[test]
+fn a_changed_retry_is_blamed_only_if_the_service_refuses_its_content() {
+    for (status, retry, is_blamed) in
+        [(422, "pen", true), (422, "tea", false), (401, "pen", false), (409, "pen", false)]
+    {
+        let rows = Mutex::new(0);
+        let server = serve(move |request, stream| {
+            let mut rows = rows.lock().expect("no panic");
+            if request.is_get() {
+                respond(stream, 200, "", rows.to_string());
+            } else {
+                respond(stream, if *rows == 0 { 201 } else { status }, "", "{}");
+                *rows = 1;
+            }
+        });
+        let mut options = synchronous();
+        options.strict = true;
+        let count = Count::new("GET /orders", "").expect("a count");
+        let lab = open_proxy(&server.url(), Some(count), setup("lost-ack"), options);
+        for note in ["tea", retry] {
+            let body = json!({"item": "book", "note": note}).to_string();
+            _ = exchange(&lab, &request("POST", "/orders", "idempotency-key: k\r\n", &body));
+        }
+        lab.engine.report(retryscope::trace::Report::Failed);
+
+        let cause = json!(lab.engine.settle())["advice"]["cause"].to_string();
+        assert_eq!(cause.contains("a changed body"), is_blamed, "{status} {retry}: {cause}");
+    }
+}
+
+#[test]
+fn a_pass_under_one_burst_of_copies_names_the_probe() {
+    for (fault, is_burst) in [("concurrent", true), ("lost-ack", false)] {
+        let shop = Shop::open();
+        let count = Count::new("GET /orders", "/total").expect("a count");
+        let lab = in_front_of(shop.address, "POST /orders", Some(count), setup(fault));
+        while !order(&lab, Some("k")).is_ok_and(|answer| answer.status == 201) {}
+
+        let text = finish(&lab).text(None);
+        assert!(text.contains("Not tried"), "{text}");
+        assert_eq!(text.contains("can miss a race in the service. `retryscope probe`"), is_burst, "{text}");
+    }
+}

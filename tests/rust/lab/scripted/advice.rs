@@ -64,6 +64,8 @@ fn follow_advice(policy: &Policy, service: &str) {
         let run = Run::of(&options, policy);
         if run.status == 0 {
             assert!(step > 0, "{options:?} needs no advice");
+            let copies = run.faults_where(|run| run["fault"] == "redelivery" || run["fault"] == "concurrent");
+            assert_eq!(copies.len() == 2, policy.has_key && !service.contains("--at-most-once"), "{options:?}");
             break;
         }
         assert!(run.status == 1 && step < 2, "{options:?}: {}\n{}", run.text, run.stderr);

@@ -89,7 +89,7 @@ impl LabOptions {
         Some(format!("Not run under --at-most-once: {}.\n{reason}\n", names.join(", ")))
     }
 
-    fn asks_for_all_faults(&self) -> bool {
+    pub(super) fn asks_for_all_faults(&self) -> bool {
         self.faults.iter().any(|name| name == ALL_FAULTS)
     }
 }

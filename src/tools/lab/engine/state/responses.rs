@@ -122,6 +122,9 @@ impl EngineState {
             Response::Refused(
                 refusal @ (Refusal::KeyMissing | Refusal::KeyReused | Refusal::KeyNotTaken | Refusal::AlreadyUsed),
             ) => self.current_run.key_refusal = Some(refusal),
+            Response::Refused(Refusal::Status { status: 400 | 412 | 422 }) => {
+                self.current_run.last_invalid_call = Some(call);
+            }
             _ => {}
         }
 

@@ -82,5 +82,7 @@ pub(in crate::lab::engine) struct RunState {
     pub call_abandoned_before_response_was_due: Option<u32>,
     /// The latest call that was answered with an error.
     pub last_error_call: Option<u32>,
+    /// The latest call that a real service refused for its content.
+    pub last_invalid_call: Option<u32>,
     pub diagnostics: Diagnostics,
 }

@@ -35,8 +35,11 @@ impl AdviceContext<'_> {
         // also needs `--contract keyed`.
         let would_mock_ignore_keys = self.service == ServiceKind::AnyPath && self.options.has_default_contract;
         let contract = if would_mock_ignore_keys { " --contract keyed" } else { "" };
+        // `--at-most-once` also removes the copies from `--faults all`, and this client's keys can make them harmless.
+        let copies =
+            if self.options.has_all_faults { " Keep the copies with --faults all,redelivery,concurrent." } else { "" };
         self.missing_at_most_once_options()
-            .map(|options| format!("To accept that report, pass {options}{contract}."))
+            .map(|options| format!("To accept that report, pass {options}{contract}.{copies}"))
             .unwrap_or_default()
     }
 

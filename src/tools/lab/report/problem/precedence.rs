@@ -7,14 +7,14 @@
 //! any [shortfall](crate::lab::engine::TestShortfall).
 
 use retryscope_core::sim::live::Live;
-use retryscope_core::trace::{OutcomeKind, Verdict};
+use retryscope_core::trace::{OutcomeKind, Refusal, Verdict};
 
 use super::Problem;
 use super::missing_effect::has_stored_error;
 use crate::evidence::Doubt;
 use crate::lab::config::options::Options;
-use crate::lab::engine::{AtMostOnceViolation, Judgement, TestShortfall};
-use crate::lab::report::result::LabResult;
+use crate::lab::engine::{AtMostOnceViolation, Judgement, RetryDifference, TestShortfall};
+use crate::lab::report::result::{KeyUse, LabResult};
 use crate::lab::report::summary::RunSummary;
 
 impl Problem {
@@ -114,8 +114,8 @@ impl Problem {
         let is_any_path_mock = options.any_path.is_some();
         if has_lab_refused_a_request(&summary.result) {
             Some(Self::RefusedByLab)
-        } else if let Some(refusal) = judgement.key_refusal {
-            Some(Self::KeyRefused(refusal))
+        } else if let Some(problem) = Self::of_key_refusal(&summary.result, judgement) {
+            Some(problem)
         } else if is_caused_by_stuck_count(summary, judgement) {
             Some(Self::CountStuckAtPageSize)
         } else if judgement.has_skipped_write {
@@ -131,12 +131,25 @@ impl Problem {
         }
     }
 
-    /// The mock's contract can refuse a request, for example because its key is missing. A client can recover from
+    /// A service can refuse a request, for example because its key is missing. A client can recover from
     /// that, so the refusal is blamed only if something went wrong.
     fn of_harmful_key_refusal(summary: &RunSummary, judgement: &Judgement, options: &Options) -> Option<Self> {
-        let refusal = judgement.key_refusal?;
         let has_gone_wrong = lacks_required_effect(summary, options) || is_client_report_wrong(summary);
-        has_gone_wrong.then_some(Self::KeyRefused(refusal))
+        Self::of_key_refusal(&summary.result, judgement).filter(|_| has_gone_wrong)
+    }
+
+    /// A key with other arguments belongs either to a changed retry, or to the next operation.
+    fn of_key_refusal(result: &LabResult, judgement: &Judgement) -> Option<Self> {
+        let is_reuse = judgement.key_refusal == Some(Refusal::KeyReused) || judgement.last_request_was_invalid;
+        let has_changed_retry =
+            result.key_use == KeyUse::Same && matches!(judgement.retry_difference, Some(RetryDifference::Changed(_)));
+        if is_reuse && judgement.has_reused_completed_key {
+            Some(Self::ReusedCompletedKey)
+        } else if judgement.last_request_was_invalid && has_changed_retry && result.charges > 0 {
+            Some(Self::ChangedRetryRefused)
+        } else {
+            judgement.key_refusal.map(Self::KeyRefused)
+        }
     }
 
     /// The verdict means nothing if the write was not counted, not sent, or not hit by the fault.

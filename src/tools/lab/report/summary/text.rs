@@ -9,6 +9,7 @@ use retryscope_core::trace::Report;
 
 use super::{ExpectationSource, ExpectedEffects, RunSummary};
 use crate::evidence::Source;
+use crate::lab::report::coverage;
 use crate::lab::report::result::{NOT_KNOWN, outcome_words};
 use crate::lab::report::suite::SuiteResult;
 
@@ -19,10 +20,20 @@ impl RunSummary {
     /// 2. The evidence.
     /// 3. Facts about the requests, such as where the idempotency key was.
     /// 4. A failure under `--strict`.
-    /// 5. The result of the run, and the advice if the run failed.
+    /// 5. The result of the run.
+    /// 6. The advice if the run failed, or else what the pass leaves out.
     ///
     /// `scenario_expect` is the outcome that a scenario file expects. It is not `--expect`, a number of effects.
     pub fn text(&self, scenario_expect: Option<&Expect>) -> String {
+        self.text_without_coverage(scenario_expect) + &self.coverage_text(scenario_expect)
+    }
+
+    /// The lines that say what a pass leaves out. Empty if the run fails.
+    pub(crate) fn coverage_text(&self, scenario_expect: Option<&Expect>) -> String {
+        if self.failure(scenario_expect).is_none() { coverage::of_run(self) } else { String::new() }
+    }
+
+    pub(in crate::lab::report) fn text_without_coverage(&self, scenario_expect: Option<&Expect>) -> String {
         let mut text = self.suite.as_ref().map(SuiteResult::line).unwrap_or_default();
         text.extend(self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n")));
         text.extend(self.request_facts.lines().map(|line| line + ".\n"));
