@@ -255,8 +255,8 @@ fn files_and_standard_input_are_read_as_windows_saves_them() {
             Case { command: "run FILE", text: &SCENARIO },
             Case { command: "check FILE", text: &SCENARIO },
             Case { command: "check -", text: &SCENARIO },
-            Case { command: "run FILE", text: &RECORD },
             Case { command: "check -", text: &RECORD },
+            Case { command: "run FILE", text: &RECORD },
             Case { command: "lesson check FILE", text: &lesson },
             Case { command: "challenge check FILE", text: &CHALLENGE },
             Case {

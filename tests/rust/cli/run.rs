@@ -1,4 +1,4 @@
-//! `retryscope run`, which prints the events of one run.
+//! `retryscope run`, which prints the events of one run, and `cases`, which prints the outcomes of the incidents.
 
 use insta::assert_snapshot;
 use serde_json::{Value, json};
@@ -97,4 +97,23 @@ fn the_scenario_in_the_json_gives_the_same_run() {
     let again = stdout_of(["run", "--scenario", &path, "--format", "json"]);
 
     assert_eq!(parsed(&again), run);
+}
+
+#[test]
+fn cases_lists_every_incident_with_the_outcome_that_its_file_expects() {
+    let files = crate::support::folders::entries(concat!(env!("CARGO_MANIFEST_DIR"), "/src/core/assets/cases"));
+    let cases = parsed(&stdout_of(["cases", "--format", "json"]));
+    let text = stdout_of(["cases"]);
+    assert_eq!((cases.as_array().unwrap().len(), text.split("\n\n").count()), (files.len(), files.len()));
+
+    for ((file, case), paragraph) in files.iter().zip(cases.as_array().unwrap()).zip(text.split("\n\n")) {
+        let name = file.file_stem().unwrap().to_str().unwrap();
+        let scenario = parsed(&std::fs::read_to_string(file).unwrap());
+        let outcome = scenario["expect"]["outcome"].as_str().unwrap();
+
+        assert_eq!((&case["case"], &case["outcome"]), (&json!(name), &json!(outcome)));
+        assert!(paragraph.starts_with(&format!("{name}: ")), "{paragraph}");
+        assert!(paragraph.contains(scenario["about"]["sources"][0].as_str().unwrap()), "{paragraph}");
+        assert!(paragraph.contains(&format!("charges={}", case["charges"])), "{paragraph}");
+    }
 }

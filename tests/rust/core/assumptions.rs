@@ -268,7 +268,7 @@ fn a_report_keeps_to_its_line_limit_and_details_lose_nothing() {
             .map(|contract| json!({ "strategy": strategy, "contract": contract, "fault": "lost-ack" }))
     });
     let step = regex_lite::Regex::new(r"(?m)^(?:-|\d+\.) (.*)$").unwrap();
-    for file in effort::sampled(presets.chain([worst]), 43) {
+    for file in effort::sampled([worst].into_iter().chain(presets), 43) {
         for (command, lines_max) in [("check", 30), ("advise", 36), (EXPLORE, 30)] {
             let (status, short) = run_on_file(command, &file);
             let (same_status, full) = run_on_file(&format!("{command} --details"), &file);

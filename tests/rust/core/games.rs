@@ -164,10 +164,22 @@ fn every_earlier_file_can_be_played_to_its_best_mark() {
         paths.extend(folders::entries(support::data("releases").join(release).join("files/challenges")));
     }
 
-    for path in sampled(paths, 37) {
-        let challenge = ChallengeSpec::from_json(&std::fs::read_to_string(&path).unwrap()).unwrap();
-        if let Some(par) = challenge.fewest_tricks() {
-            assert_eq!(challenge.play_every_game(), GameSearchResult::Winnable { tricks: par }, "{}", path.display());
+    let challenges = paths
+        .into_iter()
+        .map(|path| (ChallengeSpec::from_json(&std::fs::read_to_string(&path).unwrap()).unwrap(), path));
+    // The task of the others is to change a strategy, which is no game.
+    let games: Vec<_> = challenges.filter(|(challenge, _)| challenge.challenge().kind != Kind::Mend).collect();
+    assert!(!games.is_empty());
+
+    for (challenge, path) in sampled(games, 37) {
+        let result = challenge.play_every_game();
+
+        // These levels are won by claiming that they are impossible.
+        if ["-one-key.json", "-pinned-key.json"].iter().any(|name| path.to_string_lossy().ends_with(name)) {
+            assert!(matches!(result, GameSearchResult::Unwinnable { .. }), "{}: {result:?}", path.display());
+        } else {
+            let par = challenge.fewest_tricks().unwrap_or_else(|| panic!("{} has no solution", path.display()));
+            assert_eq!(result, GameSearchResult::Winnable { tricks: par }, "{}", path.display());
         }
     }
 }

@@ -174,10 +174,8 @@ fn errors_name_the_line_and_the_allowed_values() {
     let after = |empty: usize| from_text(&format!("{}{}", "\n".repeat(empty), lines[0])).map(|_| ());
     assert_eq!(after(LINES_MAX - 1), Ok(()));
     assert!(after(LINES_MAX).unwrap_err().to_string().starts_with("found more than 1200000 lines"));
-    assert!(
-        error_text(&[lines[0], "{\"evil\u{1b}[31m\":1}"]).is_ascii()
-            || !error_text(&[lines[0], "{"]).contains('\u{1b}')
-    );
+    let hostile = error_text(&[lines[0], r#"{"evil\u001b[31m":1}"#]);
+    assert!(hostile.contains("evil") && !hostile.contains('\u{1b}'), "{hostile:?}");
 }
 
 #[test]

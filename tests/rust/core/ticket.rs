@@ -434,17 +434,20 @@ fn the_harm_names_an_sdk_that_drops_the_key() {
 #[test]
 #[ignore = "slow: it judges a client"]
 fn the_person_also_waits_for_a_search_unless_its_lag_is_stated() {
-    for (contract, answers, is_stated) in [
-        ("stripe-v1", "", false),
-        ("github-create-issue", "", false),
-        ("paypal", "", true),
-        ("stripe-v1", "lookup=old", true),
-        ("stripe-v1", "lookup=alike", true),
+    for (contract, answers, wait) in [
+        (
+            "stripe-v1",
+            "",
+            "1 hour for late requests, plus the longest time that a new charge takes to show up in a search.",
+        ),
+        ("github-create-issue", "", "1 hour for late requests, plus the longest time that a new issue takes"),
+        ("paypal", "", "4 hours for late requests."),
+        ("stripe-v1", "lookup=old", "2 hours for late requests."),
+        ("stripe-v1", "lookup=alike", "1 hour for late requests."),
     ] {
         let text = report(contract, answers);
 
-        assert_eq!(text.contains("for late requests, plus the longest time"), !is_stated, "{text}");
-        assert!(!text.contains("shows every charge at once"), "{text}");
+        assert!(text.contains(&format!(". Waits {wait}")), "{text}");
     }
 }
 

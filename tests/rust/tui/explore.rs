@@ -217,15 +217,14 @@ fn leaving_the_screen_stops_the_work() {
 }
 
 #[test]
-#[ignore = "slow: it waits for a search or a map"]
 fn an_oversized_search_is_refused() {
-    let mut app = opened();
+    let mut app = open(&scenario("exponential-backoff", "none"), Appearance::default());
     paint::press(&mut app, "e");
     app.evidence.search.bounds = Bounds { calls: 9, faults: 5, ..Bounds::default() };
     press(&mut app, "→");
     let screen = screen(&app);
-    let refused = screen.contains("This search may need more than");
-    assert!(refused || app.evidence.search.counterexample().is_some(), "{screen}");
+    assert!(screen.contains("This search may need more than"), "{screen}");
+    assert!(app.evidence.search.counterexample().is_none(), "{screen}");
 }
 
 #[test]

@@ -59,12 +59,16 @@ fn the_notes_quote_what_the_room_sees() {
 fn the_title_of_a_listing_is_above_its_code_or_absent() {
     let mut app = playing_page();
     press(&mut app, "PgDn PgDn PgDn");
-    for rows in 24..=32 {
+    let mut titles = 0;
+    for rows in 24..=40 {
         let buffer = paint(&app, (80, rows));
-        for line in (0..rows).map(|y| row(&buffer, y)).filter(|line| line.contains("My loop")) {
-            assert_eq!(line.trim(), "│ My loop");
+        for y in (0..rows).filter(|y| row(&buffer, *y).contains("My loop")) {
+            assert_eq!(row(&buffer, y).trim(), "│ My loop");
+            assert!(row(&buffer, y + 1).contains("for attempt in attempts:"), "{rows} rows");
+            titles += 1;
         }
     }
+    assert!(titles > 0);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use ratatui::buffer::Buffer;
 use retryscope::model::task::{Args, Name};
-use retryscope::model::text::Text;
+use retryscope::model::text::{Text, width};
 use retryscope::model::{Fault, Scenario, Strategy, TICK, Task, Time};
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::theme::{Appearance, Theme};
@@ -251,15 +251,32 @@ fn no_name_breaks_a_border() {
 }
 
 #[test]
-fn every_name_is_on_every_screen() {
+fn every_name_is_on_every_screen_that_shows_a_plain_name() {
+    // A name may be cut or escaped, so it is recognised by its start.
+    const START: &str = "Zq";
+    let shown = |name: &str, keys: &str, size| {
+        let mut app = named(name);
+        seconds(&mut app, 37);
+        press_unchecked(&mut app, keys);
+        text(&paint(&app, size))
+    };
+
+    let mut screens_with_name = 0;
     for (n, name) in sampled(hostile().iter().enumerate(), 2) {
         for (m, keys) in sampled(SCREENS.iter().enumerate().cycle().skip(n).take(SCREENS.len()), 15) {
-            let mut app = named(name);
-            seconds(&mut app, 37);
-            press_unchecked(&mut app, keys);
-            paint(&app, SIZES[(n + m) % SIZES.len()]);
+            let size = SIZES[(n + m) % SIZES.len()];
+            // `paint` checks the screen, also for a name that is empty or invisible.
+            shown(name, keys, size);
+            // A title leaves out a name that does not fit, so the plain name is just as wide.
+            let plain = START.to_owned() + &"x".repeat(width(&Text::new(name)));
+            if shown(&plain, keys, size).contains(START) {
+                let screen = shown(&format!("{START}{name}"), keys, size);
+                assert!(screen.contains(START), "{:?} after {keys}\n{screen}", cut(name));
+                screens_with_name += 1;
+            }
         }
     }
+    assert!(screens_with_name >= 10, "{screens_with_name}");
 }
 
 fn cut(name: &str) -> String {

@@ -117,10 +117,12 @@ proptest! {
         let buffer = paint(&app, size);
         let runs = read(&buffer);
         let traces = app.visible_runs();
-        if runs.len() == traces.len() && app.screen != retryscope::tui::app::Screen::Run {
-            for (rows, trace) in runs.iter().zip(traces) {
-                assert_true(rows, trace, app.at(), &text(&buffer));
-            }
+        // What if may show only its list. Such a case is replaced, and does not count.
+        prop_assume!(keys != "x" || !runs.is_empty());
+        // If it has room for one run, that is the changed run, which comes last.
+        prop_assert!(keys == "x" || (traces.len() > 1 && runs.len() == traces.len()), "{}", text(&buffer));
+        for (rows, trace) in runs.iter().rev().zip(traces.into_iter().rev()) {
+            assert_true(rows, trace, app.at(), &text(&buffer));
         }
     }
 }

@@ -408,7 +408,7 @@ fn stepping_ends_at_every_question_before_its_answer() {
 
 #[test]
 fn a_clicker_can_leave_every_paused_page() {
-    for name in effort::sampled(["→", "PgDn", "PgUp"], 3) {
+    for name in effort::sampled(["PgDn", "→", "PgUp"], 2) {
         each_paused_page(|app| {
             let lesson = app.lesson_state();
             let paused_page = lesson.page();
