@@ -10,6 +10,9 @@ import argparse
 import json
 import re
 import sys
+from collections import ChainMap
+from collections.abc import Mapping
+from itertools import product
 from pathlib import Path
 from typing import Any
 
@@ -161,7 +164,7 @@ class Api:
                 self.exhaustive[path] = {crate["index"][str(member)]["name"] for member in members}
 
 
-def normalize(line: str, types: dict[str, str], values: dict[str, str]) -> str:
+def normalize(line: str, types: Mapping[str, str], values: dict[str, str]) -> str:
     """Drop attributes, and replace each item's path with the path of its current definition."""
 
     def resolve(match: re.Match[str]) -> str:
@@ -176,9 +179,20 @@ def normalize(line: str, types: dict[str, str], values: dict[str, str]) -> str:
     return ITEM_PATH.sub(resolve, re.sub(r"^(#\[.*?\] )+", "", line))
 
 
-def moved_types(old: Api, new: Api) -> dict[str, str]:
-    """The current definition of each released type, by its released definition."""
-    return new.types | {old.types[path]: new.types[path] for path in old.types.keys() & new.types.keys()}
+def moved_types(old: Api, new: Api) -> dict[str, set[str]]:
+    """The current definitions of each released type, by its released definition. Its paths may now name several."""
+    definitions: dict[str, set[str]] = {}
+    for path in old.types.keys() & new.types.keys():
+        definitions.setdefault(old.types[path], set()).add(new.types[path])
+    return definitions
+
+
+def current_forms(line: str, types: dict[str, str], moved: dict[str, set[str]], values: dict[str, str]) -> set[str]:
+    """A released line in today's paths, once for each choice among the current definitions of its types."""
+    mentioned = {"::".join(path.split("::")[:end]) for path in ITEM_PATH.findall(line) for end in range(2, path.count("::") + 2)}
+    names = sorted(mentioned & moved.keys())
+    choices = product(*(moved[name] for name in names))
+    return {normalize(line, ChainMap(dict(zip(names, choice)), types), values) for choice in choices}
 
 
 def breaking_changes(old: Api, new: Api) -> set[str]:
@@ -189,7 +203,7 @@ def breaking_changes(old: Api, new: Api) -> set[str]:
             changes.add(f"fields or variants changed: {old.types[path]}")
 
     current = {*new.lines, *(line.replace("pub const fn", "pub fn") for line in new.lines)}
-    types = moved_types(old, new)
+    moved = moved_types(old, new)
     # The paths of one released function may now name different functions, and each must have its signature.
     current_values: dict[str, set[str]] = {}
     for path in old.values.keys() & new.values.keys():
@@ -197,7 +211,7 @@ def breaking_changes(old: Api, new: Api) -> set[str]:
     for line in old.public_lines():
         name = next(iter(ITEM_PATH.findall(line)), "")
         moves = [{name: value} for value in current_values.get(name, ())] or [{}]
-        if any(normalize(line, types, values) not in current for values in moves):
+        if any(not current_forms(line, new.types, moved, values) <= current for values in moves):
             changes.add(f"removed or changed: {line}")
     return changes
 
@@ -215,8 +229,8 @@ def additions(old: Api, new: Api) -> set[str]:
         members = new.members[definition] - old.members[old.types[path]]
         added |= {f"{path}::{member}" for member in members if member.rpartition("::")[0] not in members}
 
-    types = moved_types(old, new)
-    released_lines = {normalize(line, types, {}) for line in old.lines}
+    moved = moved_types(old, new)
+    released_lines = {form for line in old.lines for form in current_forms(line, new.types, moved, {})}
     new_types = new.public_definitions - released_paths.keys()
     for line in set(new.public_lines()) - released_lines:
         implements_trait = line.startswith(("impl", "unsafe impl")) and " for " in line

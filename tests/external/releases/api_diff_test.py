@@ -42,18 +42,19 @@ def document_with_io(source, io_source, folder):
     document(source, folder, "retryscope", "--extern", f"retryscope_io={folder / 'libretryscope_io.rmeta'}")
 
 
-def problems(source, listed=(), io_source=None):
+def problems(source, listed=(), io_source=None, release=RELEASE, seed=0):
     """The lines in which the script names a problem with `source`, which may use a second crate."""
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
-        document(RELEASE, folder / "v1")
+        document(release, folder / "v1")
         if io_source:
             document_with_io(source, io_source, folder / "current")
         else:
             document(source, folder / "current")
         (folder / "list").write_text("\n".join(["# A comment", *listed]))
         command = [sys.executable, SCRIPT, "--additions", "list", "current", "v1"]
-        result = subprocess.run(command, cwd=folder, capture_output=True, text=True)
+        environment = {**os.environ, "PYTHONHASHSEED": str(seed)}
+        result = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True)
     assert (result.returncode != 0) == bool(result.stderr), result
     return [line for line in result.stderr.splitlines() if not line.startswith("Make each")]
 
@@ -120,6 +121,16 @@ class ApiDiff(unittest.TestCase):
     def test_a_renamed_type_needs_an_alias_and_an_entry(self):
         source = RELEASE.replace("Run", "Trace") + "#[deprecated] pub type Run = Trace;"
         self.assertEqual(problems(source), ["new public item: retryscope::Trace"])
+
+    def test_each_path_of_a_type_must_keep_its_methods(self):
+        release = RELEASE + "pub mod old { pub use crate::Run; }"
+        source = RELEASE + "pub mod old { #[non_exhaustive] pub struct Run { pub id: u8 } }"
+        for seed in range(6):
+            self.assertEqual(problems(release, release=release, seed=seed), [])
+            self.assertEqual(
+                problems(source, release=release, seed=seed),
+                ["v1: removed or changed: impl retryscope::private::Run", "v1: removed or changed: pub fn retryscope::private::Run::start()"],
+            )
 
     def test_items_may_move_to_another_crate(self):
         self.assertEqual(problems(FACADE, io_source=RELEASE + "pub fn unreleased() {}"), [])
