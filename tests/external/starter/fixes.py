@@ -194,9 +194,17 @@ async function run(taskId: string): Promise<string> {
 def python_services():
     def service(body, index="", keys="db"):
         return f"""
-import fcntl, os, threading
+import fcntl, glob, itertools, os, threading, time
 LOCK = threading.Lock()
 MEMORY = {{}}
+READS = itertools.count(1)
+
+def let_both_processes_read():
+    """The check races the second new key of each process. Neither goes on until the other has read too."""
+    if next(READS) == 2:
+        open(f"read-{{os.getpid()}}", "w").close()
+        while len(glob.glob("read-*")) < 2:
+            time.sleep(0.01)
 
 def create_order(db, request):
     price = look_up_price(request.body["item"])
@@ -254,6 +262,7 @@ def create_order(db, request):
     with LOCK, db:
         if find():
             return answer(find())
+        let_both_processes_read()
         db.execute("BEGIN IMMEDIATE")
         return store(order())
 """),
@@ -290,7 +299,12 @@ def create_order(db, request):
         db.execute("DELETE FROM keys WHERE name = ?", (name,))
         raise
 """, "UNIQUE"),
-        "a unique index that is filled last": service(f"\n    {plain}", "UNIQUE"),
+        "a unique index that is filled last": service("""
+    if find():
+        return answer(find())
+    let_both_processes_read()
+    return store(order())
+""", "UNIQUE"),
         "one key space for all users": edit(service(transaction), "request.user_id, ", ""),
         "no fingerprint": edit(service(transaction), "stored[0] != asked", "False"),
         "a fingerprint without the route": edit(service(transaction), "request.route, ", ""),
@@ -306,6 +320,16 @@ import fs from "node:fs";
 const MEMORY = new Map();
 const keys = {keys};
 keys.exec("PRAGMA busy_timeout = 10000; CREATE TABLE IF NOT EXISTS keys (name {index}, request, response)");
+
+// The check races the second new key of each process. Neither goes on until the other has read too.
+let reads = 0;
+function letBothProcessesRead() {{
+  if (++reads !== 2) return;
+  fs.writeFileSync(`read-${{process.pid}}`, "");
+  while (fs.readdirSync(".").filter((name) => name.startsWith("read-")).length < 2) {{
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+  }}
+}}
 
 function transaction(work) {{
   db.exec("BEGIN IMMEDIATE");
@@ -355,7 +379,9 @@ async function createOrder({ userId, key, route, body }) {
 }
 """,
         # Code without an await holds the event loop, which is a lock within one process.
-        "an in-process lock": service("return find() ? answer(find()) : transaction(() => store(order()));"),
+        "an in-process lock": service(
+            "if (find()) return answer(find());\n  letBothProcessesRead();\n  return transaction(() => store(order()));"
+        ),
         "keys in a dictionary": service("""
   if (!MEMORY.has(name)) MEMORY.set(name, { request: asked, response: order() });
   return answer(MEMORY.get(name));"""),
@@ -376,7 +402,7 @@ async function createOrder({ userId, key, route, body }) {
     throw failure;
   }""", "UNIQUE"),
         "a unique index that is filled last": service(
-            "if (find()) return answer(find());\n  await sleep(30);\n  return store(order());", "UNIQUE"
+            "if (find()) return answer(find());\n  letBothProcessesRead();\n  return store(order());", "UNIQUE"
         ),
         "one key space for all users": edit(service(transaction), "request.userId, ", ""),
         "no fingerprint": edit(service(transaction), "stored.request !== asked", "false"),

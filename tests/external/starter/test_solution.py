@@ -97,11 +97,20 @@ def test_the_agent_under_every_fault(exercise):
         assert (run["charges"], run["report"]) in allowed, run
 
 
+def wait_for_every_response(exercise):
+    """On a busy machine, the agent's short timeout could come first, and cause a retry."""
+    path = exercise.file("solution/agent")
+    text, count = re.subn(r"(TIMEOUT_\w+ = \d+)", r"\g<1>00", path.read_text())
+    assert count == 1
+    path.write_text(text)
+
+
 @pytest.mark.parametrize(
     ("status", "report", "exit_status", "requests"),
     [(204, "completed", 0, 1), (402, "failed", 3, 1), (303, "unknown", 1, 4)],
 )
 def test_the_agent_exits_with_its_outcome(exercise, status, report, exit_status, requests):
+    wait_for_every_response(exercise)
     with stub(status) as (url, received):
         result = exercise.run("solution/agent", "task", RETRYSCOPE_URL=url)
     assert (result.stdout.splitlines()[-1], result.returncode) == (report, exit_status)
@@ -109,9 +118,7 @@ def test_the_agent_exits_with_its_outcome(exercise, status, report, exit_status,
 
 
 def test_the_agent_needs_no_person_after_a_refused_connection(exercise):
-    # On a busy machine, the agent's short timeout could come before the refusal.
-    path = exercise.file("solution/agent")
-    path.write_text(re.sub(r"(TIMEOUT_\w+ = \d+)", r"\g<1>00", path.read_text()))
+    wait_for_every_response(exercise)
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         result = exercise.run("solution/agent", "task", RETRYSCOPE_URL=f"http://127.0.0.1:{closed.getsockname()[1]}")

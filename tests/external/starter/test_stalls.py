@@ -46,19 +46,23 @@ def test_a_stalled_database(start_worker, cluster, kind, stall):
 
 
 CANCELLED_CALLS = """
-import asyncio, json, sys, threading, time
-from once import once_async
+import asyncio, json, os, sys, threading
+import once
+
+# A call that waited for the database would now outlast the test.
+once.DATABASE_TIMEOUT_SECONDS = 3600
 
 async def main():
-    calls = [asyncio.create_task(once_async(id, {}, sys.exit, database=sys.argv[1])) for id in range(1, 101)]
-    await asyncio.sleep(0.5)
-    start = time.monotonic()
+    calls = [asyncio.create_task(once.once_async(id, {}, sys.exit, database=sys.argv[1])) for id in range(1, 101)]
+    while sum(len(queue.jobs) + queue.threads for queue in once._Queue.by_database.values()) < len(calls):
+        await asyncio.sleep(0.01)
     for call in calls:
         call.cancel()
     await asyncio.wait(calls)
     threads = threading.active_count()
     await asyncio.to_thread(int)
-    print(json.dumps([all(call.cancelled() for call in calls), threads, time.monotonic() - start]))
+    print(json.dumps([all(call.cancelled() for call in calls), threads]), flush=True)
+    os._exit(0)
 
 asyncio.run(main())
 """
@@ -69,8 +73,7 @@ def test_cancelled_calls_do_not_use_up_the_threads(exercise, cluster):
     exercise.file("solution/calls").write_text(CANCELLED_CALLS)
     with cluster.frozen():
         result = exercise.run("solution/calls", cluster.url, PYTHONPATH=os.environ["PSYCOPG"])
-    are_cancelled, threads, seconds = json.loads(result.stdout)
-    assert (are_cancelled, threads, seconds < 3, result.stderr) == (True, 11, True, "")
+    assert (json.loads(result.stdout), result.stderr) == ([True, 11], "")
 
 
 HELD_CONNECTIONS = """
