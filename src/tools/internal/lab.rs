@@ -30,8 +30,8 @@ pub struct CommandOptions {
     /// Whether the command line had `--match`. `None` if the lab is used as a library.
     pub has_match_option: Option<bool>,
     pub contract: ContractChoice,
-    /// Whether `--faults` has `all`.
-    pub has_all_faults: bool,
+    /// The faults that copy a request, if `--faults` has `all`.
+    pub copies_in_all_faults: Vec<String>,
 }
 
 /// Which contract the user has chosen for the mock.
@@ -58,7 +58,7 @@ impl CommandOptions {
             Some(false) => MatchOption::Omitted,
             None => MatchOption::NoCommandLine,
         };
-        options.has_all_faults = self.has_all_faults;
+        options.copies_in_all_faults = self.copies_in_all_faults;
         options.has_default_contract = self.contract == ContractChoice::Omitted;
         options.has_explicit_keyed_contract = self.contract == ContractChoice::Keyed;
     }

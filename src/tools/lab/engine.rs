@@ -59,7 +59,7 @@ pub(super) use self::baseline::Baseline;
 use self::call::Call;
 pub use self::deprecated::aliases::*;
 pub(super) use self::distrust::CertificateDistrust;
-pub(super) use self::fault_kind::FaultKind;
+pub(super) use self::fault_kind::{Coverage, FaultKind};
 pub use self::hooks::CallHooks;
 pub use self::invalid::InvalidRequests;
 pub(super) use self::judgement::{Judgement, NEVER_RETRIED, TRY_RESET, is_mock};

@@ -56,8 +56,8 @@ pub struct Options {
     pub(crate) match_option: MatchOption,
     /// The command line left the choice of the mock's contract to the lab.
     pub(crate) has_default_contract: bool,
-    /// `--faults` has `all`.
-    pub(crate) has_all_faults: bool,
+    /// The faults that copy a request, if `--faults` has `all`.
+    pub(crate) copies_in_all_faults: Vec<String>,
 }
 
 /// Whether the command line had `--match`.

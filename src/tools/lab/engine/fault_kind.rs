@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 
 use retryscope_core::model::fault::{RequestDelivery, ServiceOutcome};
 
-use super::LossMode;
 use super::state::EngineState;
-use crate::lab::config::faults::{self, LostResponseSubstitute};
+use super::{LossMode, is_mock};
+use crate::lab::config::faults::{self, LostResponseSubstitute::GatewayError};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum FaultKind {
@@ -48,24 +48,39 @@ impl FaultKind {
     }
 }
 
+/// What a run has tried, and what it could have tried.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Coverage {
+    /// A fault that was only planned does not count.
+    pub tried: BTreeSet<FaultKind>,
+    /// Without keys, no client can make a copy of its request harmless.
+    pub can_survive_copy: bool,
+    pub has_sent_burst_to_real_service: bool,
+}
+
 impl EngineState {
-    /// The kinds that have reached the client or the service. A fault that was only planned does not count.
-    pub(super) fn injected_fault_kinds(&self) -> BTreeSet<FaultKind> {
-        let fault = &self.simulator.trace().scenario().fault;
-        let substitute = faults::lost_response_substitute(fault);
-        let mut kinds = BTreeSet::new();
+    pub(super) fn coverage(&self, may_use_keys: bool) -> Coverage {
+        let scenario = self.simulator.trace().scenario();
+        let is_real_service = !is_mock(&self.simulator);
+        let can_survive_copy = may_use_keys && (is_real_service || scenario.contract.stores_keys());
+        let mut coverage = Coverage { can_survive_copy, ..Coverage::default() };
+
+        let substitute = faults::lost_response_substitute(&scenario.fault);
         for call in self.simulator.faulted_calls() {
-            let Some(injected) = fault.plan.call(call) else { continue };
-            let is_reset = faults::loses_message(injected) && substitute.is_none() && self.setup.lost != LossMode::Hold;
-            let is_gateway_error = matches!(substitute, Some(LostResponseSubstitute::GatewayError(_)));
-            let seen = [
-                (FaultKind::Timeout, !is_reset && self.current_run.abandoned_calls.contains(&call)),
-                (FaultKind::Reset, is_reset),
-                (FaultKind::ErrorAfterEffect, is_gateway_error || injected.service == ServiceOutcome::ErrorAfter),
-                (FaultKind::Copy, matches!(injected.request, RequestDelivery::Copied { .. })),
-            ];
-            kinds.extend(seen.into_iter().filter_map(|(kind, has_happened)| has_happened.then_some(kind)));
+            let Some(fault) = scenario.fault.plan.call(call) else { continue };
+            if faults::loses_message(fault) && substitute.is_none() && self.setup.lost != LossMode::Hold {
+                coverage.tried.insert(FaultKind::Reset);
+            } else if self.current_run.abandoned_calls.contains(&call) {
+                coverage.tried.insert(FaultKind::Timeout);
+            }
+            if matches!(substitute, Some(GatewayError(_))) || fault.service == ServiceOutcome::ErrorAfter {
+                coverage.tried.insert(FaultKind::ErrorAfterEffect);
+            }
+            if let RequestDelivery::Copied { apart, .. } = fault.request {
+                coverage.tried.insert(FaultKind::Copy);
+                coverage.has_sent_burst_to_real_service |= is_real_service && apart.is_zero();
+            }
         }
-        kinds
+        coverage
     }
 }

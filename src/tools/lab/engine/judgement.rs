@@ -10,7 +10,6 @@ mod conclusion;
 mod ledger_facts;
 mod warnings;
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use retryscope_core::sim::live::Live;
@@ -22,7 +21,7 @@ pub(in crate::lab) use self::warnings::{NEVER_RETRIED, TRY_RESET};
 use super::key::{KeyPlace, KeyPlaces, Protocol};
 use super::side_requests::SideRequests;
 use super::state::EngineState;
-use super::{AtMostOnceViolation, Baseline, Engine, FaultKind, RepeatedEffect, RetryDifference, TestShortfall};
+use super::{AtMostOnceViolation, Baseline, Coverage, Engine, RepeatedEffect, RetryDifference, TestShortfall};
 use crate::evidence::{Assessment, Expectation};
 use crate::lab::config::options::Options;
 
@@ -41,7 +40,7 @@ pub(crate) struct Judgement {
     pub at_most_once_violation: Option<AtMostOnceViolation>,
 
     // What the run has tested.
-    pub fault_kinds: BTreeSet<FaultKind>,
+    pub coverage: Coverage,
     /// A description of each task that no fault touched. Empty if no fault was configured.
     pub untested_tasks: Vec<String>,
     /// A description of each task whose route, such as `POST /login`, never changed the number that `--count` reads.
@@ -208,7 +207,7 @@ impl EngineState {
             has_success_for_every_task: ledger.has_success_for_every_task,
 
             // Recorded by the lab during the run, and passed on for the report's advice.
-            fault_kinds: self.injected_fault_kinds(),
+            coverage: self.coverage(!options.at_most_once && !run.key_places.describe(protocol).is_empty()),
             baseline_for_later_runs: self.baseline_for_later_runs(),
             has_unmatched_request: self.has_unmatched_request(),
             has_skipped_write: self.has_skipped_write(),

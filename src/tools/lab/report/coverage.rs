@@ -2,48 +2,16 @@
 //!
 //! These lines are no warnings, so they are only in the text report.
 
-use std::collections::BTreeSet;
-
-use retryscope_core::model::fault::{CallFault, RequestDelivery};
-
 use super::summary::RunSummary;
-use crate::lab::engine::{Engine, FaultKind, Judgement, is_mock};
+use crate::lab::engine::{Coverage, FaultKind};
 
 const ONE_BURST: &str = "One burst of copies can miss a race in the service. `retryscope probe` sends many.\n";
-
-/// What a run has tried, and what it could have tried.
-#[derive(Clone, Debug)]
-pub(super) struct Coverage {
-    tried: BTreeSet<FaultKind>,
-    /// Without keys, no client can make a copy of its request harmless.
-    can_survive_copy: bool,
-    has_sent_burst_to_real_service: bool,
-}
-
-impl Coverage {
-    pub(super) fn of(engine: &Engine, judgement: &Judgement) -> Self {
-        let may_use_keys =
-            !engine.options().at_most_once && !judgement.key_places.describe(judgement.protocol).is_empty();
-        let is_burst =
-            |fault: &CallFault| matches!(fault.request, RequestDelivery::Copied { apart, .. } if apart.as_ms() == 0);
-        engine.inspect(|simulator, _| {
-            let scenario = simulator.trace().scenario();
-            let has_sent_burst =
-                simulator.faulted_calls().filter_map(|call| scenario.fault.plan.call(call)).any(is_burst);
-            Self {
-                tried: judgement.fault_kinds.clone(),
-                can_survive_copy: may_use_keys && (!is_mock(simulator) || scenario.contract.stores_keys()),
-                has_sent_burst_to_real_service: has_sent_burst && !is_mock(simulator),
-            }
-        })
-    }
-}
 
 /// The closing lines of a table of runs.
 pub(super) fn of_table(runs: &[RunSummary]) -> String {
     closing_lines(runs, |untried| {
-        let faults: BTreeSet<(bool, &str)> = untried.iter().map(|kind| (kind.loss().is_none(), kind.fault())).collect();
-        let faults: Vec<&str> = faults.into_iter().map(|(_, fault)| fault).collect();
+        let mut faults: Vec<&str> = untried.iter().map(|kind| kind.fault()).collect();
+        faults.dedup();
         let losses = match untried.iter().filter_map(|kind| kind.loss()).collect::<Vec<_>>()[..] {
             [] => String::new(),
             [loss] => format!(" {loss}"),

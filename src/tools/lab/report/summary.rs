@@ -21,14 +21,13 @@ use retryscope_core::trace::Report;
 use serde::{Serialize, Serializer};
 
 use super::advice::{Advice, AdviceContext};
-use super::coverage::Coverage;
 use super::problem::Problem;
 use super::request_facts::RequestFacts;
 use super::result::LabResult;
 use super::suite::SuiteResult;
 use crate::evidence::{Doubt, Expectation, Source};
 use crate::lab::config::options::Options;
-use crate::lab::engine::{AtMostOnceViolation, Baseline, Engine, Judgement, TestShortfall};
+use crate::lab::engine::{AtMostOnceViolation, Baseline, Coverage, Engine, Judgement, TestShortfall};
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -137,7 +136,7 @@ impl RunSummary {
         let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, client_report) };
         if let Some(judgement) = engine.judgement() {
             summary.add_evidence(&judgement, engine.options());
-            summary.coverage = Some(Coverage::of(engine, &judgement));
+            summary.coverage = Some(judgement.coverage.clone());
 
             let context = AdviceContext::of(engine, &judgement, &summary.result);
             if summary.needs_advice() {

@@ -89,7 +89,12 @@ impl LabOptions {
         Some(format!("Not run under --at-most-once: {}.\n{reason}\n", names.join(", ")))
     }
 
-    pub(super) fn asks_for_all_faults(&self) -> bool {
+    pub(super) fn copies_in_all_faults(&self) -> Vec<String> {
+        let copies = faults::all().iter().filter(|fault| self.asks_for_all_faults() && copies_request(fault));
+        copies.map(|fault| fault.name.to_string()).collect()
+    }
+
+    fn asks_for_all_faults(&self) -> bool {
         self.faults.iter().any(|name| name == ALL_FAULTS)
     }
 }

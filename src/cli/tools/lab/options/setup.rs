@@ -106,7 +106,7 @@ impl LabOptions {
             // Whether the user passed `--match`. This is `None` only if the lab is used as a library.
             has_match_option: Some(!self.patterns.is_empty()),
             contract: self.contract_choice(),
-            has_all_faults: self.asks_for_all_faults(),
+            copies_in_all_faults: self.copies_in_all_faults(),
         };
         command_options.apply_to(&mut options);
         Ok(options)

@@ -36,8 +36,10 @@ impl AdviceContext<'_> {
         let would_mock_ignore_keys = self.service == ServiceKind::AnyPath && self.options.has_default_contract;
         let contract = if would_mock_ignore_keys { " --contract keyed" } else { "" };
         // `--at-most-once` also removes the copies from `--faults all`, and this client's keys can make them harmless.
-        let copies =
-            if self.options.has_all_faults { " Keep the copies with --faults all,redelivery,concurrent." } else { "" };
+        let copies = match self.options.copies_in_all_faults.join(",") {
+            names if names.is_empty() => names,
+            names => format!(" Keep the copies with --faults all,{names}."),
+        };
         self.missing_at_most_once_options()
             .map(|options| format!("To accept that report, pass {options}{contract}.{copies}"))
             .unwrap_or_default()
