@@ -98,7 +98,7 @@ pub(super) struct TrustedErrors {
 }
 
 impl TrustedErrors {
-    const PLACES_MAX: usize = 3;
+    pub(super) const PLACES_MAX: usize = 3;
 
     fn add(&mut self, task: &Task) {
         if task.effect_source == Some(Source::Observed) {

@@ -9,7 +9,7 @@ use retryscope_core::model::Text;
 use retryscope_core::model::number::{counted, thousands};
 use retryscope_core::model::text::{fit, width, wrap};
 
-use super::analysis::{Analysis, Summary};
+use super::analysis::{Analysis, Summary, TrustedErrors};
 use super::doubt::Doubt;
 use super::finding::{ChangedArgument, Finding, FindingCall, FindingKind};
 use super::open_call::{LocatedCall, OpenCall, OpenCallKind};
@@ -445,7 +445,7 @@ impl Analysis {
         if self.trusted_errors.count > 0 {
             let writes = counted(self.trusted_errors.count, "write");
             let places = self.places_of_trusted_errors().collect::<Vec<_>>().join(", ");
-            let first = if self.trusted_errors.count > 1 { ", starting" } else { "," };
+            let first = if self.trusted_errors.count > TrustedErrors::PLACES_MAX { ". The first are" } else { "," };
             paragraphs.push(format!(
                 "This result assumes that {writes} with an ordinary error had no effect{first} at {places}."
             ));

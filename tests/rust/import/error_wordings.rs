@@ -141,7 +141,7 @@ fn the_report_counts_the_errors_that_it_took_to_mean_no_effect() {
         (&["Created", vague][..], "1 write with an ordinary error had no effect, at standard input:3."),
         (
             &[refusal, "Created", vague, vague, refusal],
-            "4 writes with an ordinary error had no effect, starting at standard input:1, standard input:5, \
+            "4 writes with an ordinary error had no effect. The first are at standard input:1, standard input:5, \
              standard input:7.",
         ),
     ] {

@@ -118,12 +118,15 @@ fn the_exit_code_in_a_notification_settles_its_own_command() {
         ("another shell", vec![exit("4", Some(0))], 2),
         ("repeated first", vec![retry(), exit("3", Some(7))], 1),
         ("output afterwards", vec![exit("3", Some(0)), gateway_error()], 2),
+        ("timeout on the way", vec![poll(&format!("Error: timed out\n{STILL_RUNNING}")), exit("3", Some(1))], 2),
+        ("progress on the way", vec![poll(&format!("Sending\n{STILL_RUNNING}")), exit("3", Some(1))], 0),
         ("output before", vec![gateway_error(), exit("3", Some(0))], 2),
     ] {
         let steps: Vec<Step> = [order(STILL_RUNNING)].into_iter().chain(later).collect();
 
         assert_eq!(copilot_status(&steps), expected, "{case}");
     }
+    assert_eq!(copilot_status(&[order(&format!("Error: timed out\n{STILL_RUNNING}")), exit("3", Some(1))]), 2);
 }
 
 #[test]

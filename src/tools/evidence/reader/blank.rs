@@ -9,11 +9,12 @@
 use serde_json::Value;
 
 use super::context::DEPTH_MAX;
+use super::json::find_phrases;
 use super::phrases::PhraseList::{
-    self, ErrorDetail, ErrorMember, ExitCodeMember, FailedState, MessageMember, StatusMember,
+    self, ErrorDetail, ErrorMember, ExitCodeMember, FailedState, MessageMember, StatusMember, SuccessFlag,
 };
-use super::phrases::PhraseMatches;
-use super::{RawResponse, content, lines};
+use super::rpc::INTERNAL_ERROR;
+use super::{RawResponse, content};
 
 /// If the parts of an error differ, the later variant wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,8 +37,9 @@ pub(super) fn is_blank_error(response: RawResponse<'_>) -> bool {
 fn of_text(text: &str, depth: usize) -> Explanation {
     let text = text.trim_start_matches('\u{feff}').trim();
     let (label, body) = text.split_at(text.find(['{', '[']).unwrap_or(text.len()));
-    // A number in a label may be a status or a code.
-    let is_label = label.trim_end().ends_with(':') && !label.contains(|it: char| it == '\n' || it.is_ascii_digit());
+    // A number in a label may be a status or a code. But SDKs give `INTERNAL_ERROR` to any exception.
+    let is_label = label.trim_end().ends_with(':')
+        && !label.replace(&INTERNAL_ERROR.to_string(), "").contains(|it: char| it == '\n' || it.is_ascii_digit());
     if !label.is_empty() && !is_label {
         Explanation::Given
     } else if matches!(body, "" | "[]") {
@@ -60,24 +62,29 @@ fn of_value(value: &Value, is_message: bool, depth: usize) -> Explanation {
         _ if depth > DEPTH_MAX => Some(Explanation::Given),
         Value::String(text) if is_message => Some(of_text(text, depth)),
         Value::Array(items) => items.iter().map(|item| of_value(item, is_message, depth + 1)).max(),
-        Value::Object(members) => members.iter().map(|(name, value)| of_member(name, value, depth + 1)).max(),
+        Value::Object(members) => {
+            // Go writes an empty error into a success: `{"success": true, "error": {"message": ""}}`.
+            let is_success = members.iter().any(|(name, value)| *value == true && find_phrases(name).has(SuccessFlag));
+            let read = members.iter().filter(|(name, _)| !(is_success && find_phrases(name).has(ErrorMember)));
+            read.map(|(name, value)| of_member(name, value, depth + 1)).max()
+        }
         _ => None,
     };
     parts.unwrap_or(Explanation::Absent)
 }
 
 fn of_member(name: &str, value: &Value, depth: usize) -> Explanation {
-    let find_phrases = |text| PhraseMatches::new(&lines::truncate_middle(text));
     let roles = find_phrases(name);
     let has_role = |lists: &[PhraseList]| lists.iter().any(|list| roles.has(*list));
     match (name, value) {
+        // Java's `TimeoutException` has the message `null`.
+        ("message", Value::Null) | ("isError" | "is_error", Value::Bool(true)) => Explanation::Empty,
         (_, Value::Null) => Explanation::Absent,
         ("structuredContent", _) => of_whole_value(value, depth),
-        ("isError" | "is_error", Value::Bool(true)) => Explanation::Empty,
         // JavaScript's `JSON.stringify` writes any exception as `{}`.
         ("error", Value::Object(members)) if members.is_empty() => Explanation::Empty,
         // The exit code 0 and the status 200 name no cause.
-        (_, Value::Number(_)) if *value == 0 || *value == 200 => Explanation::Absent,
+        (_, Value::Number(_)) if *value == 0 || *value == 200 || *value == INTERNAL_ERROR => Explanation::Absent,
         (_, Value::Number(_)) => {
             if has_role(&[ErrorMember, ErrorDetail, StatusMember, ExitCodeMember]) {
                 Explanation::Given

@@ -34,6 +34,7 @@ mod member;
 
 use serde_json::{Map, Value};
 
+pub(super) use self::member::find_phrases;
 use self::member::{Member, StatedOutcome, classify_error_value};
 use super::context::Context;
 use super::phrases::PhraseList;

@@ -114,8 +114,8 @@ fn mask_identifier(token: &str) -> String {
     } else if is_file_name(bare) || is_path_or_address(bare) || bare.starts_with("--") || bare.contains("test_") {
         token.replacen(bare, "_", 1)
     } else {
-        // `timeout=30` is a setting, and reports no timeout.
-        token.replace("timeout=", "")
+        // `timeout=30` is a setting, and reports no timeout. The brackets of `attempt(s)` end no clause.
+        token.replace("timeout=", "").replace("(s)", "s")
     }
 }
 

@@ -84,6 +84,8 @@ pub(super) enum PhraseList {
     SeveralAttempts,
     /// "attempts left"
     AllowedAttempts,
+    /// "after", which overrules `AllowedAttempts` in its clause
+    UsedAttempts,
     /// "invalid response from the upstream server"
     BadResponse,
     /// "Unexpected end of JSON input"
@@ -237,10 +239,14 @@ impl PhraseMatches {
 
     /// Whether the text counts attempts that were made, unlike "2 attempts left" and "5 attempts per minute".
     pub(super) fn counts_attempts_made(&self) -> bool {
-        // In "after 3 attempts: remaining slots are reserved", a new clause begins.
-        let is_in_one_clause = |at: &Range<usize>| self.words[at.start].clause == self.words[at.end - 1].clause;
+        // "After 3 attempts per host" were made, and so were "3 attempts: remaining slots are reserved".
+        let used: HashSet<usize> = self.clauses(PhraseList::UsedAttempts).collect();
+        let is_allowance = |at: &Range<usize>| {
+            let clause = self.words[at.start].clause;
+            clause == self.words[at.end - 1].clause && !used.contains(&clause)
+        };
         let allowed: HashSet<usize> =
-            self.word_ranges(PhraseList::AllowedAttempts).filter(is_in_one_clause).flatten().collect();
+            self.word_ranges(PhraseList::AllowedAttempts).filter(is_allowance).flatten().collect();
         self.word_ranges(PhraseList::SeveralAttempts).any(|mut at| !at.any(|word| allowed.contains(&word)))
     }
 

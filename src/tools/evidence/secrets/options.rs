@@ -30,8 +30,8 @@ const DATA_FOLDERS: &str = "lib etc log run share include";
 enum NextWord {
     #[default]
     MayBeProgram,
-    StartsPathOfFind,
-    ContinuesPathOfFind,
+    StartsFolderOperand,
+    ContinuesFolderOperand,
     IsInDataFolder,
 }
 
@@ -50,12 +50,12 @@ impl CommandOptions {
     /// Takes the next word, or the next part of a path. A Windows path such as `C:\bin\mysql.exe` may come whole.
     pub(super) fn remember_if_known_program(&mut self, word: &str, is_before_slash: bool) {
         let is_folder =
-            is_before_slash || matches!(self.next_word, NextWord::ContinuesPathOfFind | NextWord::IsInDataFolder);
+            is_before_slash || matches!(self.next_word, NextWord::ContinuesFolderOperand | NextWord::IsInDataFolder);
         self.next_word = match (self.next_word, is_before_slash) {
-            (_, false) if word == "find" => NextWord::StartsPathOfFind,
+            (_, false) if words::list_contains("find mkdir du", word) => NextWord::StartsFolderOperand,
             (_, false) => NextWord::MayBeProgram,
-            (NextWord::StartsPathOfFind | NextWord::ContinuesPathOfFind, true) if word != "bin" => {
-                NextWord::ContinuesPathOfFind
+            (NextWord::StartsFolderOperand | NextWord::ContinuesFolderOperand, true) if word != "bin" => {
+                NextWord::ContinuesFolderOperand
             }
             _ if words::list_contains(DATA_FOLDERS, word) => NextWord::IsInDataFolder,
             _ => NextWord::MayBeProgram,

@@ -54,16 +54,24 @@ pub(in crate::evidence::reader) fn admits_possible_effect(matches: &PhraseMatche
 /// attempt may have timed out. A plain refusal, such as "invalid PIN after 3 attempts", is not about retries.
 pub(super) fn hides_earlier_attempts(message: &ErrorMessage<'_>, explicit: Option<Reason>, text: &str) -> bool {
     let is_plain_refusal = message.is_refusal && explicit.is_none();
-    (message.phrases().counts_attempts_made() && !is_plain_refusal) || lists_ambiguous_attempt(message, text)
+    // Only a service that answers can state an allowance, such as "2 attempts left". Any other count is the client's own.
+    let counts_attempts = match explicit {
+        Some(Reason::ToolReportsNotSent) => message.phrases().has(PhraseList::SeveralAttempts),
+        _ => message.phrases().counts_attempts_made(),
+    };
+    (counts_attempts && !is_plain_refusal) || lists_ambiguous_attempt(message, text)
 }
 
 /// Whether an error ends with a connection that was not made, and an earlier line reports a timeout or the like.
 fn lists_ambiguous_attempt(message: &ErrorMessage<'_>, text: &str) -> bool {
-    let last_line = PhraseMatches::new(message.text.lines().nth(1).unwrap_or_default());
-    explicit_failure::find(&last_line) == Some(Reason::ToolReportsNotSent)
-        && lines::outside_stack_frames(text).any(|line| {
-            let line = FirstAndLastLine::new(line, message.arguments, lines::BYTES_KEPT_PER_END);
-            let matches = PhraseMatches::new(&line.first);
+    let phrases_in =
+        |line| PhraseMatches::new(&FirstAndLastLine::new(line, message.arguments, lines::BYTES_KEPT_PER_END).first);
+    let own_lines = || {
+        lines::outside_stack_frames(lines::without_final_links(text))
+            .filter(|line| !lines::only_closes_brackets(line.trim()))
+    };
+    own_lines().last().is_some_and(|line| explicit_failure::find(&phrases_in(line)) == Some(Reason::ToolReportsNotSent))
+        && own_lines().map(phrases_in).any(|matches| {
             // "Attempt 1: timeout" reports one, and "timeout: 30" does not.
             let ends_with_timeout =
                 matches.word_ranges(PhraseList::BareTimeout).any(|at| at.end == matches.words.len());

@@ -42,7 +42,7 @@ impl<'a> Member<'a> {
 }
 
 /// A name or a status can have any length, so only its ends are searched. That bounds the work.
-fn find_phrases(text: &str) -> PhraseMatches {
+pub(in crate::evidence::reader) fn find_phrases(text: &str) -> PhraseMatches {
     PhraseMatches::new(&lines::truncate_middle(text))
 }
 

@@ -22,6 +22,7 @@ fn a_bare_failure_and_one_with_a_code_hide_nothing() {
         r#"{"exit_code":1,"stdout":"","stderr":""}"#,
         r#"{"ok":false,"error":"","description":"The goblin is asleep"}"#,
         r#"{"ok":false,"title":""}"#,
+        r#"{"success":true,"id":7,"error":{"code":0,"message":""}}"#,
         r#"HTTP 424: {"error":{"message":""}}"#,
         r#"Card declined: {"error":{"message":""}}"#,
         "Error:\nThe goblin is asleep",
@@ -35,7 +36,7 @@ fn a_bare_failure_and_one_with_a_code_hide_nothing() {
 
 #[test]
 fn an_empty_message_hides_the_cause() {
-    for text in ["", " \n", "[]", r#"[{"type":"text","text":""}]"#] {
+    for text in ["", " \n", "[]", "MCP error -32603: ", r#"[{"type":"text","text":""}]"#] {
         assert_hides_cause(text, true);
     }
     for text in [
@@ -45,6 +46,7 @@ fn an_empty_message_hides_the_cause() {
         r#"{"errors":[{"message":""}]}"#,
         r#"{"status":"error","message":""}"#,
         r#"{"result":{"ok":false,"error":""}}"#,
+        r#"{"error":{"code":-32603,"message":null}}"#,
         r#"{"content":[],"isError":true}"#,
         "{'success': False, 'error': ''}",
         r#"Error: {"success":false,"error":{"message":""}}"#,
@@ -62,6 +64,9 @@ fn only_attempts_that_were_made_hide_a_cause() {
         ("HTTP 401: Invalid code, 2 attempts left", false),
         ("HTTP 429: Too many requests, limit is 5 attempts per minute", false),
         (r#"{"status":401,"remaining_attempts":2,"max_attempts":5}"#, false),
+        ("HTTP 401: Wrong PIN; 2 attempt(s) left", false),
+        ("Giving up after 5 attempt(s): connection refused", true),
+        ("Connection refused (3 attempts allowed)", true),
         ("HTTP 429 after 3 attempts, 2 attempts left", true),
         ("Connection refused after 3 attempts with no retries left", true),
         ("Connection refused after 3 attempts: remaining slots are reserved", true),
@@ -98,6 +103,7 @@ fn a_refused_connection_hides_an_earlier_attempt_that_may_have_arrived() {
     ] {
         assert_hides_cause(&format!("Could not pay\n{attempt}\nLast error: connection refused"), true);
     }
+    assert_hides_cause("Failed\ntry 1: timed out\ntry 2: ECONNREFUSED\n    at connect (node:net:1:1)", true);
 }
 
 #[test]

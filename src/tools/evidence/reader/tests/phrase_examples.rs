@@ -78,7 +78,7 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         PhraseList::Uncertainty => flagged == Reason::UnknownOutcome,
         // These count only together: "It [may have] [already] [started]".
         PhraseList::Possibility | PhraseList::Adverb | PhraseList::Participle => flagged == Reason::PossibleEffect,
-        PhraseList::SeveralAttempts => flagged == Reason::PossibleEffect,
+        PhraseList::SeveralAttempts | PhraseList::UsedAttempts => flagged == Reason::PossibleEffect,
         PhraseList::AllowedAttempts => flagged.kind() == ResponseKind::OrdinaryError,
         PhraseList::InvalidOutput => flagged == Reason::InvalidOutput,
         PhraseList::RateLimit => flagged == Reason::RateLimit,

@@ -115,6 +115,14 @@ impl<'a> ShellOutput<'a> {
         is_unfinished.then(|| notice.split_once(": ").map_or("", |(_, from_handle)| from_handle))
     }
 
+    /// Whether a command that is still running has already printed a timeout or the like.
+    pub(in crate::import) fn has_printed_ambiguous_error(self) -> bool {
+        let is_notice =
+            |line: &str| line.starts_with("<command ") || RUNNING_NOTICES.iter().any(|(it, _)| line.contains(it));
+        let printed: Vec<&str> = self.printed_text().lines().filter(|line| !is_notice(line)).collect();
+        network_or_http_error_in(&printed.join("\n")).is_some_and(CallOutcome::is_ambiguous)
+    }
+
     pub(in crate::import) fn was_killed(self) -> bool {
         // A shell reports signal N as 128 + N, and Python as -N. 255 is left out, as `ssh` uses it for any failure.
         if self.exit_code.is_some_and(|code| code < 0 || (129..255).contains(&code)) {

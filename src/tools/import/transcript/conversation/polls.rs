@@ -21,6 +21,8 @@ pub(super) struct BackgroundCommands {
     writes_by_handle: HashMap<&'static str, HashMap<String, WriteRange>>,
     /// The first write of each command for which a poll has returned an exit code.
     polled_to_end: HashSet<usize>,
+    /// The first write of each command that printed an ambiguous error while it ran. Later results lack that output.
+    with_ambiguous_output: HashSet<usize>,
     /// For each tool, its latest call that made a write. Each program in a shell counts as a tool, named like
     /// `Bash: curl`.
     pub latest_call_by_tool_name: HashMap<Arc<str>, ToolCallIndex>,
@@ -32,12 +34,21 @@ impl BackgroundCommands {
         let Some(RunningCommand { handle, poll_arguments }) = result.as_command_output().running_command() else {
             return;
         };
+        if let Some(writes) = writes {
+            self.remember_ambiguous_output(writes, result);
+        }
         for name in poll_arguments {
             let commands = self.writes_by_handle.entry(name).or_default();
             match writes {
                 Some(writes) => commands.insert(handle.to_owned(), writes.clone()),
                 None => commands.remove(handle),
             };
+        }
+    }
+
+    fn remember_ambiguous_output(&mut self, writes: &WriteRange, result: &ToolResult) {
+        if result.as_command_output().has_printed_ambiguous_error() {
+            self.with_ambiguous_output.insert(writes.start);
         }
     }
 
@@ -62,10 +73,13 @@ impl BackgroundCommands {
 impl Conversation {
     /// Applies a poll's result to the command's writes.
     pub(super) fn end_poll(&mut self, writes: WriteRange, result: &ToolResult, origin: EntryOrigin) {
-        let has_exited = result.exit_code.is_some();
+        let Some(exit_code) = result.exit_code else {
+            return self.background.remember_ambiguous_output(&writes, result);
+        };
+        let has_failed_ambiguously = exit_code != 0 && self.background.with_ambiguous_output.contains(&writes.start);
         // If the agent has already repeated the command, it did so without knowing this result. The provisional outcome
         // then stays, because that is what the agent acted on.
-        if has_exited && !self.was_called_again(writes.start) {
+        if !has_failed_ambiguously && !self.was_called_again(writes.start) {
             self.background.polled_to_end.insert(writes.start);
             self.end_writes(writes, result, origin);
         }
