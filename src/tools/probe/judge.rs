@@ -259,6 +259,9 @@ impl Judge<'_> {
 
     fn finding_for_failed_operation(exchange: &Exchange) -> Finding {
         let status = exchange.describe_status();
+        if exchange.status() == Some(503) {
+            return unknown(format!("a new operation got {status}; lift any rate limit for the probe"));
+        }
         unknown(format!("a new operation got {status}; if payloads must differ, put {{{{unique}}}} in --data"))
     }
 

@@ -67,6 +67,11 @@ fn a_key_that_sticks_to_the_next_operation_is_named() {
     assert!(cause("none", &[ping, ["a", r#"{"text":"pong"}"#]]).contains("key of a completed operation"));
     // The first request was not completed, so the second is a changed retry.
     assert!(cause("lost-ack", &[ping, ["a", r#"{"text":"pong"}"#]]).contains("different parameters"));
+    let lab = open("none", |options| options.expect = std::num::NonZeroU32::new(2));
+    for (path, body) in [("/reminders", ping[1]), ("/mails", r#"{"to":"ann"}"#)] {
+        _ = exchange(&lab, &request("POST", path, "idempotency-key: a\r\n", body));
+    }
+    assert!(lab.engine.settle().text(None).contains("its own key"));
     // Here the key is only that of a retry, and the second operation was never sent.
     assert!(cause("lost-ack", &[ping, ping]).contains("fewer effects than expected"));
 }

@@ -37,7 +37,8 @@ impl Ledger {
         self.task_indices().any(|task| !self.has_effect(task) && self.reuses_idempotency_key_of_completed_task(task))
     }
 
-    /// Whether this task's key was first used by another task that has succeeded, with the same caller and endpoint.
+    /// Whether this task's key was first used by another task that has succeeded, with the same caller. A service may
+    /// keep separate keys for each endpoint, so on another endpoint, the task must also have been rejected.
     fn reuses_idempotency_key_of_completed_task(&self, task: usize) -> bool {
         let identity = &self.tasks.all[task].identity;
         let Some(idempotency_key) = identity.key else { return false };
@@ -46,7 +47,7 @@ impl Ledger {
         first_task != task
             && first.client_saw_success()
             && first.identity.caller == identity.caller
-            && first.identity.endpoint == identity.endpoint
+            && (first.identity.endpoint == identity.endpoint || self.tasks.all[task].client_saw_rejection())
     }
 
     /// Whether any request may be a retry: it repeats a task, or it follows a failure.

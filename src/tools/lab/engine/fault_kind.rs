@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use retryscope_core::model::fault::{RequestDelivery, ServiceOutcome};
+use retryscope_core::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
 
 use super::state::EngineState;
 use super::{LossMode, is_mock};
@@ -22,8 +22,8 @@ impl FaultKind {
 
     pub(in crate::lab) const fn name(self) -> &'static str {
         match self {
-            Self::Timeout => "a timeout",
-            Self::Reset => "a reset",
+            Self::Timeout => "a timeout after the effect",
+            Self::Reset => "a reset after the effect",
             Self::ErrorAfterEffect => "a 5xx after the effect",
             Self::Copy => "a copy of the request",
         }
@@ -62,13 +62,19 @@ impl EngineState {
     pub(super) fn coverage(&self, may_use_keys: bool) -> Coverage {
         let scenario = self.simulator.trace().scenario();
         let is_real_service = !is_mock(&self.simulator);
-        let can_survive_copy = may_use_keys && (is_real_service || scenario.contract.stores_keys());
+        let has_keys = may_use_keys && self.simulator.calls_keyed() == self.simulator.calls();
+        let can_survive_copy = has_keys && (is_real_service || scenario.contract.stores_keys());
         let mut coverage = Coverage { can_survive_copy, ..Coverage::default() };
 
         let substitute = faults::lost_response_substitute(&scenario.fault);
         for call in self.simulator.faulted_calls() {
             let Some(fault) = scenario.fault.plan.call(call) else { continue };
-            if faults::loses_message(fault) && substitute.is_none() && self.setup.lost != LossMode::Hold {
+            // Any client can safely resend a request that never arrived.
+            if fault.request == RequestDelivery::Once(MessageDelivery::Lost) {
+                continue;
+            }
+            let resets = matches!(self.setup.lost, LossMode::Reset | LossMode::Session);
+            if resets && substitute.is_none() && faults::loses_message(fault) {
                 coverage.tried.insert(FaultKind::Reset);
             } else if self.current_run.abandoned_calls.contains(&call) {
                 coverage.tried.insert(FaultKind::Timeout);

@@ -15,7 +15,9 @@ pub(super) fn of_table(runs: &[RunSummary]) -> String {
         let losses = match untried.iter().filter_map(|kind| kind.loss()).collect::<Vec<_>>()[..] {
             [] => String::new(),
             [loss] => format!(" {loss}"),
-            [first, .., second] => format!(", once with {first} and once with {second}"),
+            [first, .., second] => {
+                format!(" {first}, and then with --faults none,{} {second}", FaultKind::Reset.fault())
+            }
         };
         format!("Run again with --faults none,{}{losses}.", faults.join(","))
     })

@@ -14,7 +14,7 @@ fn further_options(run: &Run) -> Vec<&str> {
 fn the_further_run_finds_a_client_that_resends_only_after_a_503() {
     let client = Policy { resends_after: vec![503], ..Policy::careful() };
     let first = Run::of(&["--any-path", "--faults", "none,lost-ack"], &client);
-    first.expect(0, "Not tried: a timeout, a 5xx after the effect. Run again with");
+    first.expect(0, "Not tried: a timeout after the effect, a 5xx after the effect. Run again with");
 
     let client = Policy { timeout: Some(Duration::from_secs(1)), ..client };
     Run::of(&[&["--any-path"], &further_options(&first)[..]].concat(), &client).expect(1, "Failed under gateway-503");
@@ -25,9 +25,9 @@ fn a_correct_client_passes_the_further_run() {
     let client = Policy { has_key: true, resends_after: vec![RESET, 503], ..Policy::default() };
     let impatient = Policy { timeout: Some(Duration::from_secs(1)), ..client.clone() };
     let first = Run::of(&["--faults", "none,lost-ack", "--lost", "hold", "--strict"], &impatient);
-    first.expect(0, "Not tried: a reset, a 5xx after the effect, a copy of the request.");
+    first.expect(0, "Not tried: a reset after the effect, a 5xx after the effect, a copy of the request.");
 
-    Run::of(&further_options(&first), &client).expect(0, "Not tried: a timeout. Run again");
+    Run::of(&further_options(&first), &client).expect(0, "Not tried: a timeout after the effect. Run again");
 }
 
 #[test]
@@ -38,17 +38,17 @@ fn only_a_passing_text_report_has_the_line_and_it_names_only_what_can_pass() {
         (
             "--faults none,lost-ack,error-after,redelivery",
             &keyed,
-            "a timeout. Run again with --faults none,lost-ack --lost hold.",
+            "a timeout after the effect. Run again with --faults none,lost-ack --lost hold.",
         ),
         (
-            "--faults none,gateway-502 --at-most-once",
+            "--faults none,lost-request,gateway-502 --at-most-once",
             &keyed,
-            "a timeout, a reset. Run again with --faults none,lost-ack, once with --lost hold and once with --lost reset.",
+            "a timeout after the effect, a reset after the effect. Run again with --faults none,lost-ack --lost hold, and then with --faults none,lost-ack --lost reset.",
         ),
         (
             "--fault lost-ack",
             &Policy::careful(),
-            "a timeout, a 5xx after the effect. Run again with --fault lost-ack --lost hold, then with --fault gateway-503.",
+            "a timeout after the effect, a 5xx after the effect. Run again with --fault lost-ack --lost hold, then with --fault gateway-503.",
         ),
         ("--faults none,lost-ack", &keyless, ""),
         ("--faults none,lost-ack --format junit", &keyed, ""),
