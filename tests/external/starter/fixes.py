@@ -199,8 +199,8 @@ LOCK = threading.Lock()
 MEMORY = {{}}
 READS = itertools.count(1)
 
+# The check races the second new key of each process. Neither goes on until the other has read too.
 def let_both_processes_read():
-    """The check races the second new key of each process. Neither goes on until the other has read too."""
     if next(READS) == 2:
         open(f"read-{{os.getpid()}}", "w").close()
         while len(glob.glob("read-*")) < 2:
