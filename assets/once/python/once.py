@@ -44,7 +44,7 @@ from pathlib import Path
 from time import monotonic
 from typing import Any, Generic, Literal, NamedTuple, Protocol, TypedDict, TypeVar, Union, cast
 
-__version__ = "0.1.12"
+__version__ = "0.1.13"
 
 # Every worker must use the same database, and it must survive a redeploy. The installed package refuses this default.
 DATABASE = Path(__file__).absolute().with_name("once.db")

@@ -21,7 +21,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { debuglog, inspect, isDeepStrictEqual, types } from "node:util";
 
-export const VERSION = "0.1.12";
+export const VERSION = "0.1.13";
 
 const POSTGRES_TABLE = "public.once_operations";
 const ATTEMPTS = 4;
