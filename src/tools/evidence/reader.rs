@@ -12,7 +12,7 @@
 //! - `content` removes the wrappers around a body or a tool's result, and passes the inside to `json` or `text`.
 //! - `json` looks for members that report a failure.
 //! - `text` decides whether a message reports an error, partly by its `opening`, and `error` decides which kind.
-//! - `blank` finds an error whose message is empty.
+//! - `blank` finds an error whose message is empty, and `cause` decides whether its other words explain it.
 //! - `explicit_failure` finds a failure that a message names outright.
 //! - `foreign_field` finds a validator's complaint about a field that the call did not send.
 //! - `status` finds a timeout or the like inside a longer status, such as `queued_timeout`.
@@ -24,6 +24,7 @@
 
 mod arguments;
 mod blank;
+mod cause;
 mod content;
 mod context;
 mod error;

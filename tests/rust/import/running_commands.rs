@@ -119,7 +119,14 @@ fn the_exit_code_in_a_notification_settles_its_own_command() {
         ("repeated first", vec![retry(), exit("3", Some(7))], 1),
         ("output afterwards", vec![exit("3", Some(0)), gateway_error()], 2),
         ("timeout on the way", vec![poll(&format!("Error: timed out\n{STILL_RUNNING}")), exit("3", Some(1))], 2),
-        ("progress on the way", vec![poll(&format!("Sending\n{STILL_RUNNING}")), exit("3", Some(1))], 0),
+        ("progress on the way", vec![poll(&format!("Sending\n{STILL_RUNNING}")), exit("3", Some(1))], 2),
+        ("failure without output", vec![exit("3", Some(1))], 2),
+        ("failure without output, repeated", vec![exit("3", Some(22)), retry()], 1),
+        (
+            "failure, read later",
+            vec![exit("3", Some(22)), poll("HTTP 404\n<shellId: 3 completed with exit code 22>")],
+            0,
+        ),
         ("output before", vec![gateway_error(), exit("3", Some(0))], 2),
     ] {
         let steps: Vec<Step> = [order(STILL_RUNNING)].into_iter().chain(later).collect();
@@ -127,6 +134,24 @@ fn the_exit_code_in_a_notification_settles_its_own_command() {
         assert_eq!(copilot_status(&steps), expected, "{case}");
     }
     assert_eq!(copilot_status(&[order(&format!("Error: timed out\n{STILL_RUNNING}")), exit("3", Some(1))]), 2);
+}
+
+#[test]
+fn an_exit_code_without_output_proves_that_nothing_was_sent_only_for_a_single_request() {
+    for (command, code, expected) in [
+        (ORDER.to_owned(), 6, 0),
+        (format!("cd app && {ORDER}"), 7, 0),
+        ("gh issue create --title Tea".to_owned(), 127, 0),
+        ("gh issue create --title Tea".to_owned(), 7, 2),
+        (format!("{ORDER} --retry 3"), 7, 2),
+        (format!("for try in 1 2; do {ORDER}; done"), 7, 2),
+        (r#"python3 -c 'import requests; requests.post("https://shop.test/orders")'"#.to_owned(), 127, 2),
+    ] {
+        let start = step("bash", json!({"command": command}), STILL_RUNNING);
+        let exit = step(NOTIFICATION, json!({"type": "shell_completed", "shellId": "3", "exitCode": code}), "");
+
+        assert_eq!(copilot_status(&[start, exit]), expected, "{command}: {code}");
+    }
 }
 
 #[test]

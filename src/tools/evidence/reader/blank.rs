@@ -2,104 +2,227 @@
 //!
 //! | An error of no known sort | Is blank |
 //! |---|---|
-//! | No text, `Failed to pay: `, or `{"ok": false, "error": {"message": ""}}` | Yes |
+//! | No text, `Failed to pay: `, or `{"ok": false, "id": 7, "error": {"message": ""}}` | Yes |
+//! | `{"error": {"message": ""}, "request_id": "r1"}` | Yes |
 //! | `{"ok": false}` | No, because it has no message |
-//! | `{"ok": false, "code": 7, "message": ""}` | No, because a status, a code or an exit code names a cause |
+//! | `{"ok": false, "code": 7, "message": ""}`, or `PermissionError: ` | No, because it names a [`cause`] |
+//! | `{"id": 7, "error": {"message": ""}}` | No, because Go writes such an error into a success |
 
-use serde_json::Value;
+use chrono::NaiveDate;
+use serde_json::{Map, Value};
 
 use super::context::DEPTH_MAX;
 use super::json::find_phrases;
 use super::phrases::PhraseList::{
-    self, ErrorDetail, ErrorMember, ExitCodeMember, FailedState, MessageMember, StatusMember, SuccessFlag,
+    self, BookkeepingMember, ErrorDetail, ErrorMember, ExitCodeMember, FailedState, FailureFlag, MessageMember,
+    StatusMember, SuccessFlag, TypeMember,
 };
 use super::rpc::INTERNAL_ERROR;
-use super::{RawResponse, content};
+use super::{RawResponse, cause, content};
 
-/// If the parts of an error differ, the later variant wins.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Explanation {
-    Absent,
-    Empty,
-    Given,
+/// What a response has besides its empty message. If its parts differ, the later variant wins.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Evidence {
+    #[default]
+    Nothing,
+    /// The call has returned something, so it may have succeeded.
+    Data,
+    /// Something marks the call as failed, but does not say why.
+    Failure,
+    Cause,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Findings {
+    has_empty_message: bool,
+    evidence: Evidence,
+}
+
+const EMPTY_MESSAGE: Findings = Findings { has_empty_message: true, evidence: Evidence::Nothing };
+
+impl Findings {
+    fn and(self, other: impl Into<Self>) -> Self {
+        let other = other.into();
+        Self {
+            has_empty_message: self.has_empty_message || other.has_empty_message,
+            evidence: self.evidence.max(other.evidence),
+        }
+    }
+
+    /// Ends a part that is a result of its own, such as an item of a batch. Data around that part is not its data.
+    fn into_result(self) -> Self {
+        let is_only_empty = self.has_empty_message && self.evidence == Evidence::Nothing;
+        if is_only_empty { self.and(Evidence::Failure) } else { self }
+    }
+}
+
+impl From<Evidence> for Findings {
+    fn from(evidence: Evidence) -> Self {
+        Self { has_empty_message: false, evidence }
+    }
+}
+
+/// What surrounds a value. If several members do, the later variant wins.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Section {
+    #[default]
+    Result,
+    Error,
+    /// A member such as `errors` or `fieldErrors`.
+    ErrorList,
+    /// A request's ID or a time.
+    Bookkeeping,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Place {
+    section: Section,
+    is_message: bool,
+    /// Whether the value belongs to a member such as `type`.
+    is_type: bool,
+    depth: usize,
 }
 
 pub(super) fn is_blank_error(response: RawResponse<'_>) -> bool {
-    let explanation = match response {
-        RawResponse::Http { status: 200..=299, body: Some(body) } => of_value(body, true, 0),
-        RawResponse::Rpc(response) => of_value(response, true, 0),
-        RawResponse::Logged { text, .. } => of_text(text, 0),
-        _ => Explanation::Absent,
+    let (findings, is_flagged) = match response {
+        RawResponse::Http { status: 200..=299, body: Some(body) } => (of_root(body, 0), false),
+        RawResponse::Rpc(response) => (of_root(response, 0), !response["error"].is_null()),
+        RawResponse::Logged { text, is_error } => (of_text(text, 0), is_error),
+        _ => return false,
     };
-    explanation == Explanation::Empty
+    let findings = if is_flagged { findings.and(Evidence::Failure) } else { findings };
+    findings.has_empty_message && findings.into_result().evidence == Evidence::Failure
 }
 
-fn of_text(text: &str, depth: usize) -> Explanation {
+fn of_text(text: &str, depth: usize) -> Findings {
     let text = text.trim_start_matches('\u{feff}').trim();
     let (label, body) = text.split_at(text.find(['{', '[']).unwrap_or(text.len()));
     // A number in a label may be a status or a code. But SDKs give `INTERNAL_ERROR` to any exception.
     let is_label = label.trim_end().ends_with(':')
         && !label.replace(&INTERNAL_ERROR.to_string(), "").contains(|it: char| it == '\n' || it.is_ascii_digit());
-    if !label.is_empty() && !is_label {
-        Explanation::Given
-    } else if matches!(body, "" | "[]") {
-        Explanation::Empty
-    } else {
-        content::parse(body).map_or(Explanation::Given, |value| of_whole_value(&value, depth))
+    if !label.is_empty() && (!is_label || cause::is_in_label(label)) {
+        return Evidence::Cause.into();
     }
+
+    let of_body = match body {
+        "" | "[]" => EMPTY_MESSAGE,
+        _ => content::parse(body).map_or(Evidence::Cause.into(), |value| of_whole_value(&value, depth)),
+    };
+    if label.is_empty() { of_body } else { of_body.and(Evidence::Failure) }
 }
 
 /// `{"ok": false}` has no message, but it is the content of the result around it, which is thus not empty.
-fn of_whole_value(value: &Value, depth: usize) -> Explanation {
-    match of_value(value, true, depth + 1) {
-        Explanation::Empty => Explanation::Empty,
-        _ => Explanation::Given,
+fn of_whole_value(value: &Value, depth: usize) -> Findings {
+    let findings = of_root(value, depth + 1);
+    if findings.has_empty_message { findings.into_result() } else { Evidence::Cause.into() }
+}
+
+fn of_root(value: &Value, depth: usize) -> Findings {
+    of_value(value, Place { is_message: true, depth, ..Place::default() })
+}
+
+fn of_value(value: &Value, place: Place) -> Findings {
+    let inner = Place { depth: place.depth + 1, ..place };
+    match value {
+        _ if place.depth > DEPTH_MAX => Evidence::Cause.into(),
+        Value::String(text) if place.is_message => of_text(text, place.depth),
+        Value::Array(items) => items.iter().fold(Findings::default(), |findings, item| {
+            let of_item = of_value(item, inner);
+            findings.and(if item["error"].is_null() { of_item } else { of_item.into_result() })
+        }),
+        Value::Object(members) => of_object(members, inner),
+        _ => of_scalar(value, place).into(),
     }
 }
 
-fn of_value(value: &Value, is_message: bool, depth: usize) -> Explanation {
-    let parts = match value {
-        _ if depth > DEPTH_MAX => Some(Explanation::Given),
-        Value::String(text) if is_message => Some(of_text(text, depth)),
-        Value::Array(items) => items.iter().map(|item| of_value(item, is_message, depth + 1)).max(),
-        Value::Object(members) => {
-            // Go writes an empty error into a success: `{"success": true, "error": {"message": ""}}`.
-            let is_success = members.iter().any(|(name, value)| *value == true && find_phrases(name).has(SuccessFlag));
-            let read = members.iter().filter(|(name, _)| !(is_success && find_phrases(name).has(ErrorMember)));
-            read.map(|(name, value)| of_member(name, value, depth + 1)).max()
+fn of_object(members: &Map<String, Value>, place: Place) -> Findings {
+    let is_success = members.iter().any(|(name, value)| *value == true && find_phrases(name).has(SuccessFlag));
+    let has_error = members.iter().any(|(name, value)| !value.is_null() && find_phrases(name).has(ErrorMember));
+
+    let mut findings = Findings::default();
+    for (name, value) in members {
+        let is_error_in_success = is_success && find_phrases(name).has(ErrorMember);
+        // A draft is not sent either.
+        let may_be_draft = !has_error && name.eq_ignore_ascii_case("sent") && is_false(value);
+        if is_error_in_success || may_be_draft {
+            continue;
         }
-        _ => None,
-    };
-    parts.unwrap_or(Explanation::Absent)
+        let member = of_member(name, value, place);
+        // The `id` of JSON-RPC is no data of the result.
+        findings = findings.and(if members.contains_key("jsonrpc") { member.into_result() } else { member });
+    }
+    findings
 }
 
-fn of_member(name: &str, value: &Value, depth: usize) -> Explanation {
+fn of_member(name: &str, value: &Value, outer: Place) -> Findings {
     let roles = find_phrases(name);
     let has_role = |lists: &[PhraseList]| lists.iter().any(|list| roles.has(*list));
+    let section = if roles.has(BookkeepingMember) {
+        Section::Bookkeeping
+    } else if roles.words.last().is_some_and(|word| word.text == "errors") {
+        Section::ErrorList
+    } else if has_role(&[ErrorMember, ErrorDetail]) {
+        Section::Error
+    } else {
+        Section::Result
+    };
+    let place = Place {
+        section: section.max(outer.section),
+        is_message: name == "text" || has_role(&[ErrorMember, ErrorDetail, MessageMember]),
+        is_type: roles.has(TypeMember),
+        depth: outer.depth,
+    };
+
     match (name, value) {
         // Java's `TimeoutException` has the message `null`.
-        ("message", Value::Null) | ("isError" | "is_error", Value::Bool(true)) => Explanation::Empty,
-        (_, Value::Null) => Explanation::Absent,
-        ("structuredContent", _) => of_whole_value(value, depth),
+        ("message", Value::Null) => EMPTY_MESSAGE,
+        ("isError" | "is_error", Value::Bool(true)) => EMPTY_MESSAGE.and(Evidence::Failure),
+        (_, Value::Null) => Findings::default(),
+        ("structuredContent", _) => of_whole_value(value, place.depth),
         // JavaScript's `JSON.stringify` writes any exception as `{}`.
-        ("error", Value::Object(members)) if members.is_empty() => Explanation::Empty,
-        // The exit code 0 and the status 200 name no cause.
-        (_, Value::Number(_)) if *value == 0 || *value == 200 || *value == INTERNAL_ERROR => Explanation::Absent,
-        (_, Value::Number(_)) => {
-            if has_role(&[ErrorMember, ErrorDetail, StatusMember, ExitCodeMember]) {
-                Explanation::Given
-            } else {
-                Explanation::Absent
+        ("error", Value::Object(members)) if members.is_empty() => EMPTY_MESSAGE,
+        _ if roles.has(SuccessFlag) && is_false(value) => Evidence::Failure.into(),
+        (_, Value::Bool(true)) if roles.has(FailureFlag) => Evidence::Failure.into(),
+        (_, Value::Number(code)) if has_role(&[ErrorMember, ErrorDetail, StatusMember, ExitCodeMember]) => {
+            match code.as_i64() {
+                Some(0 | 200) => Findings::default(),
+                Some(INTERNAL_ERROR) => Evidence::Failure.into(),
+                _ => Evidence::Cause.into(),
             }
         }
         // A status such as "error" says no more than `"ok": false`.
         (_, Value::String(status)) if roles.has(StatusMember) => {
-            if find_phrases(status).has(FailedState) {
-                Explanation::Absent
-            } else {
-                Explanation::Given
-            }
+            let only_fails = find_phrases(status).has(FailedState) && !cause::is_in_name(status);
+            if only_fails { Evidence::Failure.into() } else { Evidence::Cause.into() }
         }
-        _ => of_value(value, name == "text" || has_role(&[ErrorMember, ErrorDetail, MessageMember]), depth),
+        _ => of_value(value, place),
     }
+}
+
+/// Reads a value that is no message. Go writes `0`, `false` and `""` in the places of other languages' `null`.
+fn of_scalar(value: &Value, place: Place) -> Evidence {
+    let text = value.as_str().map(str::trim);
+    let is_unset = value.is_null() || *value == false || value.as_f64() == Some(0.0) || text == Some("");
+    let is_time = text.is_some_and(|text| NaiveDate::parse_and_remainder(text, "%Y-%m-%d").is_ok());
+    if is_unset || is_time || place.section == Section::Bookkeeping {
+        return Evidence::Nothing;
+    }
+
+    let text = text.unwrap_or_default();
+    let has_spaces = text.contains(' ');
+    if place.section == Section::Result {
+        // Outside an error, a type may also be that of the returned object.
+        let is_name = place.is_type && !has_spaces;
+        return match (is_name && cause::is_in_name(text), is_name && find_phrases(text).has(FailedState)) {
+            (true, _) => Evidence::Cause,
+            (false, true) => Evidence::Failure,
+            (false, false) => Evidence::Data,
+        };
+    }
+    let describes_error = place.is_type || (has_spaces && (place.section == Section::ErrorList || text.ends_with('.')));
+    if describes_error && cause::is_in_description(text) { Evidence::Cause } else { Evidence::Failure }
+}
+
+fn is_false(value: &Value) -> bool {
+    *value == false || *value == "false"
 }

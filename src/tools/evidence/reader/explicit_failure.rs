@@ -35,6 +35,17 @@ fn highest_status(matches: &PhraseMatches, is_wanted: fn(Reason) -> bool) -> Opt
     statuses.max().map(http::classify_relayed_status)
 }
 
+/// The lists in which [`find`] looks for an ambiguous failure.
+pub(super) const AMBIGUOUS_LISTS: [PhraseList; 7] = [
+    PhraseList::Status,
+    PhraseList::GatewayTimeout,
+    PhraseList::Timeout,
+    PhraseList::Disconnect,
+    PhraseList::ServerError,
+    PhraseList::Killed,
+    PhraseList::UnknownOutcome,
+];
+
 /// All these reasons are ambiguous, so the order only picks the cause to report. For example, "gateway timeout" comes
 /// before the less specific "timeout".
 fn ambiguous_phrase(matches: &PhraseMatches) -> Option<Reason> {

@@ -21,6 +21,7 @@ use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 use std::sync::LazyLock;
 
+use regex::Regex;
 use strum::EnumString;
 
 use crate::evidence::words;
@@ -80,6 +81,10 @@ pub(super) enum PhraseList {
     /// `Error POSTing to endpoint`
     #[strum(serialize = "body-wrapper")]
     HttpBodyPrefix,
+    /// A cause before an empty message: `PermissionError`
+    SpecificCause,
+    /// Words before an empty message that give no cause: "Please try again"
+    Vague,
     /// "after 5 attempts"
     SeveralAttempts,
     /// "attempts left"
@@ -175,6 +180,9 @@ pub(super) enum PhraseList {
     /// The name `code` or `cause`
     ErrorDetail,
     MessageMember,
+    TypeMember,
+    /// The name `request_id` or `timestamp`
+    BookkeepingMember,
 }
 
 /// A text, and the phrases in it.
@@ -331,6 +339,21 @@ pub(super) fn entries() -> impl Iterator<Item = (Phrase, &'static str)> {
         let (phrase, example) = line.split_once(" | ").expect("each phrase has an example");
         Some((Phrase::parse(list.expect("each phrase is in a section"), phrase.trim()), example))
     })
+}
+
+/// A fast test for lower-case text that may contain a phrase of these lists. It looks for the letters of the phrase's
+/// words in their order, so it accepts more than [`PhraseMatches`] finds.
+pub(super) fn prefilter(lists: &[PhraseList]) -> Regex {
+    let letters = |pattern: &&'static str| match *pattern {
+        ".." | "1+" | "2+" => "",
+        "4xx" => "4[0-9][0-9]",
+        "5xx" => "5[0-9][0-9]",
+        word => word.trim_matches('*'),
+    };
+    let phrases = entries().map(|(phrase, _)| phrase).filter(|phrase| lists.contains(&phrase.list));
+    let alternatives: Vec<_> =
+        phrases.map(|phrase| phrase.patterns.iter().map(letters).collect::<Vec<_>>().join(".*")).collect();
+    Regex::new(&alternatives.join("|")).expect("the words of a phrase are letters and digits")
 }
 
 #[derive(Default)]

@@ -88,7 +88,17 @@ fn classify_result(result: &Value, context: Context<'_>) -> Classification {
     if is_error && result["content"][0]["text"].as_str().is_some_and(|text| is_input_error(text, context.tool)) {
         return Reason::InvalidRequest.into();
     }
+    // Other members, such as `_meta`, explain nothing, because the model does not see them.
+    if is_error && is_blank(result) {
+        return Reason::ErrorWithoutCause.into();
+    }
     content::classify_tool_result(result, context)
+}
+
+/// Whether a result has only empty text, as SDKs return for an exception without a message.
+fn is_blank(result: &Value) -> bool {
+    let is_blank_block = |block: &Value| block["text"].as_str().is_some_and(|text| text.trim().is_empty());
+    result["structuredContent"].is_null() && result["content"].as_array().into_iter().flatten().all(is_blank_block)
 }
 
 /// Whether an SDK wrote this message before it ran the tool.

@@ -24,12 +24,15 @@ use crate::import::task::CallOutcome;
 
 /// How a command line runs one write, and what it runs before and after that write.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(in crate::import) struct PlaceInCommand {
     /// What must happen before the write can run, such as `cd app` in `cd app && curl ...`.
     pub preconditions: Preconditions,
     pub program_kind: ProgramKind,
     /// Whether the shell left it running, with `&`.
     pub is_detached: bool,
+    /// Whether it may run more than once, as in a loop or with curl's `--retry`.
+    pub may_repeat: bool,
     /// How much of its standard output the line prints. `curl URL > out` prints none, unless `cat out` follows.
     pub visibility: OutputVisibility,
     /// Whether nothing that can fail runs after it. Otherwise an error may be a later command's.
@@ -45,6 +48,7 @@ impl PlaceInCommand {
             preconditions: Preconditions::default(),
             program_kind,
             is_detached: false,
+            may_repeat: false,
             visibility: OutputVisibility::PrintedToEnd,
             is_last_fallible_step: true,
             is_followed_by_curl: false,
@@ -70,6 +74,16 @@ impl PlaceInCommand {
             self.outcome_after_error_in_line(output)
         } else {
             self.outcome_without_error_flag(output)
+        }
+    }
+
+    /// Whether output that nobody has read could overturn the `outcome` that the exit code alone suggests. After exit
+    /// code 1, that output may report a timeout. After curl's 7, it can do so only for an earlier request.
+    pub(in crate::import) fn needs_output_to_confirm(&self, outcome: CallOutcome) -> bool {
+        let sends_one_request = !self.may_repeat && self.program_kind != ProgramKind::Script;
+        match outcome {
+            CallOutcome::NotSent => !sends_one_request,
+            _ => !outcome.is_ambiguous(),
         }
     }
 

@@ -53,6 +53,8 @@ struct Scope {
     depth: usize,
     /// Whether the command runs in the background, and the shell does not wait for it.
     is_detached: bool,
+    /// Whether the command may run more than once, as in a loop or with curl's `--retry`.
+    may_repeat: bool,
     /// How much of the command's output reaches the log. None does after `curl ... > out`, unless `cat out` follows.
     visibility: OutputVisibility,
     /// What must happen before the command can run, such as entering `app` in `cd app && curl ...`.
@@ -106,7 +108,12 @@ impl Finder {
             let is_detached = scope.is_detached || (command.is_detached && !waits_for_background);
             // A wrapper can hide the output too, as in `sh -c 'curl ...' > out`. So the lower visibility applies.
             let visibility = scope.visibility.min(OutputVisibility::of(&command, file_printed_last.as_ref()));
-            self.search_command(command, &Scope { is_detached, visibility, preconditions, ..scope.clone() });
+            let may_repeat =
+                scope.may_repeat || command.line_has_nesting || command.words.iter().any(|word| word == "--retry");
+            self.search_command(
+                command,
+                &Scope { is_detached, may_repeat, visibility, preconditions, ..scope.clone() },
+            );
         }
     }
 
@@ -208,6 +215,7 @@ impl Finder {
     fn add_write(&mut self, write: ProgramWrite, origin: WriteOrigin, scope: &Scope) {
         let place = PlaceInCommand {
             is_detached: scope.is_detached,
+            may_repeat: scope.may_repeat,
             visibility: scope.visibility,
             preconditions: scope.preconditions.clone(),
             ..PlaceInCommand::new(write.program_kind)

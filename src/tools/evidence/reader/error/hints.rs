@@ -4,11 +4,14 @@
 //! The hints are [phrases](crate::evidence::reader::phrases), some of which must share a clause.
 
 use std::collections::HashSet;
+use std::sync::LazyLock;
+
+use regex::Regex;
 
 use super::message::ErrorMessage;
 use super::unlabelled_status;
 use crate::evidence::reader::lines::{self, FirstAndLastLine};
-use crate::evidence::reader::phrases::{PhraseList, PhraseMatches};
+use crate::evidence::reader::phrases::{self, PhraseList, PhraseMatches};
 use crate::evidence::reader::{Reason, explicit_failure};
 
 /// The ambiguous failure at which a message hints.
@@ -64,6 +67,11 @@ pub(super) fn hides_earlier_attempts(message: &ErrorMessage<'_>, explicit: Optio
 
 /// Whether an error ends with a connection that was not made, and an earlier line reports a timeout or the like.
 fn lists_ambiguous_attempt(message: &ErrorMessage<'_>, text: &str) -> bool {
+    // An error can have many thousands of lines, and few of them are worth matching.
+    static MAY_BE_AMBIGUOUS: LazyLock<Regex> = LazyLock::new(|| {
+        phrases::prefilter(&[explicit_failure::AMBIGUOUS_LISTS.as_slice(), &[PhraseList::BareTimeout]].concat())
+    });
+
     let phrases_in =
         |line| PhraseMatches::new(&FirstAndLastLine::new(line, message.arguments, lines::BYTES_KEPT_PER_END).first);
     let own_lines = || {
@@ -71,7 +79,7 @@ fn lists_ambiguous_attempt(message: &ErrorMessage<'_>, text: &str) -> bool {
             .filter(|line| !lines::only_closes_brackets(line.trim()))
     };
     own_lines().last().is_some_and(|line| explicit_failure::find(&phrases_in(line)) == Some(Reason::ToolReportsNotSent))
-        && own_lines().map(phrases_in).any(|matches| {
+        && own_lines().filter(|line| MAY_BE_AMBIGUOUS.is_match(&line.to_lowercase())).map(phrases_in).any(|matches| {
             // "Attempt 1: timeout" reports one, and "timeout: 30" does not.
             let ends_with_timeout =
                 matches.word_ranges(PhraseList::BareTimeout).any(|at| at.end == matches.words.len());

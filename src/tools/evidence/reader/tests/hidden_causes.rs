@@ -58,6 +58,151 @@ fn an_empty_message_hides_the_cause() {
     }
 }
 
+/// How the guard, `import` and the lab each read a result without an error flag.
+fn read_unflagged_everywhere(text: &str) -> [Reason; 3] {
+    [read_unflagged(text), read_logged(text, Unflagged), read_http(200, text)]
+}
+
+#[test]
+fn an_empty_error_beside_data_hides_nothing() {
+    for text in [
+        r#"{"id": "a1", "error": {"code": 0, "message": ""}}"#,
+        r#"{"data": {"id": "a1"}, "error": {"code": 0, "message": ""}}"#,
+        r#"{"id": "inv_1", "sent": false, "message": null, "total": 5}"#,
+        r#"{"path":"/tmp/a","bytes":12,"error":{"code":0,"message":"","details":null,"retryable":false}}"#,
+        r#"{"result":{"id":"a1"},"error":{"Code":"","Message":"","At":"0001-01-01T00:00:00Z"},"request_id":"r1"}"#,
+        r#"{"code":200,"deleted":true,"error":{"message":""}}"#,
+        r#"{"id":"a1","title":"Fix error","items":[{"description":""}],"error":{"message":""}}"#,
+        r#"[{"id":"a1","error":{"message":""}},{"id":"a2","error":{"message":""}}]"#,
+        r#"{"jsonrpc":"2.0","id":1,"result":{"id":"a1","error":{"message":""}}}"#,
+        "{'id': 'a1', 'sent': False, 'description': ''}",
+    ] {
+        for reason in read_unflagged_everywhere(text) {
+            assert_eq!(reason, Reason::OtherError, "{text}");
+        }
+    }
+}
+
+#[test]
+fn an_unflagged_result_that_is_marked_as_failed_or_has_no_data_is_doubted() {
+    for text in [
+        r#"{"success": false, "error": ""}"#,
+        r#"{"success": false, "error": {}}"#,
+        r#"{"status": "error", "message": null}"#,
+        "The call may have completed before the link dropped.",
+        r#"{"success": false, "error": {"message": ""}, "request_id": "r1"}"#,
+        r#"{"sent":false,"error":"","to":"a@example.com"}"#,
+        r#"{"error":{"message":""},"request_id":"r1"}"#,
+        r#"{"errors":[{"message":""}],"data":null}"#,
+        r#"{"id":"a1","success":false,"error":{"code":0,"message":""}}"#,
+        r#"{"id":"a1","status":"failed","error":{"message":""}}"#,
+        r#"{"id":"a1","type":"error","error":{"message":""}}"#,
+        r#"{"id":"a1","error":true,"message":""}"#,
+        r#"{"id":"a1","error":{"name":"Error","message":""}}"#,
+        r#"{"id":"a1","error":{"code":-32603,"message":""}}"#,
+        r#"{"id":"a1","error":"RuntimeError: "}"#,
+        r#"Error: {"id":"a1","error":{"message":""}}"#,
+        r#"{"id":"","count":0,"items":[],"error":{"code":0,"message":""}}"#,
+        r#"{"error":{"message":""},"meta":{"requestId":"r1","when":"2027-01-04T10:00:00Z"},"duration_ms":30001}"#,
+        r#"{"jsonrpc":"2.0","id":1,"error":{"code":0,"message":""}}"#,
+        r#"{"jsonrpc":"2.0","id":1,"result":{"error":{"message":""}}}"#,
+        r#"[{"id":"a1"},{"error":{"message":""}}]"#,
+        r#"{"sent":false,"message":""}"#,
+        r#"{"success":false,"name":"Ada Lovelace","type":"bank_transfer","error":""}"#,
+    ] {
+        for reason in read_unflagged_everywhere(text) {
+            assert!(reason.hides_cause_or_outcome(), "{text}: {reason:?}");
+        }
+    }
+}
+
+#[test]
+fn an_error_that_names_its_cause_elsewhere_hides_nothing() {
+    for text in [
+        r#"{"success": false, "message": null, "errors": {"qty": ["Pick at least one."]}}"#,
+        r#"{"error": {"type": "QUOTA_REACHED", "message": ""}}"#,
+        "An error occurred (ConditionalCheckFailedException) when calling the PutItem operation: ",
+        "Error from server (Forbidden): ",
+        "PermissionError: ",
+        "No calendar is called Work. Available calendars: []",
+        "Bad Request: ",
+        "HTTP 401: wrong code, 2 attempts left",
+        "HTTP 429: 5 attempts per minute",
+        "Could not find a step named 'Done'. Available steps: ",
+        "Error executing tool pay: No calendar is called Work. Available calendars: []",
+        "Failed to book: the room is booked. Free rooms: []",
+        "Unknown project 'x'. Please choose one of: ",
+        "Error from server (NotFound): ",
+        "An error occurred (BucketNotEmpty) when calling the DeleteBucket operation: ",
+        "Failed to pay: shop.errors.CardExpiredError: ",
+        "Conflict: ",
+        r#"{"error":{"name":"PermissionError","message":""}}"#,
+        r#"{"success":false,"type":"QUOTA_REACHED","message":""}"#,
+        r#"{"success":false,"message":"","fieldErrors":{"qty":"too small"}}"#,
+        r#"{"id":"a1","status":"declined","message":null}"#,
+    ] {
+        assert_hides_cause(text, false);
+    }
+}
+
+#[test]
+fn general_words_around_an_empty_message_name_no_cause() {
+    for text in [
+        "",
+        "Failed to pay: ",
+        "Exception: ",
+        "RuntimeError: ",
+        "WriteError: ",
+        "Payment failed. Details: ",
+        r#"{"type":"error","error":{"type":"api_error","message":""}}"#,
+        "StripeError: ",
+        "AgentRunError: ",
+        "PaymentFailedError: ",
+        "ClosedResourceError: ",
+        "EndOfStream: ",
+        "RemoteProtocolError: ",
+        "ChunkedEncodingError: ",
+        "httpx.HTTPError: ",
+        "An unexpected error occurred: ",
+        "Payment API returned: ",
+        "create order: post request: ",
+        "Failed to set permission: ",
+        "Failed to pay in full: ",
+        "Failed to post 'Hello there. See you soon. Bye': ",
+        "Something went wrong. Please try again. Details: ",
+        "Could not create the order. Reason: ",
+        "Error: The payment failed. Stripe said: ",
+        r#"{"id":"a1","error":{"code":0,"message":""}}"#,
+        r#"{"error":{"type":"system","name":"FetchError","message":""}}"#,
+        r#"{"error":{"message":"","request_id":"req_abc","url":"https://shop.test/pay","stack":"Error\n    at pay"}}"#,
+        r#"{"errors":[{"message":"","path":["duplicateOrder"],"time":"Mon, 4 Jan"}]}"#,
+        r#"{"success":false,"message":null,"errors":{"base":["Payment failed."]}}"#,
+    ] {
+        assert_hides_cause(text, true);
+    }
+}
+
+#[test]
+fn the_metadata_of_an_empty_result_names_no_cause() {
+    let response = json!({"result": {"content": [], "isError": true, "_meta": {"type": "QUOTA_REACHED"}}});
+
+    assert_eq!(classify(RawResponse::Rpc(&response), PAY_CALL).reason, Reason::ErrorWithoutCause);
+}
+
+#[test]
+fn the_filter_for_long_errors_passes_every_ambiguous_phrase() {
+    let lists = explicit_failure::AMBIGUOUS_LISTS;
+    let filter = phrases::prefilter(&lists);
+    for (phrase, example) in phrases::entries() {
+        let is_ambiguous =
+            explicit_failure::find(&phrases::PhraseMatches::new(example)).is_some_and(Reason::is_ambiguous);
+        if is_ambiguous || lists.contains(&phrase.list) {
+            assert!(filter.is_match(&example.to_lowercase()), "{example}");
+        }
+    }
+    assert!(!filter.is_match("step 7 of the batch went on as planned"));
+}
+
 #[test]
 fn only_attempts_that_were_made_hide_a_cause() {
     for (text, hides_cause) in [

@@ -85,6 +85,10 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         PhraseList::NotStarted => flagged == Reason::ProgramNotStarted,
         // "Error executing tool pay" gives no cause.
         PhraseList::GenericError => flagged == Reason::ErrorWithoutCause,
+        // Each of these examples has an empty message.
+        PhraseList::SpecificCause | PhraseList::TypeMember => flagged == Reason::OtherError,
+        PhraseList::Vague => flagged == Reason::ErrorWithoutCause,
+        PhraseList::BookkeepingMember => unflagged == Reason::ErrorWithoutCause,
         // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
         PhraseList::HttpBodyPrefix => flagged == Reason::ErrorWithoutCause,
         PhraseList::BadResponse | PhraseList::DecoderError => flagged == Reason::BadUpstreamResponse,

@@ -85,11 +85,19 @@ impl Conversation {
         }
     }
 
-    /// A notice has only an exit code. So it never replaces the result of a poll, which has the output too.
+    /// A notice has only an exit code. So it never replaces the result of a poll, which has the output too, and most
+    /// failures leave the outcome unknown.
     pub(super) fn end_command(&mut self, shell_id: &str, exit_code: i64, origin: EntryOrigin) {
         let writes = self.background.writes_by_handle.get("shellId").and_then(|commands| commands.get(shell_id));
-        if let Some(writes) = writes.filter(|writes| !self.background.polled_to_end.contains(&writes.start)) {
-            let result = ToolResult { is_error: exit_code != 0, exit_code: Some(exit_code), ..ToolResult::default() };
+        let Some(writes) = writes.filter(|writes| !self.background.polled_to_end.contains(&writes.start)) else {
+            return;
+        };
+
+        let result = ToolResult { is_error: exit_code != 0, exit_code: Some(exit_code), ..ToolResult::default() };
+        let needs_output = self.writes[writes.clone()].iter().any(|write| {
+            write.place_in_command.as_ref().is_none_or(|place| place.needs_output_to_confirm(write.outcome(&result)))
+        });
+        if exit_code == 0 || !needs_output {
             self.end_poll(writes.clone(), &result, origin);
         }
     }

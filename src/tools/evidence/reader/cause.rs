@@ -1,0 +1,51 @@
+//! An error's message is [empty](super::blank). Do its other words say why the call failed?
+//!
+//! | Words | Name a cause | Name none |
+//! |---|---|---|
+//! | A name | `PermissionError`, `CardExpiredError`, `Bad Request` | `RuntimeError`, `StripeError`, `WriteError` |
+//! | A description | `OVER_BUDGET`, "No calendar is called Work." | `api_error`, "Payment failed." |
+//!
+//! Most names and labels say only where the call failed, so one counts only if it is recognised. A description is
+//! there to explain the error, so it counts unless it is vague.
+
+use super::json::find_phrases;
+use super::lines::{QuotesToRemove, mask_quotations, truncate_middle};
+use super::phrases::PhraseList::{
+    Break, Channel, Confirmation, ErrorOpening, FailedState, LateFailure, Negation, Refusal, SpecificCause, Vague,
+};
+
+/// Reads the text before an empty message, such as "No calendar is called Work. Available calendars:".
+pub(super) fn is_in_label(label: &str) -> bool {
+    let label = mask_quotations(&truncate_middle(label), QuotesToRemove::All).replace(['!', '?'], ".");
+    // In "Failed to book: The room is taken.", only the part after the colon can explain.
+    let mut earlier_sentences = label.rsplit(". ").skip(1).filter_map(|sentence| sentence.rsplit(": ").next());
+    earlier_sentences.any(|sentence| sentence.contains(' ') && is_in_description(sentence)) || is_in_name(&label)
+}
+
+/// Looks for a recognised cause in each clause of a name or a label, such as "Error from server (Forbidden)".
+pub(super) fn is_in_name(text: &str) -> bool {
+    truncate_middle(text).split([':', '.', '(', ')']).map(str::trim).any(|clause| {
+        let phrases = find_phrases(clause);
+        phrases.has(SpecificCause) || (phrases.has(Refusal) && !phrases.has(LateFailure)) || states_condition(clause)
+    })
+}
+
+/// Reads a sentence, or the type of an error.
+pub(super) fn is_in_description(text: &str) -> bool {
+    is_in_name(text) || is_specific(text)
+}
+
+/// Whether the name of an exception is a statement, as `CardExpiredError` and `BucketNotEmpty` are.
+fn states_condition(name: &str) -> bool {
+    if !name.starts_with(char::is_uppercase) || !name.chars().all(char::is_alphabetic) {
+        return false;
+    }
+    let statement = name.trim_end_matches("Error").trim_end_matches("Exception");
+    (statement.ends_with("ed") || find_phrases(statement).has(Negation)) && is_specific(statement)
+}
+
+fn is_specific(text: &str) -> bool {
+    let phrases = find_phrases(text);
+    let names_no_cause = [Vague, ErrorOpening, FailedState, Confirmation, Channel, Break];
+    phrases.words.len() > 1 && !names_no_cause.into_iter().any(|list| phrases.has(list))
+}
