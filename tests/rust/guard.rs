@@ -13,6 +13,7 @@ mod kill;
 mod lost_writes;
 mod protocol;
 mod questions;
+mod resolved_too_early;
 mod retries;
 mod tasks;
 mod transport;

@@ -70,10 +70,12 @@ enum GuardSubcommand {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct ResolutionFlags {
-    /// It took effect: tell the next retry that it is done
+    /// It took effect, or you will do the work by hand
+    ///
+    /// A repeat can still be sent, so remove that task from the agent before you restart it.
     #[arg(long)]
     applied: bool,
-    /// It had no effect and will have none: allow a retry
+    /// It had no effect and will have none, and the agent should try again
     #[arg(long)]
     not_applied: bool,
 }
@@ -116,7 +118,8 @@ fn list(journal: &Path, is_default_journal: bool, format: Format) -> Result<Stri
     let option = if is_default_journal { String::new() } else { format!(" {}", guard_journal_option(journal)) };
     _ = writeln!(
         text,
-        "First {GUARD_WAIT_BEFORE_CHECK}, and then look.\n\
+        "Stop the agent if it is still running, and list the calls again.\n\
+         Then {GUARD_WAIT_BEFORE_CHECK}, and look.\n\
          For each call, record whether it took effect: retryscope guard resolve ID...{option} --applied|--not-applied"
     );
     Ok(text)
@@ -155,7 +158,7 @@ fn resolve(journal: &Path, ids: &[i64], flags: &ResolutionFlags) -> Result<Strin
     }
 
     let consequence = if flags.applied {
-        "applied. The next retry will be told that it is done"
+        "applied. A repeat can still be sent, so remove that task from the agent"
     } else {
         "not applied. A retry will be sent"
     };

@@ -11,6 +11,7 @@ mod discovery;
 mod long_line;
 mod questions;
 mod relayed_writes;
+mod resolved_sends;
 mod server;
 mod shutdown;
 mod task_outcome;
@@ -137,6 +138,8 @@ struct OpenSend {
     has_server_made_request: bool,
     /// Whether the server was told to cancel it. It then owes no response.
     is_cancelled: bool,
+    /// Whether the server has reported a success for another send of the same call.
+    has_other_send_succeeded: bool,
 }
 
 /// A request that passed unchanged.
@@ -229,6 +232,7 @@ impl Proxy<'_> {
                         response_overdue_at,
                         has_server_made_request: false,
                         is_cancelled: false,
+                        has_other_send_succeeded: false,
                     };
                     self.open_sends.insert(id, send);
                 }

@@ -27,6 +27,13 @@ use crate::evidence::reader::background_task_id;
 use crate::mcp::message::Message;
 use crate::mcp::rpc::{self, ErrorCode};
 
+/// The JSON-RPC ID under which the journal stores a success if another send of the call may take effect too. No client
+/// sees it, because every reply gets the ID of its request.
+pub(super) const SENT_TWICE_ID: &str = "retryscope-guard-sent-twice";
+/// `import` does not take this for a replay, and so does not count the earlier calls as one effect.
+const SENT_TWICE_NOTE: &str = "That call was sent again after a person resolved it, so it may have taken effect twice. \
+    Tell the user. This is a replay of one result.";
+
 #[derive(Debug)]
 pub(super) struct Reply {
     pub(super) line: String,
@@ -125,7 +132,8 @@ impl ReplyComposer<'_> {
             return Reply::new(self.error(&text));
         }
 
-        let note = format!("{PREFIX} {opening} {REPLAY_NOTE}");
+        let ending = if response.id() == SENT_TWICE_ID { SENT_TWICE_NOTE } else { REPLAY_NOTE };
+        let note = format!("{PREFIX} {opening} {ending}");
         let marked = mark_replay(response, &note);
         Reply::new(self.with_request_id(marked.as_ref().unwrap_or(response)))
     }

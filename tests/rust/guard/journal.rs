@@ -125,7 +125,8 @@ fn the_list_shows_a_call_as_safe_text() {
         key: "k\u{202e}"
         response: timed out\u{1b}[2J
 
-    First wait for slow requests and for the service's search to catch up, and then look.
+    Stop the agent if it is still running, and list the calls again.
+    Then wait for slow requests and for the service's search to catch up, and look.
     For each call, record whether it took effect: retryscope guard resolve ID... --applied|--not-applied
     "#);
 }

@@ -132,6 +132,23 @@ fn after_applied_one_retry_is_told_that_it_is_done_whatever_the_output_schema() 
 }
 
 #[test]
+fn applied_promises_nothing_because_the_repeat_of_an_old_call_is_sent_after_one_warning() {
+    let setup = Setup::new();
+    setup.start(&[]).completes("send", &mail("hi"), &failure("502 Bad Gateway"));
+    setup.pass_minutes(11);
+
+    let (_, output, _) = setup.run(&["resolve", "1", "--applied"]);
+
+    assert_eq!(
+        output,
+        "Call 1 is resolved as applied. A repeat can still be sent, so remove that task from the agent.\n"
+    );
+    let mut guard = setup.start(&[]);
+    assert!(!guard.forwards("send", &mail("hi")));
+    assert!(guard.forwards("send", &mail("hi")));
+}
+
+#[test]
 fn several_calls_are_resolved_together_or_not_at_all() {
     let setup = Setup::new();
     let mut guard = setup.start(&[]);

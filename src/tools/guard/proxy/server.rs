@@ -114,7 +114,9 @@ impl Proxy<'_> {
             self.background_task_schemas.insert(id, schema);
         }
 
-        let text = response.map(|response| response.text.as_str());
+        let success = response.filter(|_| outcome.state().is_success());
+        let marked = success.and_then(|response| self.mark_if_sent_twice(send, response));
+        let text = marked.as_deref().or(response.map(|response| response.text.as_str()));
         let actions = self.coordinator.finish_send(&mut self.journal, send.send_id, outcome, text, now());
         self.perform(actions);
     }
