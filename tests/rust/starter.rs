@@ -228,7 +228,7 @@ fn every_link_in_a_readme_works_in_the_repository_and_in_a_written_starter() {
 /// `.ci/starter` takes the manual's steps with the real `once`.
 #[test]
 fn the_guide_and_the_manual_print_the_same_review_and_no_other_page_has_one() {
-    let review = Regex::new(r"(?s)One person takes these steps\..*?refund any second charge\.\n").unwrap();
+    let review = Regex::new(r"(?s)One person takes these steps\..*?repeat the previous step\.\n").unwrap();
     let pages = pages();
 
     let reviews: Vec<&str> = pages.iter().filter_map(|page| Some(review.find(page)?.as_str())).collect();

@@ -8,7 +8,7 @@ use super::Language;
 const SOURCE: &str = include_str!("../../../assets/once/manual.md");
 
 /// Each pair is the whole text between two backticks, in Python and in TypeScript.
-const NAMES: [(&str, &str); 19] = [
+const NAMES: [(&str, &str); 18] = [
     ("agent.py", "agent.ts"),
     ("once.py", "once.ts"),
     ("service.py", "service.ts"),
@@ -21,7 +21,6 @@ const NAMES: [(&str, &str); 19] = [
     ("in_flight", "inFlight"),
     ("key_lifetime_seconds", "keyLifetimeMs"),
     ("max_network_retries", "maxNetworkRetries"),
-    ("open_attempts", "openAttempts"),
     ("operation_id", "operationId"),
     ("other_keys", "otherKeys"),
     ("retry_after_seconds", "retryAfterMs"),

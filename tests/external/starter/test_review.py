@@ -1,7 +1,10 @@
-"""A person who takes the manual's steps for an unknown outcome ends with one charge, whenever a worker calls `once`."""
+"""A person takes the manual's steps for an unknown outcome, and a worker calls `once` at any moment in between.
+
+By the service's own count, each invoice ends with one charge, or with none and an open ticket.
+"""
 
 import re
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import product
 
 import pytest
@@ -10,36 +13,78 @@ from stub import stub
 
 REQUEST_SECONDS = 90
 SEARCH_LAG_SECONDS = 600
+# This is longer than one wait.
+PENDING_SECONDS = 1000
+
+# The person does each of these things only if the manual says so.
 WAIT_FOR_REQUEST = "for as long as a request can take"
 WAIT_FOR_SEARCH = "plus the time that a new charge takes to appear in the service's search"
+SEARCH_BY_CUSTOMER = "and by customer, amount and time"
+COUNT_OWN_CHARGES = "Count only charges for this invoice."
+WAIT_WHILE_PENDING = "If one is pending, wait and search again."
+FIND_INVOICE = "If you cannot tell which invoice a charge is for, decide nothing until you know."
+OPEN_TICKET = "Open a ticket, because workers will report the invoice as paid, and nothing will list it."
+STOP_WORKERS = 'Resolve it as "completed", without `version`. That stops every worker, for good.'
+WAIT_AND_SEARCH = "Wait and search, as above. Refund any second charge."
+CLOSE_OR_PAY = "If a charge succeeded, close the ticket. Otherwise pay, and repeat the previous step."
+
+
+@dataclass(frozen=True)
+class Case:
+    # When the person turns to paying by hand: "never", "at once" or "after failed".
+    pays_by_hand: str = "never"
+    # Whether each payment by hand succeeds. After the last one, the person has no card left to try.
+    cards: tuple[bool, ...] = (True,)
+    # Whether a colleague has already paid by hand, without telling the person.
+    is_already_paid: bool = False
+    names_invoice_by_hand: bool = True
+    # Whether the customer has another order for the same amount, which was paid by hand.
+    has_other_order: bool = False
+    has_keys: bool = False
+    does_first_request_charge: bool = False
+    # The status of every later request, each of which charges.
+    later_status: int = 201
+
+
+@dataclass
+class Charge:
+    invoice: str
+    key: str | None
+    names_invoice: bool
+    lands_at: int
+    settles_at: int
+    succeeds: bool = True
+    is_refunded: bool = False
 
 
 @dataclass
 class Service:
-    """Charges one invoice. Its clock moves only while the person waits."""
+    """Holds one customer's charges, which all have the same amount. Its clock moves only while the person waits."""
 
-    has_keys: bool
-    does_first_request_charge: bool
-    # The status of every later request, each of which charges.
-    later_status: int
+    case: Case
+    invoice: str
     now: int = 0
     requests: int = 0
-    # The key of each charge, and the time at which it lands.
-    charges: list[tuple[str | None, int]] = field(default_factory=list)
+    charges: list[Charge] = field(default_factory=list)
 
     def respond(self, request):
         self.requests += 1
         is_first = self.requests == 1
-        is_repeat = self.has_keys and any(key == request.key for key, _ in self.charges)
-        if not is_repeat and (self.does_first_request_charge or not is_first):
-            self.charges.append((request.key, self.now + REQUEST_SECONDS))
-        return 504 if is_first else self.later_status
+        is_repeat = self.case.has_keys and any(charge.key == request.key for charge in self.charges)
+        if not is_repeat and (self.case.does_first_request_charge or not is_first):
+            lands_at = self.now + REQUEST_SECONDS
+            self.charges.append(Charge(self.invoice, request.key, True, lands_at, lands_at))
+        return 504 if is_first else self.case.later_status
 
-    def pay_by_hand(self):
-        self.charges.append((None, self.now))
+    def pay_by_hand(self, invoice, succeeds=True):
+        settles_at = self.now + PENDING_SECONDS
+        self.charges.append(Charge(invoice, None, self.case.names_invoice_by_hand, self.now, settles_at, succeeds))
 
     def search(self):
-        return any(landed + SEARCH_LAG_SECONDS <= self.now for _, landed in self.charges)
+        return [charge for charge in self.charges if charge.lands_at + SEARCH_LAG_SECONDS <= self.now]
+
+    def count(self, invoice):
+        return sum(each.invoice == invoice and each.succeeds and not each.is_refunded for each in self.charges)
 
 
 class Conflict(Exception):
@@ -53,13 +98,16 @@ class Person:
     manual: str
     process: object
     service: Service
-    id: str
     url: str
-    pays_by_hand: bool
+    has_open_ticket: bool = False
 
     def __post_init__(self):
-        self.steps = dict(re.findall(r"^\d\. \*\*(.+?)\*\*(.*(?:\n   .*)*)", self.manual, re.M))
-        self.steps = {name: " ".join(text.split()) for name, text in self.steps.items()}
+        text = re.search(r"One person takes these steps\..*?\n\n```", self.manual, re.S)[0]
+        self.text = " ".join(text.split())
+        self.steps = re.findall(r"^\d\. \*\*(.+?)\*\*", text, re.M)
+        self.steps_by_hand = re.findall(r"^- (.*)", text, re.M)
+        self.id, self.case = self.service.invoice, self.service.case
+        self.cards = list(self.case.cards)
 
     def review(self):
         actions = {
@@ -68,21 +116,26 @@ class Person:
             "Search": self.search,
             "Decide": self.decide,
             'After "failed", call `once` again': self.charge_again,
-            "To pay by hand instead,": self.pay_by_hand,
         }
         assert set(self.steps) == set(actions)
+        self.succeeded = []
         try:
             for name in self.steps:
+                if self.turns_to_paying_by_hand(name):
+                    yield from self.pay_by_hand()
+                    return
                 yield from actions[name]()
         except Conflict:
             yield from self.review()
 
-    def printed_field(self, step, pattern):
-        """The name of a field, as this language's manual spells it."""
-        return re.search(f"`({pattern})`", self.steps[step], re.I)[1]
+    def turns_to_paying_by_hand(self, next_step):
+        has_someone_paid = any(charge.key is None for charge in self.succeeded)
+        has_decided_failed = next_step.startswith('After "failed"') and self.outcome == "failed"
+        when = self.case.pays_by_hand
+        return has_someone_paid or when == "at once" or (when == "after failed" and has_decided_failed)
 
-    def resolve(self, outcome):
-        result = self.process.run(id=self.id, outcome=outcome, options={"version": self.listed["version"]})
+    def resolve(self, outcome, **options):
+        result = self.process.run(id=self.id, outcome=outcome, options=options)
         if "error" in result:
             assert result["error"].startswith("ConflictError"), result
             raise Conflict
@@ -90,67 +143,126 @@ class Person:
 
     def list(self):
         self.listed = self.process.get(self.id)
-        assert not self.listed[self.printed_field("List", "in_?flight")]
+        # Each language's manual spells this field in its own way.
+        assert not self.listed[re.search("`(in_?flight)`", self.text, re.I)[1]]
         yield
 
     def wait(self):
-        self.service.now += REQUEST_SECONDS if WAIT_FOR_REQUEST in self.steps["Wait"] else 0
-        self.service.now += SEARCH_LAG_SECONDS if WAIT_FOR_SEARCH in self.steps["Wait"] else 0
+        self.service.now += REQUEST_SECONDS if WAIT_FOR_REQUEST in self.text else 0
+        self.service.now += SEARCH_LAG_SECONDS if WAIT_FOR_SEARCH in self.text else 0
         yield
+
+    def is_counted(self, charge):
+        is_identified = charge.key in self.listed["keys"] or charge.names_invoice
+        if is_identified and charge.invoice == self.id:
+            return True
+        if SEARCH_BY_CUSTOMER not in self.text:
+            return False
+        if is_identified:
+            return COUNT_OWN_CHARGES not in self.text
+        # The person asks whoever made the charge, or else takes it for this invoice's.
+        return charge.invoice == self.id or FIND_INVOICE not in self.text
 
     def search(self):
-        self.has_found_charge = self.service.search()
+        found = [charge for charge in self.service.search() if self.is_counted(charge)]
+        settled = [charge for charge in found if charge.settles_at <= self.service.now]
+        self.succeeded = [charge for charge in settled if charge.succeeds and not charge.is_refunded]
         yield
+        if settled != found and WAIT_WHILE_PENDING in self.text:
+            yield from self.wait()
+            yield from self.search()
+
+    def refund(self):
+        for charge in self.succeeded[1:]:
+            charge.is_refunded = True
 
     def decide(self):
-        self.resolve("completed" if self.has_found_charge else "failed")
+        self.outcome = "completed" if self.succeeded or self.listed["outcome"] == "completed" else "failed"
+        self.resolve(self.outcome, version=self.listed["version"])
+        self.refund()
         yield
 
     def charge_again(self):
-        if not self.has_found_charge and not self.pays_by_hand:
-            self.process.once(self.id, self.url, self.service.has_keys)
+        if self.outcome == "failed":
+            self.process.once(self.id, self.url, self.case.has_keys)
             yield
 
     def pay_by_hand(self):
-        if self.has_found_charge or not self.pays_by_hand:
-            return
-        assert 'first resolve it as "completed"' in self.steps["To pay by hand instead,"]
-        result = self.resolve("completed")
+        actions = {
+            OPEN_TICKET: self.open_ticket,
+            STOP_WORKERS: self.stop_workers,
+            WAIT_AND_SEARCH: self.wait_and_search,
+            CLOSE_OR_PAY: self.close_or_pay,
+        }
+        for step in self.steps_by_hand:
+            yield from actions[step]()
+
+    def open_ticket(self):
+        self.has_open_ticket = True
         yield
-        if result[self.printed_field("To pay by hand instead,", "open_?attempts")]:
-            yield from self.wait()
-            yield from self.search()
-        if not self.has_found_charge:
-            self.service.pay_by_hand()
+
+    def stop_workers(self):
+        self.listed = self.resolve("completed")
+        yield
+
+    def wait_and_search(self):
+        yield from self.wait()
+        yield from self.search()
+        self.refund()
+
+    def close_or_pay(self):
+        while not self.succeeded and self.cards:
+            self.service.pay_by_hand(self.id, self.cards.pop(0))
             yield
+            yield from self.wait_and_search()
+        if self.succeeded:
+            self.has_open_ticket = False
+
+
+@dataclass(frozen=True)
+class Ending:
+    charges: int
+    has_open_ticket: bool = False
+    needed_refund: bool = False
 
 
 @pytest.fixture
-def charges_after_reviews(exercise, start_worker, tmp_path):
-    """Returns the number of charges without a worker, and then with a worker in each gap between two actions."""
-    worker, process = (start_worker(tmp_path / "once.db") for _ in range(2))
+def database(request, tmp_path):
+    is_postgresql = getattr(request, "param", None) == "postgresql"
+    return request.getfixturevalue("cluster").url if is_postgresql else tmp_path / "once.db"
+
+
+@pytest.fixture
+def endings(database, start_worker):
+    """Returns how an invoice ends without a worker, and with a worker in each gap between two actions."""
+    worker, process = (start_worker(database) for _ in range(2))
     services = {}
 
-    def review(manual, pays_by_hand, service, worker_gap):
+    def review(manual, case, worker_gap):
         id = f"invoice-{len(services)}"
-        services[f"/{id}"] = service
-        assert worker.once(id, url, service.has_keys)["outcome"] == "unknown"
+        service = services[f"/{id}"] = Service(case, id)
+        assert worker.once(id, url, case.has_keys)["outcome"] == "unknown"
+        if case.has_other_order:
+            service.pay_by_hand("other")
+        if case.is_already_paid:
+            service.pay_by_hand(id)
 
-        gaps = 0
+        person, gaps = Person(manual, process, service, url), 0
         # A charge after "failed" can end unknown too, and is then reviewed in its turn.
         while any(operation["id"] == id for operation in process.run()):
-            for _ in Person(manual, process, service, id, url, pays_by_hand).review():
+            for _ in person.review():
                 if gaps == worker_gap:
-                    worker.once(id, url, service.has_keys)
+                    worker.once(id, url, case.has_keys)
                 gaps += 1
 
-        assert worker.once(id, url, service.has_keys)["outcome"] == "completed"
-        return len(service.charges), gaps
+        assert worker.once(id, url, case.has_keys)["outcome"] == "completed"
+        assert service.count("other") == case.has_other_order
+        return Ending(service.count(id), person.has_open_ticket, any(each.is_refunded for each in service.charges)), gaps
 
-    def each_gap(manual, pays_by_hand, **service):
-        undisturbed, gaps = review(manual, pays_by_hand, Service(**service), None)
-        assert gaps >= 4
-        return [undisturbed, *(review(manual, pays_by_hand, Service(**service), gap)[0] for gap in range(gaps))]
+    def each_gap(manual, case):
+        undisturbed, gaps = review(manual, case, None)
+        assert gaps >= 3
+        return {undisturbed, *(review(manual, case, gap)[0] for gap in range(gaps))}
 
     with stub(lambda request: services[request.path].respond(request)) as (url, _):
         yield each_gap
@@ -160,24 +272,61 @@ def manual_of(exercise):
     return (exercise.folder / "solution/README.md").read_text()
 
 
+def at_each_service(case):
+    for has_keys, charges, status in product([False, True], [False, True], [201, 504]):
+        yield replace(case, has_keys=has_keys, does_first_request_charge=charges, later_status=status)
+
+
+on_both_databases = pytest.mark.parametrize("database", ["sqlite", "postgresql"], indirect=True)
+CASES = {
+    "review": Case(),
+    "pays by hand": Case(pays_by_hand="at once"),
+    "pays by hand after failed": Case(pays_by_hand="after failed"),
+    "declined, then paid": Case(pays_by_hand="at once", cards=(False, True)),
+    "pays without the invoice's ID": Case(pays_by_hand="at once", cards=(True, True), names_invoice_by_hand=False),
+    "two orders": Case(has_other_order=True),
+    "two orders without IDs": Case(pays_by_hand="after failed", has_other_order=True, names_invoice_by_hand=False),
+}
+
+
+@on_both_databases
+@pytest.mark.parametrize("name", CASES)
+def test_the_printed_review_makes_one_charge(exercise, endings, name):
+    for case in at_each_service(CASES[name]):
+        assert endings(manual_of(exercise), case) == {Ending(charges=1)}, case
+
+
+@on_both_databases
+def test_a_declined_payment_by_hand_leaves_the_ticket_open(exercise, endings):
+    unpaid, paid = Ending(charges=0, has_open_ticket=True), Ending(charges=1)
+    for case in at_each_service(Case(pays_by_hand="at once", cards=(False,))):
+        # With keys, a worker can still charge before the person stops it.
+        expected = {paid} if case.does_first_request_charge else {unpaid, paid} if case.has_keys else {unpaid}
+
+        assert endings(manual_of(exercise), case) == expected, case
+
+
+@on_both_databases
+def test_an_earlier_payment_without_the_invoices_id_is_found_and_any_second_charge_is_refunded(exercise, endings):
+    for case in at_each_service(Case(is_already_paid=True, names_invoice_by_hand=False)):
+        results = endings(manual_of(exercise), case)
+
+        assert {replace(ending, needed_refund=False) for ending in results} == {Ending(charges=1)}, case
+
+
 @pytest.mark.parametrize(
-    ("was_charged", "pays_by_hand"),
-    [(True, False), (True, True), (False, False), (False, True)],
-    ids=["charged", "charged, would pay by hand", "not charged", "not charged, pays by hand"],
+    ("left_out", "case", "charges"),
+    [
+        (WAIT_FOR_SEARCH, Case(does_first_request_charge=True), 2),
+        (WAIT_FOR_REQUEST, Case(does_first_request_charge=True), 2),
+        (SEARCH_BY_CUSTOMER, Case(is_already_paid=True, names_invoice_by_hand=False), 2),
+        (WAIT_WHILE_PENDING, Case(is_already_paid=True), 2),
+        (COUNT_OWN_CHARGES, Case(has_other_order=True), 0),
+        (FIND_INVOICE, Case(has_other_order=True, names_invoice_by_hand=False), 0),
+        (f"- {OPEN_TICKET}", Case(pays_by_hand="at once", cards=(False,)), 0),
+    ],
 )
-def test_the_printed_review_ends_with_one_charge(exercise, charges_after_reviews, was_charged, pays_by_hand):
-    for has_keys, later_status in product([False, True], [201, 504]):
-        service = {"has_keys": has_keys, "does_first_request_charge": was_charged, "later_status": later_status}
+def test_a_review_without_one_of_its_sentences_charges_twice_or_loses_the_payment(exercise, endings, left_out, case, charges):
+    manual = edit(re.sub(r"\n {3}(?=\S)", " ", manual_of(exercise)), left_out, "")
 
-        charges = charges_after_reviews(manual_of(exercise), pays_by_hand, **service)
-
-        assert set(charges) == {1}, (service, charges)
-
-
-@pytest.mark.parametrize("left_out", [WAIT_FOR_SEARCH, WAIT_FOR_REQUEST])
-def test_a_review_without_one_of_the_waits_charges_twice(exercise, charges_after_reviews, left_out):
-    manual = edit(manual_of(exercise), left_out, "")
-    for pays_by_hand in (False, True):
-        charges = charges_after_reviews(manual, pays_by_hand, has_keys=False, does_first_request_charge=True, later_status=201)
-
-        assert set(charges) == {2}
+    assert Ending(charges) in endings(manual, case)

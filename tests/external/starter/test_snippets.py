@@ -75,6 +75,7 @@ def test_a_call_of_once(exercise, status, outcome, attempts):
         assert run(exercise, url, call, PRINT_OUTCOME[exercise.language]) == outcome
     assert requests[0].key and requests == requests[:1] * attempts
     assert requests[0].key in requests[0].body.values()
+    assert requests[0].body["invoice"] == 1042
 
 
 @pytest.mark.parametrize("exercise", ["python"], indirect=True)
@@ -85,6 +86,7 @@ def test_the_guide_keeps_its_key_in_a_second_run_from_another_folder(exercise, s
         assert (run_pay(exercise, url), len(requests)) == (outcome, attempts)
         assert run_pay(exercise, url, folder="recipes") == outcome
     assert requests[0].key and all(request == requests[0] for request in requests)
+    assert requests[0].body["invoice"] == 1042
 
 
 @pytest.mark.parametrize("exercise", ["python"], indirect=True)
@@ -125,7 +127,7 @@ def test_a_review_finds_the_guides_charge_at_a_service_that_stores_no_header(exe
     if variant != "first":
         call = set_up(call) + other_send
     pay = [edit(call, "23 * 3600", "0").split('if operation.outcome == "unknown"')[0], PRINT_OUTCOME["python"]]
-    review = snippets(DOCS / "guides/operate-once.md")[2]
+    review = edit(snippets(DOCS / "guides/operate-once.md")[2], "review.db", "once.db")
     install_as_package(exercise)
 
     def charge_and_lose_the_response(request):
@@ -164,7 +166,7 @@ def test_a_call_with_a_pool_and_the_decision_of_a_person(exercise, cluster):
 @pytest.mark.parametrize("exercise", ["python"], indirect=True)
 def test_the_guide_to_operations(exercise, cluster):
     _, alert, _, prune = snippets(DOCS / "guides/operate-once.md")
-    alert = "import sys; sys.argv.append('15')\n" + edit(alert, 'Path.home() / "once.db"', "DATABASE_URL")
+    alert = "import sys; sys.argv.append('15')\n" + edit(alert, 'Path.home() / "review.db"', "DATABASE_URL")
     install_as_package(exercise)
     history = """
 from retryscope_once import Response, once

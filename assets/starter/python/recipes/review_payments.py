@@ -4,6 +4,7 @@ Usage: review_payments.py
        review_payments.py OPERATION_ID VERSION completed|failed NOTE
 
 Take the steps under "When the outcome is unknown" in ../solution/README.md.
+This script needs a version, so for a payment by hand, call `resolve` directly.
 """
 
 import json

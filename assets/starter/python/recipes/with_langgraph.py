@@ -32,7 +32,12 @@ def pay_invoice(invoice_id: str, description: str) -> str:
     invoice = INVOICES.get(invoice_id)
     if invoice is None:
         return f"There is no invoice {invoice_id}."
-    args = {"customer": invoice.customer, "amountCents": invoice.amount_cents, "description": description}
+    args = {
+        "invoice": invoice.id,
+        "customer": invoice.customer,
+        "amountCents": invoice.amount_cents,
+        "description": description,
+    }
     operation = once(f"charge:{invoice.id}", args, send_charge, material=["customer", "amountCents"])
     # Resuming runs this tool again from the top, where `once` finds the person's decision. A resume without a
     # decision makes `interrupt` return, so the loop interrupts again.

@@ -15,7 +15,12 @@ def pay_invoice(invoice_id: str, description: str) -> str:
     invoice = INVOICES.get(invoice_id)
     if invoice is None:
         return f"There is no invoice {invoice_id}."
-    args = {"customer": invoice.customer, "amountCents": invoice.amount_cents, "description": description}
+    args = {
+        "invoice": invoice.id,
+        "customer": invoice.customer,
+        "amountCents": invoice.amount_cents,
+        "description": description,
+    }
     operation = once(f"charge:{invoice.id}", args, send_charge, material=["customer", "amountCents"])
     if operation.outcome == "unknown":
         raise UnknownOutcomeError(operation)

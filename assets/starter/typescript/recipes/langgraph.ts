@@ -22,7 +22,7 @@ const payInvoice = tool(
     // Never use the ID of the tool call, the run or the thread.
     const invoice = INVOICES.get(invoiceId);
     if (!invoice) return `There is no invoice ${invoiceId}.`;
-    const args = { customer: invoice.customer, amountCents: invoice.amountCents, description };
+    const args = { invoice: invoice.id, customer: invoice.customer, amountCents: invoice.amountCents, description };
     const operation = await once(`charge:${invoice.id}`, args, sendCharge, { material: ["customer", "amountCents"] });
     // Resuming runs this tool again from the top, where `once` finds the person's decision. A resume without a
     // decision makes `interrupt` return, so the loop interrupts again.

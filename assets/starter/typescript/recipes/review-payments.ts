@@ -6,6 +6,7 @@ const USAGE = `Usage: node review-payments.ts
        node review-payments.ts OPERATION_ID VERSION completed|failed NOTE
 
 Take the steps under "When the outcome is unknown" in ../solution/README.md.
+This script needs a version, so for a payment by hand, call resolve directly.
 DATABASE_URL names the database of once.`;
 
 const database = process.env.DATABASE_URL as PostgresUrl | undefined;

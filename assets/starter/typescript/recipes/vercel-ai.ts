@@ -13,7 +13,7 @@ const payInvoice = tool({
     // Never use the ID of the tool call, the run or the thread.
     const invoice = INVOICES.get(invoiceId);
     if (!invoice) return `There is no invoice ${invoiceId}.`;
-    const args = { customer: invoice.customer, amountCents: invoice.amountCents, description };
+    const args = { invoice: invoice.id, customer: invoice.customer, amountCents: invoice.amountCents, description };
     const operation = await once(`charge:${invoice.id}`, args, sendCharge, { material: ["customer", "amountCents"] });
     if (operation.outcome === "unknown") throw new UnknownOutcomeError(operation);
     return `${operation.outcome}: ${JSON.stringify(operation.response ?? operation.reason)}`;
