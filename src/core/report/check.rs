@@ -9,8 +9,9 @@
 
 use serde::Serialize;
 
-use crate::judgement::caveat;
+use crate::judgement::caveat::{self, LateRequest};
 use crate::model::kind::words::outcome_words;
+use crate::model::scenario::Expect;
 use crate::model::spec::HasSpec as _;
 use crate::model::{Scenario, Text};
 use crate::recipe::fix::{Changes, STORED_ERROR_ADVICE, fails_because_of_stored_error};
@@ -52,15 +53,12 @@ impl CheckResult {
         why.extend(run.unmet_expectations());
 
         let mut warnings = run.all_warnings();
-        // A request that is still in flight at the horizon fails the check, if it would change the verdict. That is
-        // only a warning if the file chooses a horizon or has an `expect`, because its author may mean to stop early.
-        // The default is no choice, because `scenario new` and `--scenario-out` write it into every file.
         if let Some(late) = caveat::late_request(&run) {
             let problem = late.sentences().join(" ");
-            if run.scenario().horizon != Scenario::HORIZON || run.scenario().expect.is_some() {
-                warnings.push(problem);
-            } else {
+            if fails_check(late, run.scenario()) {
                 why.push(problem.trim_end_matches('.').to_owned());
+            } else {
+                warnings.push(problem);
             }
         }
 
@@ -187,6 +185,16 @@ impl CheckResult {
         let run = RunJson::with_warnings_and_steps(&self.run, self.warnings.clone());
         CheckJson { file, passed: self.passed(), why: &self.why, run }
     }
+}
+
+/// Whether a request that is still in flight at the horizon, and would change the verdict, is more than a warning.
+///
+/// An author who chooses a horizon or writes an `expect` may mean to stop early, but an `expect` excuses only the
+/// duplicate that it names. The default horizon is no choice, because `scenario new` writes it into every file.
+fn fails_check(late: LateRequest, scenario: &Scenario) -> bool {
+    let is_duplicate = |kind| matches!(kind, OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate);
+    let is_unexpected = |expect: &Expect| late.outcome.is_some_and(is_duplicate) && !is_duplicate(expect.outcome);
+    scenario.horizon == Scenario::HORIZON && scenario.expect.as_ref().is_none_or(is_unexpected)
 }
 
 /// `JUnit` XML with one test case per file.

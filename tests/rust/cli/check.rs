@@ -346,8 +346,8 @@ fn a_duplicate_beyond_the_default_horizon_fails_even_if_the_file_spells_it_out()
 
 #[test]
 fn a_duplicate_beyond_a_stated_horizon_warns_and_fails_only_a_strict_check() {
-    for stated in [json!({ "horizon": "59m" }), json!({ "horizon": "2h" }), json!({ "expect": { "outcome": "right" } })]
-    {
+    let with_expect = json!({ "horizon": "2h", "expect": { "outcome": "right" } });
+    for stated in [json!({ "horizon": "59m" }), json!({ "horizon": "2h" }), with_expect] {
         let path = late_copy("stated-horizon", &stated);
 
         let lenient = run(["check", &path]);
@@ -359,6 +359,32 @@ fn a_duplicate_beyond_a_stated_horizon_warns_and_fails_only_a_strict_check() {
         assert_eq!(strict.status, 1, "{stated}");
         assert_contains(&strict.stdout, HORIZON_ADVICE);
         assert_contains(&strict.stderr, HORIZON_ADVICE);
+    }
+}
+
+#[test]
+fn an_expectation_does_not_excuse_a_duplicate_beyond_the_default_horizon() {
+    for expect in [json!({ "outcome": "right" }), json!({ "outcome": "right", "charges": 1 })] {
+        let output = run(["check", &late_copy("expects-one", &json!({ "expect": expect }))]);
+
+        output.assert_status(1);
+        assert_contains(&output.stdout, HORIZON_ADVICE);
+    }
+}
+
+#[test]
+fn with_an_expectation_any_other_late_request_only_warns() {
+    let copies = json!([{ "call": 1, "request": { "copies": 3, "apart": "45m" } }]);
+    let expects_duplicate = json!({ "outcome": "quiet-duplicate", "charges": 2 });
+    let slow_request = json!([{ "call": 1, "request": { "delay": "3h" } }]);
+    for more in [
+        json!({ "strategy": "naive-retry", "fault": copies, "expect": expects_duplicate }),
+        json!({ "strategy": "escalate-at-once", "fault": slow_request, "expect": { "outcome": "honest-unknown" } }),
+    ] {
+        let output = run(["check", &late_copy("expects-other", &more)]);
+
+        output.assert_status(0);
+        assert_contains(&output.stderr, "still in flight at the horizon");
     }
 }
 
