@@ -16,7 +16,7 @@ use crate::trace::warnings::other_arguments_warning;
 use crate::trace::{ChargeId, EventKind, Message, OutcomeKind, Payload, Trace, Verdict};
 
 /// Longer than any chain of delays in a scenario, and too short to overflow a time.
-const ENDLESS: SimDuration = SimDuration::ms(u64::MAX / 4);
+pub(crate) const ENDLESS: SimDuration = SimDuration::ms(u64::MAX / 4);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Caveat {

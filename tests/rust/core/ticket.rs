@@ -349,6 +349,57 @@ fn a_longer_lease_is_advised_only_if_it_corrects_the_run() {
 }
 
 #[test]
+fn the_lease_for_a_long_job_outlasts_it_and_passes_the_check() {
+    let file = |lease: SimDuration, job: SimDuration| {
+        json!({
+            "strategy": { "key": "none", "maxAttempts": 1, "onExhausted": "escalate" },
+            "fault": [{ "call": 1, "request": { "lease": lease, "deliveries": 3 }, "response": { "delay": job } }],
+            "contract": { "keys": "ignored" },
+        })
+    };
+    for (lease_minutes, job_minutes) in effort::sampled([(60, 360), (5, 20), (1, 120), (300, 360), (720, 4_320)], 2) {
+        let [lease, job] = [lease_minutes, job_minutes].map(|minutes| SimDuration::secs(60 * minutes));
+        for command in ["check --details", "advise"] {
+            let (_, output) = support::run_on_file(command, &file(lease, job));
+            // If the second delivery is beyond the horizon, `check` first asks for a longer one.
+            if output.contains("Set \"horizon\"") && command != "advise" {
+                continue;
+            }
+
+            let advised = time_after(&output, "Raise the queue's lease to ").expect(&output);
+
+            assert!(advised > job && output.contains("must outlast the slowest job"), "{output}");
+            assert!(!output.contains("cannot fix this alone"), "{output}");
+            assert_eq!(support::run_on_file("check --strict", &file(advised, job)).0, 0, "{output}");
+        }
+    }
+}
+
+#[test]
+fn names_stay_text_in_markdown() {
+    for name in ["<b>x</b>", "[x](y)", "*x* `<i>`"] {
+        let effect = json!({ "noun": name, "plural": format!("{name}s"), "verb": name, "done": name });
+        let task = json!({ "id": "a", "tool": name, "args": { name: 1, "amountCents": 5 }, "effect": effect });
+        let contract = json!({ "name": name, "keys": "ignored" });
+        let file = json!({ "task": task, "strategy": "naive-retry", "fault": "none", "contract": contract });
+
+        let (_, output) = support::run_on_file("advise --format markdown", &file);
+
+        let prose: String = output.split("```").step_by(2).collect();
+        assert!(!prose.contains(name) && prose.contains(&retryscope::report::markdown::cell(name)), "{output}");
+    }
+}
+
+#[test]
+fn markdown_keeps_the_code_spans_of_the_advice() {
+    let file = json!({ "strategy": "naive-retry", "fault": "none", "contract": "square" });
+
+    let (_, output) = support::run_on_file("advise --format markdown", &file);
+
+    assert!(output.contains("the body field `idempotency_key`"), "{output}");
+}
+
+#[test]
 fn an_edited_preset_keeps_its_name() {
     let report = report("stripe-v1", "keys=no");
 

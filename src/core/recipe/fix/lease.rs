@@ -1,6 +1,7 @@
 //! Finds out whether a longer [lease](crate::model#terms) would have corrected a run.
 
 use super::trial::{FixStep, is_corrected_by};
+use crate::judgement::caveat::ENDLESS;
 use crate::model::by_name::Preset as _;
 use crate::model::fault::RequestDelivery;
 use crate::model::spec::{RunSpec, SpecParts};
@@ -15,8 +16,10 @@ pub(super) fn correcting_lease(run: &RunSpec) -> Option<SimDuration> {
     }
 
     let response_time = settings.contract.processing + settings.network.latency;
-    // A fault may delay the response, so also try a lease as long as the whole run.
-    let run_duration = run.simulate().ok()?.end().since(Time::ZERO);
+    // A fault may delay the response, even beyond the horizon, so also try a lease as long as the whole run. That run
+    // includes the redeliveries, which gives the lease its margin.
+    let whole_run = run.with_horizon_for(ENDLESS).simulate().or_else(|_| run.simulate()).ok()?;
+    let run_duration = whole_run.end().since(Time::ZERO);
     let leases = [response_time + response_time, run_duration].map(|lease| lease.rounded_up().min(SimDuration::MAX));
 
     leases.into_iter().find(|lease| is_corrected_by(run, &[FixStep::Lease(*lease)]))

@@ -44,7 +44,7 @@ impl FixStep {
         match self {
             Self::Client(change) => change.sentence(run),
             Self::Lease(lease) => {
-                format!("Raise the queue's lease to {}, so that the response arrives in time.", lease.in_words())
+                format!("Raise the queue's lease to {}, because it must outlast the slowest job.", lease.in_words())
             }
             Self::Service(change) => change.step(run),
             Self::Resend(None) => "Only after that, resend the pinned key.".to_owned(),

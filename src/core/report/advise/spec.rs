@@ -25,6 +25,7 @@ use crate::lesson::outline::code_outline;
 use crate::model::spec::HasSpec as _;
 use crate::recipe;
 use crate::report::json::pretty;
+use crate::report::markdown::cell;
 use crate::report::outline::{Cut, Outline, ReportLength};
 use crate::report::{assumptions, build_string, contract_label, excerpt, fix, story, truncated_name};
 use crate::search::assumption::relies_on_permanent_keys;
@@ -125,9 +126,11 @@ fn details(advice: &SpecAdvice, ticket: &Ticket) -> Vec<String> {
 pub fn markdown(advice: &SpecAdvice, file: &str) -> String {
     build_string(|out| {
         let ticket = advice.ticket();
-        write_ticket(out, &ticket)?;
-        writeln!(out, "Operation: {}.\n", tool_and_contract(advice))?;
-        writeln!(out, "{}\n\nBounds: {}.", advice.setup_line(), advice.describe_bounds())?;
+        let prose = Prose::of(advice);
+        write_ticket(out, &ticket, prose)?;
+        writeln!(out, "Operation: {}.\n", prose.escape(&tool_and_contract(advice)))?;
+        writeln!(out, "{}\n", prose.escape(&advice.setup_line()))?;
+        writeln!(out, "Bounds: {}.", prose.escape(&advice.describe_bounds()))?;
 
         if let Some(snippet) = advice.changes().as_ref().and_then(fix::snippet) {
             writeln!(out, "\nIn the scenario file, the client's changes are:\n\n```text\n{snippet}\n```")?;
@@ -139,32 +142,56 @@ pub fn markdown(advice: &SpecAdvice, file: &str) -> String {
             writeln!(out, "\n{}", recipe::GUARD_HINT)?;
         }
         write_counterexample(out, advice)?;
-        write_scenario_and_ci(out, advice, file)
+        write_scenario_and_ci(out, advice, file, prose)
     })
 }
 
-fn write_ticket(out: &mut impl Write, ticket: &Ticket) -> fmt::Result {
-    writeln!(out, "# {}\n", ticket.title())?;
-    write_lines(out, &ticket.verdict.reasons())?;
+/// Escapes sentences for Markdown. They mix our own code spans with the names in the user's file.
+#[derive(Clone, Copy)]
+struct Prose {
+    /// False if a name has a backtick, which could end one of those spans or start another.
+    keeps_code_spans: bool,
+}
+
+impl Prose {
+    fn of(advice: &SpecAdvice) -> Self {
+        Self { keeps_code_spans: !pretty(advice.spec()).contains('`') }
+    }
+
+    fn escape(self, text: &str) -> String {
+        if !self.keeps_code_spans {
+            return cell(text);
+        }
+        let parts = text.split('`').enumerate();
+        parts.map(|(index, part)| if index % 2 == 0 { cell(part) } else { format!("`{part}`") }).collect()
+    }
+
+    fn write_lines(self, out: &mut impl Write, lines: &[TicketLine]) -> fmt::Result {
+        lines.iter().try_for_each(|line| writeln!(out, "{}\n", self.escape(&line.text())))
+    }
+
+    fn write_checkboxes(self, out: &mut impl Write, lines: &[TicketLine]) -> fmt::Result {
+        lines.iter().try_for_each(|line| {
+            let checkbox = if matches!(line, TicketLine::Step(..) | TicketLine::Bullet(_)) { "- [ ] " } else { "" };
+            writeln!(out, "{checkbox}{}\n", self.escape(&line.text_with_bullet("")))
+        })
+    }
+}
+
+fn write_ticket(out: &mut impl Write, ticket: &Ticket, prose: Prose) -> fmt::Result {
+    writeln!(out, "# {}\n", prose.escape(&ticket.title()))?;
+    prose.write_lines(out, &ticket.verdict.reasons())?;
 
     writeln!(out, "## To do\n")?;
-    write_lines(out, &ticket.opening_lines())?;
-    write_checkboxes(out, &ticket.client_lines())?;
-    write_lines(out, &ticket.person_lines())?;
-    write_lines(out, &ticket.deployment_lines())?;
-    write_checkboxes(out, &ticket.other_change_lines())?;
-    write_lines(out, &ticket.outlook_lines())?;
+    prose.write_lines(out, &ticket.opening_lines())?;
+    prose.write_checkboxes(out, &ticket.client_lines())?;
+    prose.write_lines(out, &ticket.person_lines())?;
+    prose.write_lines(out, &ticket.deployment_lines())?;
+    prose.write_checkboxes(out, &ticket.other_change_lines())?;
+    prose.write_lines(out, &ticket.outlook_lines())?;
 
     writeln!(out, "## Current setup\n")?;
-    write_lines(out, &ticket.answer_lines())
-}
-
-fn write_lines(out: &mut impl Write, lines: &[TicketLine]) -> fmt::Result {
-    lines.iter().try_for_each(|line| writeln!(out, "{}\n", line.text()))
-}
-
-fn write_checkboxes(out: &mut impl Write, lines: &[TicketLine]) -> fmt::Result {
-    lines.iter().try_for_each(|line| writeln!(out, "{}\n", line.text_with_bullet("- [ ] ")))
+    prose.write_lines(out, &ticket.answer_lines())
 }
 
 /// The recipe's code resends, so it would contradict the advice to send once.
@@ -187,7 +214,7 @@ fn write_counterexample(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Resul
     writeln!(out, "\n## Counterexample\n\n```text\n{}```", story::text(&run))
 }
 
-fn write_scenario_and_ci(out: &mut impl Write, advice: &SpecAdvice, file: &str) -> fmt::Result {
+fn write_scenario_and_ci(out: &mut impl Write, advice: &SpecAdvice, file: &str, prose: Prose) -> fmt::Result {
     let is_stopgap = !advice.results().is_recommendation_safe();
     let with_policy = if is_stopgap { "with the policy for today's service" } else { "with the recommended policy" };
     writeln!(out, "\n## The scenario file\n\n`{file}`, {with_policy}:\n")?;
@@ -196,7 +223,7 @@ fn write_scenario_and_ci(out: &mut impl Write, advice: &SpecAdvice, file: &str) 
     let search = advice.ci_search();
     writeln!(out, "Run this in CI:\n\n```sh\n{}\n```", ci_commands(search.as_ref(), file).join("\n"))?;
     if let Some(caveat) = ci_caveat(advice, search.as_ref(), file) {
-        writeln!(out, "\n{caveat}")?;
+        writeln!(out, "\n{}", prose.escape(&caveat))?;
     }
     Ok(())
 }

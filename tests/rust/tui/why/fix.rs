@@ -309,7 +309,7 @@ fn a_lease_that_corrects_the_run_alone_is_played_and_the_rest_is_later() {
     press(&mut app, "Enter");
 
     assert!(shown.contains("Fix Raise the queue's lease"), "{shown}");
-    assert!(shown.contains("in time. Further changes: Save the call"), "{shown}");
+    assert!(shown.contains("slowest job. Further changes: Save the call"), "{shown}");
     assert_eq!(app.trace().messages().count(), 2, "one request and its response");
 }
 
