@@ -15,6 +15,7 @@ use super::deprecated::stable_wording;
 use super::{build_string, duplicates, truncated_name};
 use crate::model::Contract;
 use crate::model::spec::HasSpec as _;
+use crate::model::strategy::{KeyPolicy, Survival};
 use crate::model::task::money;
 use crate::model::text::width;
 use crate::sim::KeyReuse;
@@ -148,7 +149,16 @@ fn strategy_line(run: &Trace) -> String {
     // Both branches describe the key. `words()` is the released wording, which scripts compare. `phrase()` is the
     // current wording, for a run that has a circumstance, or a `pinned` or `hashed` key.
     let key = if run.spec().is_bare_scenario() { strategy.key.words() } else { run.spec().key_source().phrase() };
-    format!("{}: {key}, {}", truncated_name(&strategy.title()), strategy.verify.words())
+    format!("{}: {key}, {}{}", truncated_name(&strategy.title()), strategy.verify.words(), own_crash(run))
+}
+
+/// A strategy's own crash happens under every fault, even "none". A crash from `whatIf` is named above the table.
+fn own_crash(run: &Trace) -> String {
+    let strategy = &run.scenario().strategy;
+    let is_own = run.spec().base_scenario().strategy.crash == strategy.crash;
+    let Some(crash) = strategy.crash.as_ref().filter(|_| is_own) else { return String::new() };
+    let loses_key = strategy.key == KeyPolicy::PerRun && crash.key == Survival::Lost;
+    format!(", crashes after {} and restarts{}", crash.at.human(), if loses_key { " with a new key" } else { "" })
 }
 
 /// "Mind," is the released prefix of a warning.

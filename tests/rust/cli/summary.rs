@@ -215,3 +215,13 @@ fn a_dumb_terminal_gets_the_summary() {
     assert_eq!(child.wait().unwrap().exit_code(), 0);
     assert_eq!(String::from_utf8(shown).unwrap().replace("\r\n", "\n"), stdout_of(["summary"]));
 }
+
+#[test]
+fn the_legend_names_the_crash_of_a_strategy() {
+    let output = run(["summary", "--strategies", "resume-without-key,resume-with-key,naive-retry", "--faults", "none"]);
+
+    let legend = "resume without key: key per run, no verify, crashes after 3 s and restarts with a new key\n\
+                  resume with key: key per intent, no verify, crashes after 3 s and restarts\n\
+                  naive retry: no key, no verify\n";
+    assert_contains(&output.stdout, legend);
+}
