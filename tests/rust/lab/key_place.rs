@@ -9,7 +9,7 @@ use retryscope::lab::summary::RunSummary;
 use retryscope::model::Contract;
 use retryscope::trace::Verdict;
 use retryscope_tools::internal::lab::{CommandOptions, ContractChoice};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::lab::any_path;
 use crate::lab::service::ACME;
@@ -71,6 +71,64 @@ fn a_pass_says_where_the_key_was() {
         assert!(summary.text(None).contains(&format!("Key: in {place}.")), "{}", summary.text(None));
         assert!(!summary.json().contains("had no effect"), "{}", summary.json());
     }
+}
+
+/// A body whose member `name` is a string of JSON that holds the key.
+fn with_key_in_string(mut body: Value, name: &str, key: &str) -> String {
+    body[name] = json!({ "input": { "order_id": 7, "idempotency_key": key } }).to_string().into();
+    body.to_string()
+}
+
+fn mutation(key: &str) -> String {
+    with_key_in_string(json!({ "query": "mutation($input: Job!) { add(input: $input) { id } }" }), "variables", key)
+}
+
+#[test]
+fn a_key_in_a_string_counts_in_the_variables_of_graphql_and_if_the_option_names_it() {
+    let form = "query=mutation%7Badd%7D&variables=%7B%22input%22%3A%7B%22idempotency_key%22%3A%22k%22%7D%7D";
+    let message = with_key_in_string(json!({ "queue": "jobs" }), "message", "k");
+    for (key, body, field) in [
+        (None, mutation("k"), "variables"),
+        (None, format!("[{}]", mutation("k")), "variables"),
+        (None, with_key_in_string(json!({ "operationName": "Add" }), "variables", "k"), "variables"),
+        (None, form.to_owned(), "variables"),
+        (Some("variables.input.idempotency_key"), mutation("k"), "variables"),
+        (Some("message.input.idempotency_key"), message, "message"),
+    ] {
+        let summary = resend("keyed", key, ["/graphql", "", &body]);
+
+        assert_eq!((summary.failure(None), summary.result.charges), (None, 1), "{body}");
+        assert_eq!(
+            json!(summary)["keyPlaces"],
+            json!([format!("the {field}.input.idempotency_key field of the body")])
+        );
+        assert!(!summary.json().contains("had no effect"), "{}", summary.json());
+    }
+}
+
+#[test]
+fn a_key_in_any_other_string_prevents_no_duplicate() {
+    let message = with_key_in_string(json!({ "queue": "jobs" }), "message", "k");
+    let template = with_key_in_string(json!({ "template": "receipt" }), "variables", "k");
+    for (key, body) in [(None, &message), (None, &template), (Some("order_id"), &message)] {
+        let summary = resend("keyed", key, ["/queue", "", body]);
+
+        assert_eq!(summary.result.verdict, Some(Verdict::Duplicate), "{key:?} {body}");
+    }
+}
+
+#[test]
+fn a_key_that_changes_in_the_variables_of_graphql_fails() {
+    let mut options = Options::default();
+    options.any_path = Some(String::new());
+    let lab = Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup_as("keyed", "lost-ack"), None, options).unwrap();
+
+    for key in ["k1", "k2"] {
+        _ = exchange(&lab, &request("POST", "/graphql", "", &mutation(key)));
+    }
+
+    let summary = lab.engine.settle();
+    assert!(summary.failure(None).is_some() && summary.result.charges == 2, "{}", summary.text(None));
 }
 
 #[test]

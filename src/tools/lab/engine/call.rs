@@ -22,7 +22,7 @@ use retryscope_core::model::json;
 use retryscope_core::model::task::Args;
 use serde_json::{Map, Value};
 
-use self::body::digest;
+use self::body::{digest, with_parsed_variables};
 pub(crate) use self::body::{read_payload, read_query, with_key_sources};
 use self::procedure::action_in_header;
 use super::key::{FoundKey, KeyPlace, KeyRule, KeySources};
@@ -94,7 +94,14 @@ impl Call {
 
     /// A call to a tool of a real MCP server.
     pub(crate) fn mcp_tool(tool: &str, arguments: Value, headers: &HeaderMap, task_field: Option<&str>) -> Self {
-        Self::new(tool, "arguments", arguments, headers, task_field, &KeyRule::for_service(task_field))
+        Self::new(
+            tool,
+            "arguments",
+            with_parsed_variables(arguments),
+            headers,
+            task_field,
+            &KeyRule::for_service(task_field),
+        )
     }
 
     /// An HTTP request to a real service, or to the mock of `--any-path`. `rule` says in which headers or fields the

@@ -14,17 +14,33 @@ pub(crate) enum FaultKind {
     Timeout,
     Reset,
     ErrorAfterEffect,
+    /// One status of a gateway. These matter only while the client has not resent after any 5xx.
+    Gateway502,
+    Gateway503,
+    Gateway504,
     Copy,
 }
 
 impl FaultKind {
-    pub(in crate::lab) const ALL: [Self; 4] = [Self::Timeout, Self::Reset, Self::ErrorAfterEffect, Self::Copy];
+    pub(in crate::lab) const ALL: [Self; 7] = [
+        Self::Timeout,
+        Self::Reset,
+        Self::ErrorAfterEffect,
+        Self::Gateway502,
+        Self::Gateway503,
+        Self::Gateway504,
+        Self::Copy,
+    ];
+    pub(in crate::lab) const GATEWAY_STATUSES: [Self; 3] = [Self::Gateway502, Self::Gateway503, Self::Gateway504];
 
     pub(in crate::lab) const fn name(self) -> &'static str {
         match self {
             Self::Timeout => "a timeout after the effect",
             Self::Reset => "a reset after the effect",
             Self::ErrorAfterEffect => "a 5xx after the effect",
+            Self::Gateway502 => "a 502 after the effect",
+            Self::Gateway503 => "a 503 after the effect",
+            Self::Gateway504 => "a 504 after the effect",
             Self::Copy => "a copy of the request",
         }
     }
@@ -33,7 +49,9 @@ impl FaultKind {
     pub(in crate::lab) const fn fault(self) -> &'static str {
         match self {
             Self::Timeout | Self::Reset => "lost-ack",
-            Self::ErrorAfterEffect => "gateway-503",
+            Self::Gateway502 => "gateway-502",
+            Self::ErrorAfterEffect | Self::Gateway503 => "gateway-503",
+            Self::Gateway504 => "gateway-504",
             Self::Copy => "redelivery",
         }
     }
@@ -43,7 +61,7 @@ impl FaultKind {
         match self {
             Self::Timeout => Some("--lost hold"),
             Self::Reset => Some("--lost reset"),
-            Self::ErrorAfterEffect | Self::Copy => None,
+            Self::ErrorAfterEffect | Self::Gateway502 | Self::Gateway503 | Self::Gateway504 | Self::Copy => None,
         }
     }
 }
@@ -59,7 +77,7 @@ pub(crate) struct Coverage {
 }
 
 impl EngineState {
-    pub(super) fn coverage(&self, may_use_keys: bool) -> Coverage {
+    pub(super) fn coverage(&self, may_use_keys: bool, has_resent_task: bool) -> Coverage {
         let scenario = self.simulator.trace().scenario();
         let is_real_service = !is_mock(&self.simulator);
         let has_keys = may_use_keys && self.simulator.calls_keyed() == self.simulator.calls();
@@ -81,6 +99,10 @@ impl EngineState {
             }
             if matches!(substitute, Some(GatewayError(_))) || fault.service == ServiceOutcome::ErrorAfter {
                 coverage.tried.insert(FaultKind::ErrorAfterEffect);
+                // A client that gives up at one status may still resend after another. One that has resent has shown
+                // what its retry does.
+                let is_tried = |kind: &FaultKind| has_resent_task || kind.fault() == scenario.fault.name.as_str();
+                coverage.tried.extend(FaultKind::GATEWAY_STATUSES.into_iter().filter(is_tried));
             }
             if let RequestDelivery::Copied { apart, .. } = fault.request {
                 coverage.tried.insert(FaultKind::Copy);

@@ -207,7 +207,10 @@ impl EngineState {
             has_success_for_every_task: ledger.has_success_for_every_task,
 
             // Recorded by the lab during the run, and passed on for the report's advice.
-            coverage: self.coverage(!options.at_most_once && !run.key_places.describe(protocol).is_empty()),
+            coverage: self.coverage(
+                !options.at_most_once && !run.key_places.describe(protocol).is_empty(),
+                ledger.has_resent_task,
+            ),
             baseline_for_later_runs: self.baseline_for_later_runs(),
             has_unmatched_request: self.has_unmatched_request(),
             has_skipped_write: self.has_skipped_write(),

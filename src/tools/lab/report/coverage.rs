@@ -41,10 +41,13 @@ fn closing_lines(runs: &[RunSummary], how_to_try: impl Fn(&[FaultKind]) -> Strin
         passes.filter(|run| run.suite.is_none()).filter_map(|run| run.coverage.as_ref()).collect();
     let burst = if passes.iter().any(|run| run.has_sent_burst_to_real_service) { ONE_BURST } else { "" };
 
+    let is_tried = |kind: &FaultKind| passes.iter().any(|run| run.tried.contains(kind));
     let untried: Vec<FaultKind> = FaultKind::ALL
         .into_iter()
         .filter(|kind| *kind != FaultKind::Copy || passes.iter().any(|run| run.can_survive_copy))
-        .filter(|kind| !passes.iter().any(|run| run.tried.contains(kind)))
+        // "A 5xx" covers the single statuses.
+        .filter(|kind| !FaultKind::GATEWAY_STATUSES.contains(kind) || is_tried(&FaultKind::ErrorAfterEffect))
+        .filter(|kind| !is_tried(kind))
         .collect();
     if runs.is_empty() || passes.len() < runs.len() || untried.is_empty() {
         return burst.to_owned();

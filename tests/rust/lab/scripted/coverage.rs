@@ -21,6 +21,30 @@ fn the_further_run_finds_a_client_that_resends_only_after_a_503() {
 }
 
 #[test]
+fn a_5xx_that_was_not_retried_leaves_the_other_statuses_untried() {
+    let client = Policy { resends_after: vec![502, 504], ..Policy::careful() };
+    for (faults, untried) in [
+        ("none,gateway-503", "reset after the effect, a 502 after the effect, a 504 after the effect. Run"),
+        ("none,error-after", "a 502 after the effect, a 503 after the effect, a 504 after the effect. Run"),
+    ] {
+        let first = Run::of(&["--any-path", "--faults", faults], &client);
+        first.expect(0, untried);
+
+        let further_faults = further_options(&first)[1];
+        Run::of(&["--any-path", "--faults", further_faults], &client).expect(1, "Failed under gateway-502");
+    }
+}
+
+#[test]
+fn a_client_that_never_resends_can_try_every_status() {
+    let faults = "none,lost-ack,gateway-502,gateway-503,gateway-504";
+
+    let run = Run::of(&["--any-path", "--faults", faults], &Policy::careful());
+
+    run.expect(0, "Not tried: a timeout after the effect. Run again");
+}
+
+#[test]
 fn a_correct_client_passes_the_further_run() {
     let client = Policy { has_key: true, resends_after: vec![RESET, 503], ..Policy::default() };
     let impatient = Policy { timeout: Some(Duration::from_secs(1)), ..client.clone() };
@@ -43,7 +67,7 @@ fn only_a_passing_text_report_has_the_line_and_it_names_only_what_can_pass() {
         (
             "--faults none,lost-request,gateway-502 --at-most-once",
             &keyed,
-            "a timeout after the effect, a reset after the effect. Run again with --faults none,lost-ack --lost hold, and then with --faults none,lost-ack --lost reset.",
+            "a timeout after the effect, a reset after the effect, a 503 after the effect, a 504 after the effect. Run again with --faults none,lost-ack,gateway-503,gateway-504 --lost hold, and then with --faults none,lost-ack --lost reset.",
         ),
         (
             "--fault lost-ack",

@@ -18,6 +18,32 @@ use crate::lab::engine::key::KeySources;
 
 /// Reads a multipart body, JSON or a form. Of XML, it reads only the element that `--key` names (`task_field`).
 pub(crate) fn read_payload(body: &Bytes, headers: &HeaderMap, task_field: Option<&str>) -> Value {
+    with_parsed_variables(read_fields(body, headers, task_field))
+}
+
+/// GraphQL's `variables` may be a string of JSON, which the service reads like an object. Other strings stay as they
+/// are, because a queue, for example, does not read its messages.
+pub(super) fn with_parsed_variables(mut payload: Value) -> Value {
+    /// A request has its document, or else names a stored one.
+    const GRAPHQL_MEMBERS: [&str; 5] = ["query", "operationName", "extensions", "documentId", "doc_id"];
+
+    let requests = match &mut payload {
+        Value::Array(batch) => batch.as_mut_slice(),
+        single => std::slice::from_mut(single),
+    };
+    for request in requests {
+        let is_graphql = GRAPHQL_MEMBERS.iter().any(|name| request.get(name).is_some());
+        if is_graphql
+            && let Some(text) = request["variables"].as_str()
+            && let Some(variables) = payload::parse(text.as_bytes()).filter(Value::is_object)
+        {
+            request["variables"] = variables;
+        }
+    }
+    payload
+}
+
+fn read_fields(body: &Bytes, headers: &HeaderMap, task_field: Option<&str>) -> Value {
     let decompressed = encoding::decode(headers, body);
     let body: &[u8] = decompressed.as_ref().unwrap_or(body);
     if body.is_empty() {
@@ -45,7 +71,7 @@ pub(crate) fn read_payload(body: &Bytes, headers: &HeaderMap, task_field: Option
 
 /// The parameters of a query as a JSON object. `Null` if there is no query, or it cannot be read.
 pub(crate) fn read_query(query: Option<&str>) -> Value {
-    query.and_then(|query| form::read(query).ok()).map_or(Value::Null, Value::Object)
+    with_parsed_variables(query.and_then(|query| form::read(query).ok()).map_or(Value::Null, Value::Object))
 }
 
 /// Parses a request, and passes `inspect` the parts that can hold a key.

@@ -25,7 +25,11 @@ impl KeySources<'_> {
     /// key: with `--key order_id`, this is the value of the header, field or query parameter `order_id`.
     pub(in crate::lab::engine) fn operation_id(self, name: &str) -> Option<String> {
         let in_header = self.header(|other| other.eq_ignore_ascii_case(name)).map(|(_, value)| value.to_owned());
-        in_header.or_else(|| payload::find_field(self.payload, name)).or_else(|| payload::find_field(self.query, name))
+        let in_field = |tree: &Value| payload::find_field(tree, name);
+        in_header
+            .or_else(|| in_field(self.payload))
+            .or_else(|| in_field(self.query))
+            .or_else(|| in_field(&with_parsed_strings(self.payload)))
     }
 
     /// The value in a place, and where exactly it was.
@@ -36,7 +40,12 @@ impl KeySources<'_> {
                 Some((place.clone(), value.to_owned()))
             }
             KeyPlace::Field(name) => {
-                let (path, value) = read_field(self.payload, name, matching)?;
+                // Only the user can say that the service reads inside a string. No vendor's contract does.
+                let in_string = || {
+                    let is_named_by_user = matching != NameMatching::Exact;
+                    is_named_by_user.then(|| read_field(&with_parsed_strings(self.payload), name, matching))?
+                };
+                let (path, value) = read_field(self.payload, name, matching).or_else(in_string)?;
                 Some((KeyPlace::Field(path), value))
             }
             KeyPlace::Query(name) => {
@@ -104,6 +113,19 @@ fn read_field(tree: &Value, name: &str, matching: NameMatching) -> Option<(Strin
             let path = path_to(tree, &name_matches, &value).unwrap_or_else(|| name.to_owned());
             Some((path, value))
         }
+    }
+}
+
+/// A copy in which each string that holds a JSON object or list is parsed. Only one such level is read, which keeps the
+/// time linear.
+fn with_parsed_strings(tree: &Value) -> Value {
+    match tree {
+        Value::String(text) if text.trim_start().starts_with(['{', '[']) => {
+            payload::parse(text.as_bytes()).unwrap_or_default()
+        }
+        Value::Array(items) => items.iter().map(with_parsed_strings).collect(),
+        Value::Object(members) => members.iter().map(|(name, member)| (name, with_parsed_strings(member))).collect(),
+        other => other.clone(),
     }
 }
 
