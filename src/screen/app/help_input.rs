@@ -130,7 +130,7 @@ impl App {
         }
         match binding.action {
             // The key that opens the lesson is of no use if the lesson is already open.
-            Action::Lesson => !self.is_on_lesson_page(),
+            Action::Lesson => !self.is_on_lesson_page() || self.is_on_prepared_answer(),
             Action::Close if self.escape_effect().is_none() => false,
             action => self.refusal_reason(action).is_none(),
         }

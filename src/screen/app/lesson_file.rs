@@ -41,7 +41,7 @@ impl App {
     /// Whether the user is on a page. If not, a saved file waits until they return.
     pub(crate) fn follows_lesson_file(&self) -> bool {
         // A reload closes the screens below a prepared answer, which must not discard an edited run.
-        let would_discard_edits = self.places.top().origin().is_prepared_answer() && self.places.has_edits();
+        let would_discard_edits = self.is_on_prepared_answer() && self.places.has_edits();
         self.is_on_lesson_page() && !self.has_popup() && !would_discard_edits
     }
 

@@ -280,6 +280,40 @@ fn no_single_key_leaves_a_question_except_by_turning_the_page() {
     }
 }
 
+#[test]
+fn in_a_room_going_back_opens_a_question_that_was_never_asked() {
+    // Both jumps reach the chapter after the first question. The last `}` confirms the one before it.
+    for (jump, back) in [("m → ↓ ↓ ↓ Enter", "PgUp"), ("} } } }", "←")] {
+        let mut host = Host::of_workshop();
+        host.tap(jump);
+
+        host.tap(back);
+
+        assert!(host.is_on_question() && !host.app.lesson_state().poll().is_closed, "{jump}");
+        host.tap("PgDn");
+        assert_eq!(host.page().map(|page| page.kind), Some(PageKind::Answer), "{jump}");
+    }
+}
+
+#[test]
+fn going_back_shows_the_answer_without_a_room_or_after_the_question() {
+    let mut without_room = Host::alone();
+    without_room.tap("} } }");
+    let mut without_votes = Host::of_workshop();
+    without_votes.turn_to_question();
+    while without_votes.page().is_some_and(|page| page.kind != PageKind::Text) {
+        without_votes.tap("PgDn");
+    }
+    let mut with_vote = Start::Talk(0).open();
+    with_vote.tap("} }");
+
+    for mut host in [without_room, without_votes, with_vote] {
+        host.tap("PgUp");
+
+        assert_eq!(host.page().map(|page| page.kind), Some(PageKind::Answer));
+    }
+}
+
 fn config() -> ProptestConfig {
     let cases = if effort::is_thorough() { 1_000 } else { 10 };
     ProptestConfig { cases, failure_persistence: None, ..ProptestConfig::default() }

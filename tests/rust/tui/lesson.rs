@@ -475,7 +475,9 @@ fn the_notes_announce_every_page_including_a_question() {
             assert_eq!(next, question(app).ask);
         }
         announced = app.presenter_notes().next.pop();
-        assert_eq!(announced.is_none(), app.lesson_state().is_at_end(), "{}", screen(app));
+        // The last prepared answer leads back to the talk.
+        let is_last_page = app.lesson_state().is_at_end() && !app.lesson_state().is_advanced();
+        assert_eq!(announced.is_none(), is_last_page, "{}", screen(app));
     });
 }
 

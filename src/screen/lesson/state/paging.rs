@@ -15,7 +15,7 @@ use super::{LessonState, PageKind};
 impl LessonState {
     /// The index of the page that follows, if any.
     pub(crate) fn next_index(&self) -> Option<usize> {
-        if self.is_on_detour() && self.page_index + 1 == self.pages_of_current_chapter().end {
+        if self.pages_of_detour().is_some_and(|pages| self.page_index + 1 == pages.end) {
             return Some(self.closing_page_index());
         }
         if self.is_at_end() { None } else { Some(self.page_index + 1) }
@@ -44,11 +44,24 @@ impl LessonState {
     }
 
     pub(crate) fn turn_back(&mut self) {
-        if self.is_on_detour() && self.page_index == self.pages_of_current_chapter().start {
-            self.go_to_closing_page();
-        } else {
-            self.turn_to_previous_page();
+        if self.pages_of_detour().is_some_and(|pages| self.page_index == pages.start) {
+            return self.go_to_closing_page();
         }
+        self.turn_to_previous_page();
+
+        // After a jump past a question, every phone in the room would see its answer.
+        if self.votes_by_phone() && self.is_on_answer_to_unasked_question() {
+            self.back_before_reveal();
+        }
+    }
+
+    fn is_on_answer_to_unasked_question(&self) -> bool {
+        if self.page().kind != PageKind::Answer || self.is_quiz_in_any_phase() {
+            return false;
+        }
+        // A jump to the next chapter closes a poll too, so that alone does not show that the room saw the question.
+        let was_shown = self.poll().is_closed && self.seen_pages.contains(&(self.page_index - 1));
+        self.poll().is_unanswered() && !was_shown
     }
 
     /// Unlike [`Self::turn_back`], this makes no exception for a detour.

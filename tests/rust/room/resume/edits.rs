@@ -85,7 +85,12 @@ impl Workshop {
         // On a question, `End` would ask first.
         self.host.press(&format!("{LESSON}{}{END}", BACK.repeat(self.lesson.pages().len())));
         for (index, page) in self.lesson.pages().into_iter().enumerate().rev() {
-            wait_for("the page", || shows_page(&self.host, &self.lesson, index));
+            // The way back skips the answer to a question that the room has not been asked.
+            let is_skipped = || matches!(page, Page::Answer(_)) && shows_page(&self.host, &self.lesson, index - 1);
+            wait_for("the page", || shows_page(&self.host, &self.lesson, index) || is_skipped());
+            if is_skipped() {
+                continue;
+            }
             if let Page::Question(id) = page {
                 let asked = state(&mut self.player.phone);
                 if let Some(option) = asked["mine"].as_u64() {

@@ -10,7 +10,7 @@ use retryscope::tui::lesson::LessonState;
 use retryscope::tui::theme::Appearance;
 use retryscope_screen::internal::timed_key;
 
-use crate::tui::lesson::{first_question, lesson, page_named};
+use crate::tui::lesson::{first_question, lesson, page_named, turn_until};
 use crate::tui::paint::{SIZE, key, press, press_unchecked, screen};
 use crate::tui::sample::staggered;
 
@@ -273,5 +273,29 @@ fn going_back_needs_a_pause_only_until_the_answer_has_been_shown() {
         click_back_steadily(&mut app, presses);
 
         assert!(app.lesson_state().page().beat < question.beat, "{keys}\n{}", screen(&app));
+    }
+}
+
+#[test]
+fn the_last_of_all_prepared_answers_leads_back_to_the_talk() {
+    let mut app = page_named("Naive retry");
+    let page = app.lesson_state().page();
+    press(&mut app, "A }");
+    turn_until(&mut app, LessonState::is_at_end);
+
+    press(&mut app, "PgDn");
+
+    assert_eq!(app.lesson().map(LessonState::page), Some(page));
+}
+
+#[test]
+fn the_key_for_the_lesson_leaves_a_prepared_answer() {
+    for keys in ["A Enter F5", "A Enter l", "A } } F5", "x A Enter l", "A Enter m F5"] {
+        let mut app = page_named("Naive retry");
+        let page = app.lesson_state().page();
+
+        press(&mut app, keys);
+
+        assert_eq!(app.lesson().map(LessonState::page), Some(page), "{keys}");
     }
 }
