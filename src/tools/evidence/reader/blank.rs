@@ -137,7 +137,8 @@ fn of_value(value: &Value, place: Place) -> Findings {
 
 fn of_object(members: &Map<String, Value>, place: Place) -> Findings {
     let is_success = members.iter().any(|(name, value)| *value == true && find_phrases(name).has(SuccessFlag));
-    let has_error = members.iter().any(|(name, value)| !value.is_null() && find_phrases(name).has(ErrorMember));
+    let is_set = |value: &Value| !value.is_null() && !value.as_array().is_some_and(Vec::is_empty);
+    let has_error = members.iter().any(|(name, value)| is_set(value) && find_phrases(name).has(ErrorMember));
 
     let mut findings = Findings::default();
     for (name, value) in members {
@@ -157,7 +158,8 @@ fn of_object(members: &Map<String, Value>, place: Place) -> Findings {
 fn of_member(name: &str, value: &Value, outer: Place) -> Findings {
     let roles = find_phrases(name);
     let has_role = |lists: &[PhraseList]| lists.iter().any(|list| roles.has(*list));
-    let section = if roles.has(BookkeepingMember) {
+    let is_pull_request = roles.words.first().is_some_and(|word| word.text == "pull" || word.text == "merge");
+    let section = if roles.has(BookkeepingMember) && !is_pull_request {
         Section::Bookkeeping
     } else if roles.words.last().is_some_and(|word| word.text == "errors") {
         Section::ErrorList
@@ -212,7 +214,7 @@ fn of_scalar(value: &Value, place: Place) -> Evidence {
     let has_spaces = text.contains(' ');
     if place.section == Section::Result {
         // Outside an error, a type may also be that of the returned object.
-        let is_name = place.is_type && !has_spaces;
+        let is_name = place.is_type && (!has_spaces || cause::is_status_in_words(text));
         return match (is_name && cause::is_in_name(text), is_name && find_phrases(text).has(FailedState)) {
             (true, _) => Evidence::Cause,
             (false, true) => Evidence::Failure,

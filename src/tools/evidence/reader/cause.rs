@@ -8,6 +8,8 @@
 //! Most names and labels say only where the call failed, so one counts only if it is recognised. A description is
 //! there to explain the error, so it counts unless it is vague.
 
+use hyper::StatusCode;
+
 use super::json::find_phrases;
 use super::lines::{QuotesToRemove, mask_quotations, truncate_middle};
 use super::phrases::PhraseList::{
@@ -17,7 +19,8 @@ use super::phrases::PhraseList::{
 /// Reads the text before an empty message, such as "No calendar is called Work. Available calendars:".
 pub(super) fn is_in_label(label: &str) -> bool {
     let label = mask_quotations(&truncate_middle(label), QuotesToRemove::All).replace(['!', '?'], ".");
-    // In "Failed to book: The room is taken.", only the part after the colon can explain.
+    // In "Failed to book: The room is taken.", only the part after the colon can explain. So it is with "because".
+    let label = label.replace(" because ", ": ");
     let mut earlier_sentences = label.rsplit(". ").skip(1).filter_map(|sentence| sentence.rsplit(": ").next());
     earlier_sentences.any(|sentence| sentence.contains(' ') && is_in_description(sentence)) || is_in_name(&label)
 }
@@ -33,6 +36,12 @@ pub(super) fn is_in_name(text: &str) -> bool {
 /// Reads a sentence, or the type of an error.
 pub(super) fn is_in_description(text: &str) -> bool {
     is_in_name(text) || is_specific(text)
+}
+
+/// Whether the whole text is the name of a 4xx status, as the `title` of a problem report may be.
+pub(super) fn is_status_in_words(text: &str) -> bool {
+    let mut names = (400..500).filter_map(|code| StatusCode::from_u16(code).ok()?.canonical_reason());
+    names.any(|name| name.eq_ignore_ascii_case(text))
 }
 
 /// Whether the name of an exception is a statement, as `CardExpiredError` and `BucketNotEmpty` are.

@@ -1,7 +1,7 @@
 //! Heuristics for an error that only hints at a timeout, a broken connection or a 5xx status, as "not responding" and
 //! "Error 502 from upstream" do. Such a failure is [ambiguous](crate::evidence::reader::ResponseKind).
 //!
-//! The hints are [phrases](crate::evidence::reader::phrases), some of which must share a clause.
+//! The hints are [phrases], some of which must share a clause.
 
 use std::collections::HashSet;
 use std::sync::LazyLock;

@@ -76,6 +76,8 @@ fn an_empty_error_beside_data_hides_nothing() {
         r#"[{"id":"a1","error":{"message":""}},{"id":"a2","error":{"message":""}}]"#,
         r#"{"jsonrpc":"2.0","id":1,"result":{"id":"a1","error":{"message":""}}}"#,
         "{'id': 'a1', 'sent': False, 'description': ''}",
+        r#"{"pull_request_id":812,"error":{"code":0,"message":""}}"#,
+        r#"{"id":"c4","sent":false,"errors":[],"message":null}"#,
     ] {
         for reason in read_unflagged_everywhere(text) {
             assert_eq!(reason, Reason::OtherError, "{text}");
@@ -108,6 +110,8 @@ fn an_unflagged_result_that_is_marked_as_failed_or_has_no_data_is_doubted() {
         r#"{"jsonrpc":"2.0","id":1,"result":{"error":{"message":""}}}"#,
         r#"[{"id":"a1"},{"error":{"message":""}}]"#,
         r#"{"sent":false,"message":""}"#,
+        r#"{"error":{"message":""},"stripe_request_id":"r1"}"#,
+        r#"{"success":false,"title":"Bad request form","error":""}"#,
         r#"{"success":false,"name":"Ada Lovelace","type":"bank_transfer","error":""}"#,
     ] {
         for reason in read_unflagged_everywhere(text) {
@@ -136,6 +140,8 @@ fn an_error_that_names_its_cause_elsewhere_hides_nothing() {
         "An error occurred (BucketNotEmpty) when calling the DeleteBucket operation: ",
         "Failed to pay: shop.errors.CardExpiredError: ",
         "Conflict: ",
+        "Payment failed because the card expired. Details: ",
+        r#"{"title":"Unprocessable Entity","detail":""}"#,
         r#"{"error":{"name":"PermissionError","message":""}}"#,
         r#"{"success":false,"type":"QUOTA_REACHED","message":""}"#,
         r#"{"success":false,"message":"","fieldErrors":{"qty":"too small"}}"#,
@@ -155,6 +161,8 @@ fn general_words_around_an_empty_message_name_no_cause() {
         "WriteError: ",
         "Payment failed. Details: ",
         r#"{"type":"error","error":{"type":"api_error","message":""}}"#,
+        "Payment failed because of an error. Details: ",
+        "Payment failed because the link dropped. Details: ",
         "StripeError: ",
         "AgentRunError: ",
         "PaymentFailedError: ",
