@@ -296,6 +296,21 @@ fn in_a_room_going_back_opens_a_question_that_was_never_asked() {
 }
 
 #[test]
+fn in_a_room_quick_presses_go_back_past_questions_that_were_never_asked() {
+    let mut host = Host::of_workshop();
+    let first_page = host.page();
+    host.tap("End");
+    assert_ne!(host.page(), first_page);
+
+    // The talk has fewer pages than this.
+    for _ in 0..40 {
+        _ = host.press("PgUp", Duration::from_millis(250));
+    }
+
+    assert_eq!(host.page(), first_page);
+}
+
+#[test]
 fn going_back_shows_the_answer_without_a_room_or_after_the_question() {
     let mut without_room = Host::alone();
     without_room.tap("} } }");
@@ -307,7 +322,7 @@ fn going_back_shows_the_answer_without_a_room_or_after_the_question() {
     let mut with_vote = Start::Talk(0).open();
     with_vote.tap("} }");
 
-    for mut host in [without_room, without_votes, with_vote] {
+    for host in [&mut without_room, &mut without_votes, &mut with_vote] {
         host.tap("PgUp");
 
         assert_eq!(host.page().map(|page| page.kind), Some(PageKind::Answer));

@@ -290,7 +290,7 @@ fn the_last_of_all_prepared_answers_leads_back_to_the_talk() {
 
 #[test]
 fn the_key_for_the_lesson_leaves_a_prepared_answer() {
-    for keys in ["A Enter F5", "A Enter l", "A } } F5", "x A Enter l", "A Enter m F5"] {
+    for keys in ["A Enter F5", "A Enter l", "A } } F5", "x A Enter l", "A Enter m F5", "A Enter Ctrl-L F5"] {
         let mut app = page_named("Naive retry");
         let page = app.lesson_state().page();
 
