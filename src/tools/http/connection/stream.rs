@@ -54,19 +54,29 @@ impl ClientStream {
     }
 
     /// Completes the TLS handshake, and waits for the first data. A client that does not start with a handshake gets a
-    /// plain stream, so that the server can send it a readable error.
-    pub(crate) async fn accept_tls(tcp: TcpStream, config: Arc<ServerConfig>) -> Result<Self, HandshakeError> {
+    /// plain stream, so that the server can send it a readable error. `on_error` runs before the socket closes.
+    pub(crate) async fn accept_tls(
+        tcp: TcpStream,
+        config: Arc<ServerConfig>,
+        on_error: impl FnOnce(HandshakeError),
+    ) -> Option<Self> {
+        let fail = |error| {
+            on_error(error);
+            None
+        };
         let mut first_byte = [0];
-        let Ok(1) = tcp.peek(&mut first_byte).await else { return Err(HandshakeError::Silent) };
+        let Ok(1) = tcp.peek(&mut first_byte).await else { return fail(HandshakeError::Silent) };
         if first_byte != [HANDSHAKE_RECORD] {
-            return Ok(Self::plain(tcp));
+            return Some(Self::plain(tcp));
         }
 
-        let accepted = TlsAcceptor::from(config).accept(tcp).await;
-        let tls = accepted.map_err(|error| HandshakeError::of(&error))?;
+        let tls = match TlsAcceptor::from(config).accept(tcp).into_fallible().await {
+            Ok(tls) => tls,
+            Err((error, _open_socket)) => return fail(HandshakeError::of(&error)),
+        };
         let mut stream = Self { transport: Transport::Tls(Box::new(tls)), resets_on_close: false };
         let has_data = std::future::poll_fn(|context| stream.poll_has_data(context)).await;
-        if has_data { Ok(stream) } else { Err(HandshakeError::Abandoned) }
+        if has_data { Some(stream) } else { fail(HandshakeError::Abandoned) }
     }
 
     pub(crate) const fn is_tls(&self) -> bool {

@@ -100,16 +100,16 @@ impl Router {
     async fn open(&self, tcp: TcpStream) -> Option<ClientStream> {
         _ = tcp.set_nodelay(true);
         let Some(config) = self.tls.clone() else { return Some(ClientStream::plain(tcp)) };
-        match timeout(HEAD_TIMEOUT, ClientStream::accept_tls(tcp, config)).await.ok()? {
-            Ok(stream) => return Some(stream),
-            Err(HandshakeError::Silent) => {}
-            Err(HandshakeError::CertificateRejected) => self.engine.record_distrust(CertificateDistrust::Shown),
-            Err(HandshakeError::Abandoned) => self.engine.record_distrust(CertificateDistrust::Suspected),
-            Err(HandshakeError::Incompatible(error)) => {
+        // A client that has seen the close can rely on this record.
+        let record = |error| match error {
+            HandshakeError::Silent => {}
+            HandshakeError::CertificateRejected => self.engine.record_distrust(CertificateDistrust::Shown),
+            HandshakeError::Abandoned => self.engine.record_distrust(CertificateDistrust::Suspected),
+            HandshakeError::Incompatible(error) => {
                 self.engine.record_invalid_request(&format!("the TLS handshake failed ({error})"));
             }
-        }
-        None
+        };
+        timeout(HEAD_TIMEOUT, ClientStream::accept_tls(tcp, config, record)).await.ok()?
     }
 
     /// Routes one request, and prepares its reply for sending. An error resets the connection.
