@@ -158,8 +158,9 @@ fn of_object(members: &Map<String, Value>, place: Place) -> Findings {
 fn of_member(name: &str, value: &Value, outer: Place) -> Findings {
     let roles = find_phrases(name);
     let has_role = |lists: &[PhraseList]| lists.iter().any(|list| roles.has(*list));
-    let is_pull_request = roles.words.first().is_some_and(|word| word.text == "pull" || word.text == "merge");
-    let section = if roles.has(BookkeepingMember) && !is_pull_request {
+    let is_pull_request_id =
+        matches!(name, "pull_request_id" | "pullRequestId" | "merge_request_id" | "mergeRequestId");
+    let section = if roles.has(BookkeepingMember) && !is_pull_request_id {
         Section::Bookkeeping
     } else if roles.words.last().is_some_and(|word| word.text == "errors") {
         Section::ErrorList

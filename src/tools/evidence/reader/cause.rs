@@ -19,8 +19,7 @@ use super::phrases::PhraseList::{
 /// Reads the text before an empty message, such as "No calendar is called Work. Available calendars:".
 pub(super) fn is_in_label(label: &str) -> bool {
     let label = mask_quotations(&truncate_middle(label), QuotesToRemove::All).replace(['!', '?'], ".");
-    // In "Failed to book: The room is taken.", only the part after the colon can explain. So it is with "because".
-    let label = label.replace(" because ", ": ");
+    // In "Failed to book: The room is taken.", only the part after the colon can explain.
     let mut earlier_sentences = label.rsplit(". ").skip(1).filter_map(|sentence| sentence.rsplit(": ").next());
     earlier_sentences.any(|sentence| sentence.contains(' ') && is_in_description(sentence)) || is_in_name(&label)
 }
