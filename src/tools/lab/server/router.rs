@@ -100,7 +100,7 @@ impl Router {
     async fn open(&self, tcp: TcpStream) -> Option<ClientStream> {
         _ = tcp.set_nodelay(true);
         let Some(config) = self.tls.clone() else { return Some(ClientStream::plain(tcp)) };
-        // A client that has seen the close can rely on this record.
+        // The socket closes only afterwards, so that a client cannot end its run before the error is recorded.
         let record = |error| match error {
             HandshakeError::Silent => {}
             HandshakeError::CertificateRejected => self.engine.record_distrust(CertificateDistrust::Shown),
