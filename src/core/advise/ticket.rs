@@ -5,7 +5,7 @@
 //! Stripe (v1): retries can charge a customer twice                `harm`
 //! Your client sends a new key with each attempt. If a …
 //!
-//! In Python or TypeScript, use the tested library …               `procedure`
+//! In Python or TypeScript, the tested library …                   `procedure`
 //! Change the client (pin the key):
 //! 1. Before sending, insert a record …
 //!

@@ -97,8 +97,8 @@ class Operation:
     attempts: int = 0
     outcome: str = ""
 
-    def may_send(self):
-        return self.attempts < 3
+    def may_send(self, key_lifetime):
+        return self.attempts < (3 if key_lifetime else 1)
 
     def count_attempt(self):
         self.attempts += 1
@@ -192,7 +192,7 @@ def test_the_recipe_makes_the_decisions_of_its_page(script, outcome):
         return SimpleNamespace(succeeded=response == "success", rejected=response == "rejection")
 
     once = load("The recipe", **harness(send))["once"]
-    assert [once("invoice-7", args) for args in (INVOICE, REWORDED, DEARER)] == [outcome, outcome, "asks a person"]
+    assert [once("invoice-7", args, 3600) for args in (INVOICE, REWORDED, DEARER)] == [outcome, outcome, "asks a person"]
     assert sent == [(sent[0][0], INVOICE)] * len(script)
 
 

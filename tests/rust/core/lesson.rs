@@ -456,5 +456,5 @@ fn arguments_keep_the_order_of_their_file_without_changing_a_key_or_the_json() {
     }
     let request = &talk.staging[0].page.chat.as_ref().unwrap().user;
     assert!(request.ends_with("for case-09: No login, dana, queue it"), "{request}");
-    assert!(all_words(&talk).iter().any(|page| page.contains(r#"# such as \"case-09\""#)));
+    assert!(all_words(&talk).iter().any(|page| page.contains("an id from your own data: case-09")));
 }
