@@ -63,4 +63,4 @@ pub(crate) use output_schema::pattern::Pattern;
 pub use proxy::serve;
 pub use record::Resolution;
 pub(crate) use review::WAIT_BEFORE_CHECK;
-pub use review::{UnresolvedCall, resolve, resolve_all, unresolved};
+pub use review::{UnresolvedCall, resolve_all, unresolved};

@@ -104,16 +104,11 @@ fn raw_json(text: String) -> store::Result<Box<RawValue>> {
     RawValue::from_string(text).map_err(|_| JournalError::Corrupt)
 }
 
-/// Records what a person found out about a call. Returns whether the call is still running.
+/// Records what a person found out about these calls. If one cannot be resolved, none is. Returns those that are still
+/// running.
 ///
-/// [`Resolution::NotApplied`] is refused if the server has reported the call's success. To overrule the server, resolve
+/// [`Resolution::NotApplied`] is refused if the server has reported a call's success. To overrule the server, resolve
 /// the call as [`Resolution::Applied`] first.
-pub fn resolve(journal: &Path, id: i64, resolution: Resolution) -> Result<bool, Error> {
-    let still_running = resolve_all(journal, &[id], resolution)?;
-    Ok(!still_running.is_empty())
-}
-
-/// Like [`resolve`] for several calls. If one cannot be resolved, none is. Returns those that are still running.
 pub fn resolve_all(journal: &Path, ids: &[i64], resolution: Resolution) -> Result<Vec<i64>, Error> {
     let outcome = purge_and_transact_if_exists(journal, |calls| {
         let mut still_running = Vec::new();

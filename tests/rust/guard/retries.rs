@@ -177,9 +177,7 @@ fn not_applied_is_refused_after_a_success_until_the_call_is_resolved_as_applied(
     assert!(errors.contains("call 2 succeeded: \"sent as m-7") && errors.contains("with --applied"), "{errors}");
     assert!(!errors.contains("4eC39HqLyjWDarjt") && !errors.contains('\u{1b}'), "{errors}");
     assert_eq!(setup.unresolved()[0]["id"], "1");
-    let by_library =
-        retryscope_tools::guard::resolve(&setup.journal(), 2, retryscope_tools::guard::Resolution::NotApplied);
-    assert!(by_library.is_err());
+    assert_eq!(setup.run(&["resolve", "2", "--not-applied"]).0, 2);
     assert!(!guard.forwards("send", &mail("hi")));
 
     for finding in ["--applied", "--not-applied"] {
