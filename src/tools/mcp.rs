@@ -7,6 +7,7 @@
 //! Revision 2026-07-28 is *stateless*: each request carries the version and the capabilities in its `_meta` field.
 //!
 //! - `message` reads another program's messages, and `outcome` judges a tool's response. Start reading at `message`.
+//! - `raw_json` edits a message as text, so that its values pass unchanged.
 //! - `client` builds requests, and `rpc` builds a server's responses.
 //! - `pipes` and `http` are the transports, and `pending` matches responses to their requests.
 
@@ -16,6 +17,7 @@ pub(crate) mod message;
 pub(crate) mod outcome;
 pub(crate) mod pending;
 pub(crate) mod pipes;
+pub(crate) mod raw_json;
 pub(crate) mod rpc;
 
 /// The largest stdio message, and the largest response or event over HTTP.

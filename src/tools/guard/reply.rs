@@ -19,12 +19,12 @@ use super::coordinator::{CallLabel, ReplyContent};
 use super::error::printable_path;
 use super::outcome::response_text;
 use super::request::ToolRequest;
-use super::request::raw_json::{member, with_member};
 use super::review::WAIT_BEFORE_CHECK;
 use super::tools::SyntheticResultShape;
 use crate::evidence::guard_reply::{CALL_NOT_SENT, CONFIRMED_BY_PERSON, PREFIX, REPLAY_NOTE};
 use crate::evidence::reader::background_task_id;
 use crate::mcp::message::Message;
+use crate::mcp::raw_json::{member, with_member};
 use crate::mcp::rpc::{self, ErrorCode};
 
 /// The JSON-RPC ID under which the journal stores a success if another send of the call may take effect too. No client

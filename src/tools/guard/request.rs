@@ -8,7 +8,6 @@
 //! Arguments and keys are handled as JSON text, through [`raw_json`], so that their values reach the server unchanged.
 
 mod digests;
-pub(super) mod raw_json;
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
@@ -17,13 +16,13 @@ use serde_json::Value;
 
 pub(super) use self::digests::digest;
 use self::digests::{arguments_digest, encoded_answer_digests, identity_digest};
-use self::raw_json::with_member;
 use super::decision::NewRequest;
 use super::options::Options;
 use super::record::{Timestamp, now};
 use super::tools::{KeyArgument, Tool};
 use crate::evidence::reader;
 use crate::mcp::message::Message;
+use crate::mcp::raw_json::{self, with_member};
 use crate::mcp::{META_CAPABILITIES, META_VERSION};
 
 const TASKS_EXTENSION: &str = "io.modelcontextprotocol/tasks";

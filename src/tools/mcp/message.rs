@@ -1,13 +1,10 @@
 //! Reads another program's MCP messages leniently, keeping their text so that a proxy can forward them unchanged.
 
-use std::collections::BTreeMap;
-
 use serde_json::Value;
-use serde_json::value::{RawValue, to_raw_value};
 
+use super::raw_json::{self, BYTE_ORDER_MARK};
 use crate::evidence::payload;
 
-const BYTE_ORDER_MARK: char = '\u{feff}';
 const TOOL_CALL: &str = "tools/call";
 /// The method names and prefixes that clients send, in any revision of MCP.
 const METHODS: [&str; 3] = ["initialize", "ping", "server/discover"];
@@ -41,10 +38,7 @@ impl Message {
             return self.text.clone();
         }
 
-        let Ok(id) = to_raw_value(id) else { return self.text.clone() };
-        let Some(mut fields) = raw_fields(&self.text) else { return self.text.clone() };
-        fields.insert("id".to_owned(), &id);
-        serde_json::to_string(&fields).unwrap_or_else(|_| self.text.clone())
+        raw_json::with_member(&self.text, "id", &id.to_string()).unwrap_or_else(|| self.text.clone())
     }
 
     /// The message itself, or each message of a batch.
@@ -157,16 +151,11 @@ fn parse_leniently(text: &str) -> Value {
 
     // `serde_json` rejects deeply nested JSON. As a last resort, parse each field on its own, so that the id can be
     // read even if the result is too deep.
-    let Some(fields) = raw_fields(text) else { return Value::Null };
-    fields.into_iter().map(|(name, raw)| (name, parse_json(raw.get()).unwrap_or(Value::Null))).collect()
+    let Some(fields) = raw_json::members(text) else { return Value::Null };
+    fields.into_iter().map(|(name, raw)| (name, parse_json(raw).unwrap_or(Value::Null))).collect()
 }
 
 fn parse_json(text: &str) -> Option<Value> {
-    serde_json::from_str(text.trim_start_matches(BYTE_ORDER_MARK)).ok()
-}
-
-/// The fields of a JSON object, each with its original text.
-pub(crate) fn raw_fields(text: &str) -> Option<BTreeMap<String, &RawValue>> {
     serde_json::from_str(text.trim_start_matches(BYTE_ORDER_MARK)).ok()
 }
 

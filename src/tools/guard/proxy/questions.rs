@@ -18,8 +18,8 @@ use crate::guard::coordinator::{BlockingCall, QuestionStatus, ReplyContent, Repl
 use crate::guard::record::{Resolution, Timestamp, now};
 use crate::guard::reply::wording;
 use crate::guard::request::ToolRequest;
-use crate::guard::request::raw_json::{member, with_member, without_members};
 use crate::mcp::message::Message;
+use crate::mcp::raw_json::{member, with_member, without_members};
 use crate::mcp::{META_CAPABILITIES, rpc};
 
 /// The name of the question in `inputRequests`, and the start of its `requestState`.

@@ -23,8 +23,8 @@ use crate::guard::coordinator::BackgroundTaskEnd;
 use crate::guard::outcome::{classify, revise_if_sdk_may_throw};
 use crate::guard::output_schema::OutputSchema;
 use crate::guard::record::SendOutcome;
-use crate::guard::request::raw_json::{member, with_member};
 use crate::mcp::message::Message;
+use crate::mcp::raw_json::{member, with_member};
 use crate::mcp::rpc::{self, ErrorCode};
 
 impl Proxy<'_> {

@@ -16,8 +16,8 @@ use crate::guard::coordinator::BackgroundTaskEnd;
 use crate::guard::outcome::{may_mean_not_found, task_lifetime};
 use crate::guard::record::{SendOutcome, Timestamp, now};
 use crate::guard::reply::Reply;
-use crate::guard::request::raw_json::member;
 use crate::mcp::message::Message;
+use crate::mcp::raw_json::member;
 
 /// A client's request about a task. The guard keeps it, because the response will not say which method it answers.
 #[derive(Debug)]

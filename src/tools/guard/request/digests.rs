@@ -12,10 +12,10 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use super::non_empty_argument;
-use super::raw_json::canonical;
 use crate::evidence::fields;
 use crate::guard::decision::AnswerDigests;
 use crate::guard::options::Options;
+use crate::mcp::raw_json::canonical;
 
 /// The digest of the arguments without the idempotency key, which a model may change in a retry.
 pub(super) fn arguments_digest(arguments: &BTreeMap<String, &str>, options: &Options) -> String {

@@ -7,24 +7,27 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
+/// Some programs on Windows write this before their first message.
+pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';
+
 /// The members of a JSON object, as text.
-pub(super) fn members(object: &str) -> Option<BTreeMap<String, &str>> {
-    let members: BTreeMap<String, &RawValue> = serde_json::from_str(object.trim_start_matches('\u{feff}')).ok()?;
+pub(crate) fn members(object: &str) -> Option<BTreeMap<String, &str>> {
+    let members: BTreeMap<String, &RawValue> = serde_json::from_str(object.trim_start_matches(BYTE_ORDER_MARK)).ok()?;
     Some(members.into_iter().map(|(name, value)| (name, value.get())).collect())
 }
 
-pub(in crate::guard) fn member<'a>(object: &'a str, name: &str) -> Option<&'a str> {
+pub(crate) fn member<'a>(object: &'a str, name: &str) -> Option<&'a str> {
     members(object)?.remove(name)
 }
 
 /// A JSON object with one member set to the JSON text `value`.
-pub(in crate::guard) fn with_member(object: &str, name: &str, value: &str) -> Option<String> {
+pub(crate) fn with_member(object: &str, name: &str, value: &str) -> Option<String> {
     let mut members = members(object)?;
     members.insert(name.to_owned(), value);
     Some(join_members(members))
 }
 
-pub(in crate::guard) fn without_members(object: &str, names: &[&str]) -> Option<String> {
+pub(crate) fn without_members(object: &str, names: &[&str]) -> Option<String> {
     Some(join_members(members(object)?.into_iter().filter(|(name, _)| !names.contains(&name.as_str()))))
 }
 
@@ -36,7 +39,7 @@ fn join_members(members: impl IntoIterator<Item = (String, impl AsRef<str>)>) ->
 /// JSON text without white space, with sorted members, and with one spelling for each string and number.
 ///
 /// RFC 8785 would round numbers to 53 bits, and so merge calls that differ in a 64-bit id.
-pub(super) fn canonical(text: &str) -> String {
+pub(crate) fn canonical(text: &str) -> String {
     try_canonical(text).unwrap_or_else(|| text.to_owned())
 }
 
