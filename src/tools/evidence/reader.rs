@@ -12,7 +12,7 @@
 //! - `content` removes the wrappers around a body or a tool's result, and passes the inside to `json` or `text`.
 //! - `json` looks for members that report a failure.
 //! - `text` decides whether a message reports an error, partly by its `opening`, and `error` decides which kind.
-//! - `blank` finds an error whose message is empty, and `cause` decides whether its other words explain it.
+//! - `blank` finds an error that is empty or vague, and `cause` decides whether its words explain it.
 //! - `explicit_failure` finds a failure that a message names outright.
 //! - `foreign_field` finds a validator's complaint about a field that the call did not send.
 //! - `status` finds a timeout or the like inside a longer status, such as `queued_timeout`.
@@ -49,13 +49,14 @@ use self::arguments::ArgumentIndex;
 use self::context::{Context, TextOrigin};
 pub(crate) use self::http::{reports_completion, says_in_progress};
 pub(crate) use self::lines::ends_with_link;
-pub(crate) use self::rpc::{INVALID_PARAMS, PARSE_ERROR, background_task_id};
+pub(crate) use self::rpc::{INTERNAL_ERROR, INVALID_PARAMS, PARSE_ERROR, background_task_id};
 
 /// Decides what a response says about the outcome of its call.
 pub(crate) fn classify(response: RawResponse<'_>, call: CallInfo<'_>) -> Classification {
     let arguments = ArgumentIndex::new(call.arguments);
     let origin = match response {
-        RawResponse::Http { .. } | RawResponse::Rpc(_) => TextOrigin::Service,
+        RawResponse::Http { .. } => TextOrigin::Service,
+        RawResponse::Rpc(_) => TextOrigin::Tool,
         RawResponse::Logged { .. } | RawResponse::PrintedError(_) | RawResponse::ClientError(_) => TextOrigin::Log,
     };
     let context = Context::new(call.tool, &arguments, origin);
@@ -74,8 +75,7 @@ pub(crate) fn classify(response: RawResponse<'_>, call: CallInfo<'_>) -> Classif
             if classification.reason == Reason::ToolReportsNotSent { Reason::NotSent.into() } else { classification }
         }
     };
-    let names_no_cause = matches!(classification.reason, Reason::OtherError | Reason::PartialFailure);
-    if names_no_cause && blank::is_blank_error(response) { Reason::ErrorWithoutCause.into() } else { classification }
+    blank::missing_cause(response, classification).map_or(classification, Classification::from)
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -125,6 +125,8 @@ pub(crate) struct Classification {
     pub(crate) kind: ResponseKind,
     basis: Basis,
     pub(crate) reason: Reason,
+    /// False if the words may be stored data, as in `{"job": {"status": "failed"}}`.
+    is_about_call: bool,
 }
 
 impl Classification {
@@ -145,14 +147,16 @@ impl Classification {
     }
 
     fn into_guess_if_ambiguous(self) -> Self {
-        if self.kind == ResponseKind::AmbiguousError { Self { basis: Basis::Guess, ..self } } else { self }
+        let basis = if self.kind == ResponseKind::AmbiguousError { Basis::Guess } else { self.basis };
+        Self { basis, is_about_call: false, ..self }
     }
 }
 
 impl From<Reason> for Classification {
     fn from(reason: Reason) -> Self {
-        let basis = if reason.hides_cause_or_outcome() { Basis::Guess } else { Basis::Stated };
-        Self { kind: reason.kind(), basis, reason }
+        let is_guess = reason.hides_cause_or_outcome() || reason == Reason::VagueError;
+        let basis = if is_guess { Basis::Guess } else { Basis::Stated };
+        Self { kind: reason.kind(), basis, reason, is_about_call: true }
     }
 }
 
@@ -236,6 +240,10 @@ pub(crate) enum Reason {
     PartialFailure,
 
     // `ResponseKind::AmbiguousError`.
+    /// The weakest guess: an error that names no cause ("Function failed"), a tool's bare `{"error": ""}`, or an
+    /// ambiguous error in a member such as `error_details`. Unlike after a [hidden cause](Self::hides_cause_or_outcome),
+    /// the guard should warn only once, and a later successful write releases the repeat, as after an ordinary error.
+    VagueError,
     /// A tool could not decode or validate its own API's response, or a gateway says the same. That API may have done the work.
     BadUpstreamResponse,
     /// The message is empty, or a wrapper has replaced the real error, which may have been a timeout.
@@ -286,7 +294,8 @@ impl Reason {
             | Self::ToolReportsNotSent
             | Self::ToolReports4xx(_)
             | Self::PartialFailure => ResponseKind::OrdinaryError,
-            Self::BadUpstreamResponse
+            Self::VagueError
+            | Self::BadUpstreamResponse
             | Self::ErrorWithoutCause
             | Self::PossibleEffect
             | Self::Unreadable

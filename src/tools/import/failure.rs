@@ -10,6 +10,8 @@ mod guard;
 pub(super) mod rpc;
 mod unconfirmed;
 
+use serde_json::Value;
+
 pub(super) use self::guard::GuardedEnding;
 pub(super) use self::unconfirmed::ResultConfirmation;
 use super::task::CallOutcome;
@@ -41,7 +43,7 @@ pub(super) const fn to_outcome(classification: Classification) -> CallOutcome {
             ResponseKind::Pending => CallOutcome::TimedOut,
             // The call was never run, for example because the request was invalid.
             ResponseKind::Rejection => CallOutcome::DEFINITE_REJECTION,
-            // For example, "something went wrong".
+            // For example, "the room is booked".
             ResponseKind::OrdinaryError => CallOutcome::UnexplainedError,
             // The call may have had an effect, for example because it was killed while it ran.
             ResponseKind::AmbiguousError => CallOutcome::AmbiguousError,
@@ -69,24 +71,24 @@ pub(super) fn outcome_of_transport_error(message: &str) -> Option<CallOutcome> {
     if names_status || got_no_response { Some(outcome) } else { None }
 }
 
-/// The outcome of a failed OpenTelemetry span that is not an HTTP request, such as a tool call. `None` if the message
-/// is too vague even for a guess.
-pub(super) fn outcome_of_span_error(message: &str) -> Option<CallOutcome> {
+/// The outcome of a failed OpenTelemetry span that is not an HTTP request, such as a tool call. `failure_in_result` is
+/// the failure that the span's result reports. `None` if neither shows that a response arrived.
+pub(super) fn outcome_of_span_error(message: &str, failure_in_result: Option<CallOutcome>) -> Option<CallOutcome> {
     if message.trim().is_empty() {
-        return None;
+        return failure_in_result;
     }
     let classification = classify_error(message, None);
-    if classification.reason != Reason::OtherError {
+    if !matches!(classification.reason, Reason::OtherError | Reason::VagueError) {
         return Some(to_outcome(classification));
     }
 
-    // The message has no known cause. `UnexplainedError` means that a response arrived, so guess whether one did.
+    // The message has no known cause, but the result may name one. Otherwise, guess whether a response arrived.
     let message = message.to_lowercase();
     // "Something went wrong" and `something_broke` probably come from the call's handler. A bare "Error" shows nothing.
     let has_several_words = message.contains([' ', '_']);
     // A client can report a failed connection, or a failed tool, without having received anything.
     let may_lack_response = message.contains("connect") || message.contains("error running tool");
-    if has_several_words && !may_lack_response { Some(CallOutcome::UnexplainedError) } else { None }
+    failure_in_result.or((has_several_words && !may_lack_response).then(|| to_outcome(classification)))
 }
 
 /// The outcome of a tool call that the log flags as failed.
@@ -97,6 +99,16 @@ pub(super) fn outcome_of_error(message: &str, exit_code: Option<i64>) -> CallOut
 /// The outcome of a tool call whose result may report a success or an error.
 pub(super) fn outcome_of_unflagged_result(result: &str) -> CallOutcome {
     to_outcome(classify_result(result))
+}
+
+/// Whether the `structured` content of a tool's `whole` result leaves the outcome unknown. A vague error such as
+/// `{"ok": false}` does not if the result's text names its cause.
+pub(super) fn is_structured_content_ambiguous(structured: &Value, whole: &Value) -> bool {
+    let classification = classify_result(&structured.to_string());
+    if classification.reason == Reason::VagueError {
+        return classify_result(&whole.to_string()).reason == Reason::VagueError;
+    }
+    to_outcome(classification).is_ambiguous()
 }
 
 /// Whether a tool's error may be about the response of the API behind it, and not about the call's `arguments`.

@@ -90,6 +90,8 @@ pub(super) enum ProgramKind {
     Curl {
         /// Whether it prints the HTTP status last, as with `-w '%{http_code}'`.
         prints_status: bool,
+        /// Whether it retries, follows redirects or has several URLs. Its exit code describes only the last request.
+        may_send_several: bool,
     },
     /// Any other client, which makes one request.
     Client,

@@ -265,6 +265,13 @@ fn body_text(response: &Response<Bytes>, message: Option<&Message>) -> Option<St
 /// Classifies a response that is known not to be a success.
 fn failure_reason(response: RawResponse<'_>, request: &Request) -> FailureReason {
     let classification = reader::classify(response, CallInfo { tool: request.framing.tool(), ..CallInfo::default() });
+    // Whatever its words, JSON-RPC's internal error is the service's own failure, and no refusal.
+    if let RawResponse::Rpc(json) | RawResponse::Http { body: Some(json), .. } = response
+        && classification.reason == FailureReason::VagueError
+        && json["error"]["code"] == reader::INTERNAL_ERROR
+    {
+        return FailureReason::InternalError;
+    }
     // An MCP server may send a 200 without any JSON-RPC response. That call has failed, although it shows no error.
     if classification.kind == ResponseKind::Success { FailureReason::OtherError } else { classification.reason }
 }

@@ -10,7 +10,11 @@ use crate::guard::harness::{ONCE, Setup, assert_error, assert_replay, failure, m
 
 #[test]
 fn a_corrected_call_is_sent_at_once_and_the_same_call_after_one_warning() {
-    for error in [failure("no such folder"), success(r#"Database error: near "VALUE""#), success(r#"{"ok":false}"#)] {
+    for error in [
+        failure("no such folder"),
+        success(r#"Database error: near "VALUE": syntax error"#),
+        success(r#"{"ok":false,"code":17}"#),
+    ] {
         let setup = Setup::new();
         let mut guard = setup.start(&[]);
         guard.completes("send", &mail("hi"), &error);

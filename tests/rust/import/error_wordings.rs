@@ -152,3 +152,25 @@ fn the_report_counts_the_errors_that_it_took_to_mean_no_effect() {
     }
     assert!(!text(log(&["Created", "Error: timed out"])).contains("assumes"));
 }
+
+#[test]
+fn an_error_is_doubted_in_every_kind_of_call_unless_it_names_a_cause() {
+    for (error, is_doubted) in [("Error: Function failed.", true), ("Error: The room is booked.", false)] {
+        let sql = chat(&[call("execute_sql", &json!({"sql": "INSERT INTO rooms VALUES (1)"}), error)]);
+        let span = otlp(&[tool("a1", "create_booking", &json!({"room": 1}), 0..100).failed(error)]);
+
+        assert_eq!(passes_with_corrected_retry(error), !is_doubted, "{error}");
+        assert_eq!(strict_status(&sql, &[]) == 2, is_doubted, "{error}");
+        assert_eq!(strict_status(&span, &[]) == 2, is_doubted, "{error}");
+    }
+}
+
+#[test]
+fn the_text_of_a_result_may_explain_its_structured_content() {
+    for (text, status) in [("The room is booked.", 0), ("Function failed.", 2)] {
+        let result = json!({"content": [{"type": "text", "text": text}], "structuredContent": {"ok": false}});
+        let log = chat(&[call("create_booking", &json!({"room": 1}), &result.to_string())]);
+
+        assert_eq!(strict_status(&log, &[]), status, "{text}");
+    }
+}

@@ -574,3 +574,26 @@ fn a_status_in_a_file_counts_if_head_prints_the_whole_file() {
         assert_eq!(repeated(&line, printed), expected, "{line}");
     }
 }
+
+#[test]
+fn a_failed_connection_proves_nothing_if_curl_may_have_sent_an_earlier_request() {
+    for (options, expected) in [
+        ("--retry 2", 1),
+        ("--retry=2", 1),
+        ("-L", 1),
+        ("-fsSL", 1),
+        ("--location", 1),
+        ("https://backup.test/orders", 1),
+        ("--url backup.test/orders", 1),
+        ("", 0),
+        ("--retry 0", 0),
+        ("-oLOG", 0),
+        ("--max-time 2.5 --referer https://shop.test/cart --cert client.pem", 0),
+    ] {
+        for result in ["Exit code 7", "Exit code 6\ncurl: (6) Could not resolve host: shop.test"] {
+            assert_eq!(repeated(&format!("{POST} {options}"), result), expected, "{options}: {result}");
+        }
+    }
+    assert_eq!(repeated("curl -d a=1 'https://{eu,us}.shop.test/orders'", "Exit code 7"), 1);
+    assert_eq!(repeated(&format!("{POST} --retry 2 --bad"), "Exit code 2"), 0);
+}

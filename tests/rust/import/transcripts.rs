@@ -293,7 +293,9 @@ fn a_result_is_read_inside_its_content_blocks() {
 fn an_ordinary_error_is_suspect_only_if_the_same_call_follows_with_no_successful_write_between() {
     let insert =
         |value: &str, result| call("run_sql", &json!({"sql": format!("INSERT INTO t SELECT {value} FROM u")}), result);
-    for error in ["Error: column \"a\" is of type date", "TypeError: x is undefined", r#"{"status":"failed"}"#] {
+    for error in
+        ["Error: column \"a\" is of type date", "TypeError: x is undefined", r#"{"status":"failed","code":17}"#]
+    {
         let with_between = |between| findings(&chat(&[insert("a", error), between, insert("a", "INSERT 0 1")]));
         assert_eq!(with_between(Vec::new()), 1, "{error}");
         assert_eq!(with_between(call("get_schema", &json!({}), "[]")), 1, "{error}");

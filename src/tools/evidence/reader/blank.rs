@@ -1,26 +1,27 @@
-//! Finds an error whose message is empty. It may have been a timeout, because Python's `TimeoutError` has no text.
+//! Finds an error that names no cause. It may have been a timeout, because Python's `TimeoutError` has no text, and
+//! agent frameworks replace an exception with a sentence of their own.
 //!
-//! | An error of no known sort | Is blank |
+//! | An error of no known sort | Is |
 //! |---|---|
-//! | No text, `Failed to pay: `, or `{"ok": false, "id": 7, "error": {"message": ""}}` | Yes |
-//! | `{"error": {"message": ""}, "request_id": "r1"}` | Yes |
-//! | `{"ok": false}` | No, because it has no message |
-//! | `{"ok": false, "code": 7, "message": ""}`, or `PermissionError: ` | No, because it names a [`cause`] |
-//! | `{"id": 7, "error": {"message": ""}}` | No, because Go writes such an error into a success |
+//! | No text, `Failed to pay: `, or `{"error": {"message": ""}, "request_id": "r1"}` | Blank: its message is empty |
+//! | `Function failed`, or `{"ok": false}` | Vague |
+//! | `{"ok": false, "code": 7, "message": ""}`, or `PermissionError: ` | Ordinary, because it names a [`cause`] |
+//! | `{"id": 7, "error": {"message": ""}}` | Ordinary, because Go writes such an error into a success |
 
 use chrono::NaiveDate;
 use serde_json::{Map, Value};
 
 use super::context::DEPTH_MAX;
 use super::json::find_phrases;
+use super::opening::{Opening, opening};
 use super::phrases::PhraseList::{
     self, BookkeepingMember, ErrorDetail, ErrorMember, ExitCodeMember, FailedState, FailureFlag, MessageMember,
     StatusMember, SuccessFlag, TypeMember,
 };
 use super::rpc::INTERNAL_ERROR;
-use super::{RawResponse, cause, content};
+use super::{Classification, RawResponse, Reason, cause, content, lines};
 
-/// What a response has besides its empty message. If its parts differ, the later variant wins.
+/// What a response has. If its parts differ, the later variant wins.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 enum Evidence {
     #[default]
@@ -35,10 +36,14 @@ enum Evidence {
 #[derive(Clone, Copy, Default)]
 struct Findings {
     has_empty_message: bool,
+    /// Decides whether the error is blank. Here, any other message counts as a cause.
     evidence: Evidence,
+    /// Decides whether the error is vague. Here, a message counts only if its words name a cause.
+    by_words: Evidence,
 }
 
-const EMPTY_MESSAGE: Findings = Findings { has_empty_message: true, evidence: Evidence::Nothing };
+const EMPTY_MESSAGE: Findings =
+    Findings { has_empty_message: true, evidence: Evidence::Nothing, by_words: Evidence::Nothing };
 
 impl Findings {
     fn and(self, other: impl Into<Self>) -> Self {
@@ -46,6 +51,7 @@ impl Findings {
         Self {
             has_empty_message: self.has_empty_message || other.has_empty_message,
             evidence: self.evidence.max(other.evidence),
+            by_words: self.by_words.max(other.by_words),
         }
     }
 
@@ -58,7 +64,7 @@ impl Findings {
 
 impl From<Evidence> for Findings {
     fn from(evidence: Evidence) -> Self {
-        Self { has_empty_message: false, evidence }
+        Self { has_empty_message: false, evidence, by_words: evidence }
     }
 }
 
@@ -80,41 +86,71 @@ struct Place {
     is_message: bool,
     /// Whether the value belongs to a member such as `type`.
     is_type: bool,
+    is_code: bool,
     depth: usize,
 }
 
-pub(super) fn is_blank_error(response: RawResponse<'_>) -> bool {
+/// The reason for a blank or a vague error. `None` if `reading`, the classification so far, is right.
+pub(super) fn missing_cause(response: RawResponse<'_>, reading: Classification) -> Option<Reason> {
+    if !matches!(reading.reason, Reason::OtherError | Reason::InternalError | Reason::PartialFailure) {
+        return None;
+    }
     let (findings, is_flagged) = match response {
         RawResponse::Http { status: 200..=299, body: Some(body) } => (of_root(body, 0), false),
         RawResponse::Rpc(response) => (of_root(response, 0), !response["error"].is_null()),
-        RawResponse::Logged { text, is_error } => (of_text(text, 0), is_error),
-        _ => return false,
+        RawResponse::Logged { text, is_error } => (of_text(text, Place::default()), is_error),
+        _ => return None,
     };
     let findings = if is_flagged { findings.and(Evidence::Failure) } else { findings };
-    findings.has_empty_message && findings.into_result().evidence == Evidence::Failure
+
+    let is_blank = findings.has_empty_message && findings.into_result().evidence == Evidence::Failure;
+    if is_blank && reading.reason != Reason::InternalError {
+        return Some(Reason::ErrorWithoutCause);
+    }
+    let is_vague = findings.by_words == Evidence::Failure && reading.is_about_call;
+    (is_vague && reading.reason != Reason::PartialFailure).then_some(Reason::VagueError)
 }
 
-fn of_text(text: &str, depth: usize) -> Findings {
+fn of_text(text: &str, place: Place) -> Findings {
     let text = text.trim_start_matches('\u{feff}').trim();
     let (label, body) = text.split_at(text.find(['{', '[']).unwrap_or(text.len()));
     // A number in a label may be a status or a code. But SDKs give `INTERNAL_ERROR` to any exception.
     let is_label = label.trim_end().ends_with(':')
         && !label.replace(&INTERNAL_ERROR.to_string(), "").contains(|it: char| it == '\n' || it.is_ascii_digit());
-    if !label.is_empty() && (!is_label || cause::is_in_label(label)) {
-        return Evidence::Cause.into();
-    }
-
-    let of_body = match body {
-        "" | "[]" => EMPTY_MESSAGE,
-        _ => content::parse(body).map_or(Evidence::Cause.into(), |value| of_whole_value(&value, depth)),
+    let of_body = match (body, content::parse(text).or_else(|| content::parse(body))) {
+        (_, Some(Value::String(inner))) => return of_message(&inner, place),
+        ("" | "[]", _) => EMPTY_MESSAGE,
+        (_, Some(value)) => of_whole_value(&value, place.depth),
+        (_, None) => return of_message(text, place),
     };
-    if label.is_empty() { of_body } else { of_body.and(Evidence::Failure) }
+
+    if label.is_empty() {
+        of_body
+    } else if is_label && !cause::is_in_label(label) {
+        of_body.and(Findings { evidence: Evidence::Failure, ..of_message(label, place) })
+    } else {
+        of_body.and(of_message(label, place))
+    }
+}
+
+fn of_message(text: &str, place: Place) -> Findings {
+    let is_in_error = matches!(place.section, Section::Error | Section::ErrorList);
+    let by_words = match opening(&lines::truncate_middle(text.lines().next().unwrap_or_default())) {
+        _ if place.section == Section::Bookkeeping => Evidence::Nothing,
+        _ if cause::is_in_message(text) || (place.is_code && cause::is_in_code(text)) => Evidence::Cause,
+        Opening::Error => Evidence::Failure,
+        Opening::Neutral if is_in_error => Evidence::Failure,
+        // Some services put "ok" into the error of a success.
+        Opening::Confirmation if is_in_error && !text.contains(' ') => Evidence::Cause,
+        Opening::Neutral | Opening::Confirmation => Evidence::Data,
+    };
+    Findings { by_words, ..Evidence::Cause.into() }
 }
 
 /// `{"ok": false}` has no message, but it is the content of the result around it, which is thus not empty.
 fn of_whole_value(value: &Value, depth: usize) -> Findings {
     let findings = of_root(value, depth + 1);
-    if findings.has_empty_message { findings.into_result() } else { Evidence::Cause.into() }
+    if findings.has_empty_message { findings.into_result() } else { Findings { evidence: Evidence::Cause, ..findings } }
 }
 
 fn of_root(value: &Value, depth: usize) -> Findings {
@@ -125,7 +161,7 @@ fn of_value(value: &Value, place: Place) -> Findings {
     let inner = Place { depth: place.depth + 1, ..place };
     match value {
         _ if place.depth > DEPTH_MAX => Evidence::Cause.into(),
-        Value::String(text) if place.is_message => of_text(text, place.depth),
+        Value::String(text) if place.is_message => of_text(text, place),
         Value::Array(items) => items.iter().fold(Findings::default(), |findings, item| {
             let of_item = of_value(item, inner);
             findings.and(if item["error"].is_null() { of_item } else { of_item.into_result() })
@@ -173,6 +209,7 @@ fn of_member(name: &str, value: &Value, outer: Place) -> Findings {
         section: section.max(outer.section),
         is_message: name == "text" || has_role(&[ErrorMember, ErrorDetail, MessageMember]),
         is_type: roles.has(TypeMember),
+        is_code: roles.has(StatusMember) || roles.words.last().is_some_and(|word| word.text == "code"),
         depth: outer.depth,
     };
 
@@ -181,6 +218,9 @@ fn of_member(name: &str, value: &Value, outer: Place) -> Findings {
         ("message", Value::Null) => EMPTY_MESSAGE,
         ("isError" | "is_error", Value::Bool(true)) => EMPTY_MESSAGE.and(Evidence::Failure),
         (_, Value::Null) => Findings::default(),
+        ("response", Value::String(text)) => {
+            Findings { by_words: of_text(text, place).by_words, ..of_value(value, place) }
+        }
         ("structuredContent", _) => of_whole_value(value, place.depth),
         // JavaScript's `JSON.stringify` writes any exception as `{}`.
         ("error", Value::Object(members)) if members.is_empty() => EMPTY_MESSAGE,
@@ -188,15 +228,18 @@ fn of_member(name: &str, value: &Value, outer: Place) -> Findings {
         (_, Value::Bool(true)) if roles.has(FailureFlag) => Evidence::Failure.into(),
         (_, Value::Number(code)) if has_role(&[ErrorMember, ErrorDetail, StatusMember, ExitCodeMember]) => {
             match code.as_i64() {
+                Some(0) if roles.has(ExitCodeMember) => Findings { by_words: Evidence::Cause, ..Findings::default() },
                 Some(0 | 200) => Findings::default(),
                 Some(INTERNAL_ERROR) => Evidence::Failure.into(),
+                // JSON-RPC's general codes for an error of the server.
+                Some(-32_001 | -32_000) => Findings { by_words: Evidence::Failure, ..Evidence::Cause.into() },
                 _ => Evidence::Cause.into(),
             }
         }
         // A status such as "error" says no more than `"ok": false`.
         (_, Value::String(status)) if roles.has(StatusMember) => {
             let only_fails = find_phrases(status).has(FailedState) && !cause::is_in_name(status);
-            if only_fails { Evidence::Failure.into() } else { Evidence::Cause.into() }
+            if only_fails { Evidence::Failure.into() } else { of_message(status, place) }
         }
         _ => of_value(value, place),
     }

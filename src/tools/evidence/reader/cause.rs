@@ -1,4 +1,4 @@
-//! An error's message is [empty](super::blank). Do its other words say why the call failed?
+//! An error is of [no known sort](super::blank). Do its words say why the call failed?
 //!
 //! | Words | Name a cause | Name none |
 //! |---|---|---|
@@ -11,10 +11,40 @@
 use hyper::StatusCode;
 
 use super::json::find_phrases;
-use super::lines::{QuotesToRemove, mask_quotations, truncate_middle};
+use super::lines::{QuotesToRemove, mask_identifiers, mask_quotations, outside_stack_frames, truncate_middle};
 use super::phrases::PhraseList::{
-    Break, Channel, Confirmation, ErrorOpening, FailedState, LateFailure, Negation, Refusal, SpecificCause, Vague,
+    Break, Channel, Confirmation, ErrorOpening, FailedState, LateFailure, MainRequestVerb, Negation, NoCause, OwnInput,
+    Refusal, SpecificCause, StatedCause, Status, Vague,
 };
+use super::{Reason, explicit_failure};
+
+/// Reads a whole message. Quotations, addresses and the frames of a stack trace explain nothing.
+pub(super) fn is_in_message(message: &str) -> bool {
+    let own_lines = outside_stack_frames(message).collect::<Vec<_>>().join("\n");
+    let text = mask_quotations(&truncate_middle(&own_lines), QuotesToRemove::All).replace(['!', '?'], ".");
+    text.lines().flat_map(|line| line.split(". ")).map(mask_identifiers).any(|sentence| {
+        // In "Shop server: Function failed: x1", the label only says where, and the last part is only a value.
+        let is_failure = |part| [ErrorOpening, NoCause].into_iter().any(|list| find_phrases(part).has(list));
+        let is_name = |part| part == message && !message.contains(char::is_numeric);
+        let statement = sentence.rsplit(": ").find(|&part| part.contains(' ') || is_failure(part) || is_name(part));
+        is_in_name(&sentence) || find_phrases(&sentence).has(OwnInput) || statement.is_some_and(is_in_statement)
+    })
+}
+
+fn is_in_statement(text: &str) -> bool {
+    let mut phrases = find_phrases(text);
+    // "Cannot drop a view" refuses, but "Cannot reach the bank" reports an attempt.
+    phrases.drop_weaker_overlaps(MainRequestVerb, &[StatedCause]);
+    let is_stated = phrases.has(Status) || (phrases.has(StatedCause) && !phrases.has(LateFailure));
+    let is_ambiguous = explicit_failure::find(&phrases).is_some_and(Reason::is_ambiguous);
+    (is_stated || is_specific(text)) && !phrases.has(NoCause) && !is_ambiguous
+}
+
+/// Reads a code or a status. Unlike a message, it needs only one word, such as `E17` or `ok`.
+pub(super) fn is_in_code(code: &str) -> bool {
+    let phrases = find_phrases(code);
+    is_in_name(code) || ![Vague, NoCause, ErrorOpening, FailedState].into_iter().any(|list| phrases.has(list))
+}
 
 /// Reads the text before an empty message, such as "No calendar is called Work. Available calendars:".
 pub(super) fn is_in_label(label: &str) -> bool {

@@ -13,7 +13,12 @@ use super::{Classification, Reason, ResponseKind, foreign_field, json, text};
 use crate::evidence::payload;
 
 pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
+    let is_unflagged_result = context.origin != TextOrigin::Service && !context.is_inside_error;
     match value {
+        // Python's `return {"error": str(e)}` after a timeout.
+        Value::Object(members) if is_unflagged_result && members.len() == 1 && value["error"] == "" => {
+            Reason::VagueError.into()
+        }
         Value::String(text) => classify_text(text, context),
         // `[{"type": "text", "text": …}]`.
         Value::Array(blocks) if !blocks.is_empty() && blocks.iter().all(is_content_block) => {

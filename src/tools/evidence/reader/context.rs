@@ -22,8 +22,10 @@ pub(super) struct Context<'a> {
 /// Where a text comes from. This decides whether "Invalid arguments for tool pay" means that the call never ran.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TextOrigin {
-    /// A service or a tool wrote the text. The tool may have run, and be quoting another tool's error.
+    /// An HTTP body, or a string inside JSON.
     Service,
+    /// A tool wrote the text. The tool may have run, and be quoting another tool's error.
+    Tool,
     /// A log mixes the tool's messages with those of the harness and its SDK. The reader assumes that the harness or
     /// the SDK wrote that error, and so that the call never ran.
     Log,

@@ -156,14 +156,27 @@ fn classify_object(object: &Map<String, Value>, object_depth: usize, context: Co
     // The outcome is still open, so look in messages and in nested objects.
     let classifications = members.iter().map(|member| classify_message_or_nested(member, object_depth, context));
     let worst = classifications.fold(stated.worst, Classification::max);
-    match error_code_beside_message(&members) {
-        // `{"code": 504, "message": "oops"}` states a failure after all.
-        Some(by_code) => {
-            let failure = worst.with_other_part(by_code.into());
-            if is_nested_or_contradicted { failure.into_guess_if_ambiguous() } else { failure }
-        }
-        // `{"message": "timed out"}` only mentions one.
-        None => worst.into_guess_if_ambiguous(),
+    // `{"code": 504, "message": "oops"}` states a failure after all.
+    if let Some(by_code) = error_code_beside_message(&members) {
+        let failure = worst.with_other_part(by_code.into());
+        return if is_nested_or_contradicted { failure.into_guess_if_ambiguous() } else { failure };
+    }
+
+    // `{"message": "timed out"}` only mentions one.
+    let worst = if worst.kind.is_error() { worst } else { worst.max(classify_other_texts(&members, context)) };
+    Classification { is_about_call: worst.is_about_call && object_depth == 0, ..worst.into_guess_if_ambiguous() }
+}
+
+/// Reads the members in which agent frameworks put an exception. Beside a status that is no failure, they are data.
+fn classify_other_texts(members: &[Member<'_>], context: Context<'_>) -> Classification {
+    let has_status = members.iter().any(|it| it.has_name_in(PhraseList::StatusMember) && !it.value.is_null());
+    let texts = members.iter().filter(|member| !has_status && member.has_name_in(PhraseList::ExceptionMember));
+    let worst =
+        texts.filter_map(|member| Some(content::classify_string_in_json(member.value.as_str()?, context))).max();
+    match worst {
+        Some(failure) if failure.reason.is_ambiguous() => Reason::VagueError.into(),
+        Some(failure) if failure.kind.is_error() => failure,
+        _ => Reason::NoSignOfError.into(),
     }
 }
 

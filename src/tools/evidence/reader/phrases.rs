@@ -85,6 +85,10 @@ pub(super) enum PhraseList {
     SpecificCause,
     /// Words before an empty message that give no cause: "Please try again"
     Vague,
+    /// A cause in a whole message, even beside a word of failure: "syntax error"
+    StatedCause,
+    /// Words that give no cause in a whole message: "See the logs"
+    NoCause,
     /// "after 5 attempts"
     SeveralAttempts,
     /// "attempts left"
@@ -180,6 +184,8 @@ pub(super) enum PhraseList {
     /// The name `code` or `cause`
     ErrorDetail,
     MessageMember,
+    /// The name `response` or `error_type`
+    ExceptionMember,
     TypeMember,
     /// The name `request_id` or `timestamp`
     BookkeepingMember,

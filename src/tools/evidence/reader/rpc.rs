@@ -17,7 +17,7 @@ pub(crate) const PARSE_ERROR: i64 = -32_700;
 const INVALID_REQUEST: i64 = -32_600;
 const METHOD_NOT_FOUND: i64 = -32_601;
 pub(crate) const INVALID_PARAMS: i64 = -32_602;
-pub(super) const INTERNAL_ERROR: i64 = -32_603;
+pub(crate) const INTERNAL_ERROR: i64 = -32_603;
 
 // The codes of MCP 2026-07-28.
 const HEADER_MISMATCH: i64 = -32_020;

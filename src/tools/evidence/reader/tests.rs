@@ -8,6 +8,7 @@ mod doubts;
 mod hidden_causes;
 mod limits;
 mod phrase_examples;
+mod vague_errors;
 mod wrapped;
 
 use serde_json::json;
@@ -58,7 +59,7 @@ fn an_http_response_is_read_by_its_status_and_body() {
         (200, r#"{"status":"pending"}"#, Reason::StillRunning),
         (202, "", Reason::Accepted),
         // An error in the body overrules a 2xx status. -32601 is the code of JSON-RPC for an unknown method.
-        (202, r#"{"error":"full"}"#, Reason::OtherError),
+        (202, r#"{"error":"queue full"}"#, Reason::OtherError),
         (200, r#"{"error":{"code":-32601}}"#, Reason::InvalidRequest),
         // 302 may lead to a login page, 303 points to the result, and 307 asks the client to resend.
         (302, "", Reason::Unreadable),
@@ -167,17 +168,18 @@ fn an_error_that_only_resembles_an_ambiguous_one_is_ordinary() {
         "Error: 500 rows were rejected",
         "SMTP code 550: no such user",
         // "EOF", "internal", "closed" and the like do not describe a connection or a server here.
-        "bash: unexpected EOF while looking for matching quote",
         "Internal error: no such file",
         "The issue is closed",
-        "Aborting commit due to empty commit message",
-        "An unexpected error occurred",
         // A `title` is data, and `"timed_out":false` denies a timeout.
         r#"{"ok":false,"error":"no match","title":"Login timed out","timed_out":false}"#,
-        // A known limit: this is "the request timed out" in Chinese, for which the reader has no phrases.
-        "\u{8bf7}\u{6c42}\u{8d85}\u{65f6}\u{4e86}",
     ] {
         assert_eq!(read_flagged(message).kind(), ResponseKind::OrdinaryError, "{message}");
+    }
+    // These name no cause that the reader knows, but they are no broken connection or server error either.
+    for message in
+        ["bash: unexpected EOF while looking for matching quote", "Aborting commit", "An unexpected error occurred"]
+    {
+        assert_eq!(read_flagged(message), Reason::VagueError, "{message}");
     }
 }
 

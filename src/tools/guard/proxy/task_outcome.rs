@@ -50,7 +50,8 @@ impl Proxy<'_> {
         let mut end = self.read_tool_response(task_id, &response);
         // The error for a cancelled task reads like a failure of the tool, with or without a stated cause. Correct that
         // to `Stopped`. An `Unknown` outcome stays, because it still needs a person.
-        let reads_like_failure = matches!(end.outcome, SendOutcome::Failed | SendOutcome::ErrorWithoutCause);
+        let reads_like_failure =
+            matches!(end.outcome, SendOutcome::Failed | SendOutcome::ErrorWithoutCause | SendOutcome::ReadsLikeTimeout);
         if status == "cancelled" && reads_like_failure {
             end.outcome = SendOutcome::Stopped;
         }

@@ -64,7 +64,7 @@ impl PlaceInCommand {
         }
 
         // curl's failures can be read more exactly. For example, its error 7 means that it could not connect.
-        if let ProgramKind::Curl { prints_status } = self.program_kind
+        if let ProgramKind::Curl { prints_status, .. } = self.program_kind
             && let Some(failure) = curl::failure(self, output, prints_status)
         {
             return failure;

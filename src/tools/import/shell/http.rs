@@ -5,10 +5,12 @@
 mod options;
 
 use std::collections::VecDeque;
+use std::sync::LazyLock;
 
+use regex::Regex;
 use serde_json::{Map, Value};
 
-use self::options::{HttpClient, RequestPart, split_option};
+use self::options::{HttpClient, RequestPart, enables_retries, split_option};
 use super::ProgramKind;
 use super::arguments::{ComparedArguments, json_or_text};
 use super::hashtable;
@@ -37,6 +39,8 @@ pub(super) struct HttpRequest {
     has_body: bool,
     /// Whether the output ends with the HTTP status.
     prints_status: bool,
+    /// Whether curl retries or follows redirects.
+    may_resend: bool,
 }
 
 impl HttpRequest {
@@ -67,6 +71,9 @@ impl HttpRequest {
             if client.forces_get(word, attached_value) {
                 request.method.get_or_insert_with(|| "GET".to_owned());
             }
+            let next_value = attached_value.or_else(|| arguments.clone().next());
+            request.may_resend |=
+                client.follows_redirects(word, attached_value) || enables_retries(&option, next_value);
 
             if let Some(part) = RequestPart::set_by(&option, client) {
                 let value = attached_value.or_else(|| arguments.next()).unwrap_or_default();
@@ -139,6 +146,15 @@ impl HttpRequest {
         url.map_or("", String::as_str)
     }
 
+    /// Whether the command has a second URL, or a pattern such as `/orders/{7,8}` or `/orders/[1-9]`.
+    fn has_several_urls(&self) -> bool {
+        static PATTERN: LazyLock<Regex> =
+            LazyLock::new(|| Regex::new(r"\{[^{}]*,|\[\w+-\w+(:\d+)?\]").expect("the pattern is valid"));
+
+        let may_be_url = |word: &&String| word.contains(['/', '.', ':']) && word.parse::<f64>().is_err();
+        self.url_candidates.iter().filter(may_be_url).count() > 1 || PATTERN.is_match(self.url())
+    }
+
     pub(super) fn collect_sql(&self, statements: &mut SqlStatements) {
         query::collect_sql(self.method.as_deref().unwrap_or("POST"), &self.body, statements);
     }
@@ -147,6 +163,7 @@ impl HttpRequest {
     pub(super) fn into_write(self, program: &str) -> Option<ProgramWrite> {
         let method = self.method.as_deref().unwrap_or(if self.has_body { "POST" } else { "GET" });
         let url = self.url().to_owned();
+        let may_send_several = self.may_resend || self.has_several_urls();
         let body = Value::Object(self.body);
         if !query::request_access(method, &url, &body).may_duplicate() {
             return None;
@@ -167,7 +184,7 @@ impl HttpRequest {
         compared.add("body", body);
 
         let program_kind = if program == "curl" {
-            ProgramKind::Curl { prints_status: self.prints_status }
+            ProgramKind::Curl { prints_status: self.prints_status, may_send_several }
         } else {
             ProgramKind::Client
         };

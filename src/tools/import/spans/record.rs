@@ -239,14 +239,7 @@ impl SpanRecord {
         if !self.has_failed && message.is_empty() {
             return Some(failure_in_result.unwrap_or(CallOutcome::SUCCESS));
         }
-
-        match failure::outcome_of_span_error(&message) {
-            // The tool responded, but with a message such as "something went wrong". Its result may name the cause.
-            Some(CallOutcome::UnexplainedError) => Some(failure_in_result.unwrap_or(CallOutcome::UnexplainedError)),
-            Some(outcome) => Some(outcome),
-            // A bare "Error" does not even show that a response arrived, so only the result can decide.
-            None => failure_in_result,
-        }
+        failure::outcome_of_span_error(&message, failure_in_result)
     }
 
     /// For a server's or consumer's span. `None` if the span does not show that a response was sent.

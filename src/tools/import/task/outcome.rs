@@ -29,7 +29,7 @@ pub(in crate::import) enum CallOutcome {
     /// An error that is worded like a refusal, such as "template not found". It counts as no effect. If the same call
     /// later succeeds, the template was not at fault, so the importer revises this outcome to `AmbiguousError`.
     ApparentRejection,
-    /// An error such as "something went wrong". It counts as no effect, because an agent usually corrects its call. If
+    /// An ordinary error, such as "the room is booked". It counts as no effect, because an agent usually corrects its call. If
     /// the agent repeats the call instead, the importer revises this outcome to `AmbiguousError`.
     UnexplainedError,
     /// An error without a status that may have followed an effect, as when a command is killed while it runs.

@@ -189,7 +189,7 @@ fn envelope_content(output: &Value) -> Option<&Value> {
     // missing, or be a summary that omits an ambiguous outcome such as a timeout.
     if let Some(structured) = members.get("structuredContent").filter(|structured| structured.is_object()) {
         let has_no_blocks = output["content"][0].is_null();
-        if has_no_blocks || failure::outcome_of_unflagged_result(&structured.to_string()).is_ambiguous() {
+        if has_no_blocks || failure::is_structured_content_ambiguous(structured, output) {
             return Some(structured);
         }
     }

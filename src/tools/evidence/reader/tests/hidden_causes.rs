@@ -13,16 +13,12 @@ fn assert_hides_cause(text: &str, hides_cause: bool) {
 #[test]
 fn a_bare_failure_and_one_with_a_code_hide_nothing() {
     for text in [
-        r#"{"success":false}"#,
-        r#"{"ok":false,"error":null,"errors":[]}"#,
         r#"{"success":false,"status":404,"error":{"message":""}}"#,
         r#"{"success":false,"status":"OVER_QUOTA","message":""}"#,
         r#"{"success":false,"error":{"code":"E17","message":""}}"#,
         r#"{"success":false,"error":{"code":17,"message":""}}"#,
         r#"{"exit_code":1,"stdout":"","stderr":""}"#,
         r#"{"ok":false,"error":"","description":"The goblin is asleep"}"#,
-        r#"{"ok":false,"title":""}"#,
-        r#"{"success":true,"id":7,"error":{"code":0,"message":""}}"#,
         r#"HTTP 424: {"error":{"message":""}}"#,
         r#"Card declined: {"error":{"message":""}}"#,
         "Error:\nThe goblin is asleep",
@@ -31,7 +27,15 @@ fn a_bare_failure_and_one_with_a_code_hide_nothing() {
     }
     assert_eq!(read_unflagged(r#"{"id":7,"error":"","message":""}"#), Reason::Confirmed);
     assert_eq!(read_http(400, r#"{"error":{"message":""}}"#), Reason::RefusalStatus(400));
-    assert_eq!(read_rpc_error(-32_000, ""), Reason::OtherError);
+    assert_eq!(read_rpc_error(-32_000, ""), Reason::VagueError);
+    for text in [
+        r#"{"success":false}"#,
+        r#"{"ok":false,"error":null,"errors":[]}"#,
+        r#"{"ok":false,"title":""}"#,
+        r#"{"success":true,"id":7,"error":{"code":0,"message":""}}"#,
+    ] {
+        assert_eq!(read_flagged(text), Reason::VagueError, "{text}");
+    }
 }
 
 #[test]

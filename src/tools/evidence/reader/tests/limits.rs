@@ -44,7 +44,7 @@ fn a_timeout_is_ambiguous_at_every_depth_of_nested_strings() {
 
 #[test]
 fn an_ordinary_error_stays_ordinary_within_the_limit() {
-    let nest = |levels: usize| format!("{}\"no\"{}", r#"{"error":"#.repeat(levels), "}".repeat(levels));
+    let nest = |levels: usize| format!("{}\"queue full\"{}", r#"{"error":"#.repeat(levels), "}".repeat(levels));
     assert_eq!(read_logged(&nest(DEPTH_MAX - 1), Unflagged), Reason::OtherError);
     // 127 and 129 are on either side of the JSON parser's own limit of 128 levels.
     for levels in [DEPTH_MAX, 127, 129, 10_000] {

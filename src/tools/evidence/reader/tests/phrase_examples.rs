@@ -49,6 +49,8 @@ fn read_with_title(text: &str) -> Reason {
 fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
     let flagged = read_flagged(example);
     let unflagged = read_unflagged(example);
+    // Whether such an error names a cause depends on the example's other words.
+    let is_plain_error = |reason: Reason| reason.kind() == ResponseKind::OrdinaryError || reason == Reason::VagueError;
     let both_are = |reason| flagged == reason && unflagged == reason;
     // In the examples below, [brackets] mark the list's phrase within a longer text.
     match list {
@@ -63,7 +65,7 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         // "HTTP 404".
         PhraseList::Status => matches!(unflagged, Reason::ToolReports4xx(_) | Reason::ServerError(_)),
         // A text that opens by announcing an error: "[fatal]: bad revision".
-        PhraseList::ErrorOpening => unflagged.kind() == ResponseKind::OrdinaryError,
+        PhraseList::ErrorOpening => is_plain_error(unflagged),
 
         // --- Phrases that classify a flagged error ---
         // "[Gave up waiting] for the lock" and "statement [timeout]".
@@ -79,7 +81,7 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         // These count only together: "It [may have] [already] [started]".
         PhraseList::Possibility | PhraseList::Adverb | PhraseList::Participle => flagged == Reason::PossibleEffect,
         PhraseList::SeveralAttempts | PhraseList::UsedAttempts => flagged == Reason::PossibleEffect,
-        PhraseList::AllowedAttempts => flagged.kind() == ResponseKind::OrdinaryError,
+        PhraseList::AllowedAttempts => is_plain_error(flagged),
         PhraseList::InvalidOutput => flagged == Reason::InvalidOutput,
         PhraseList::RateLimit => flagged == Reason::RateLimit,
         PhraseList::NotStarted => flagged == Reason::ProgramNotStarted,
@@ -88,6 +90,9 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         // Each of these examples has an empty message.
         PhraseList::SpecificCause | PhraseList::TypeMember => flagged == Reason::OtherError,
         PhraseList::Vague => flagged == Reason::ErrorWithoutCause,
+        PhraseList::StatedCause => flagged == Reason::OtherError,
+        PhraseList::NoCause => flagged == Reason::VagueError,
+        PhraseList::ExceptionMember => unflagged == Reason::VagueError,
         PhraseList::BookkeepingMember => unflagged == Reason::ErrorWithoutCause,
         // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
         PhraseList::HttpBodyPrefix => flagged == Reason::ErrorWithoutCause,
@@ -105,9 +110,7 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         PhraseList::Refusal => flagged == Reason::LooksLikeRefusal,
         // "The user doesn't want to proceed". In a log, these are the harness's words, and prove that the call never
         // ran. Straight from a tool, the same words are only an ordinary error.
-        PhraseList::NotRun => {
-            read_logged(example, Flagged) == Reason::NotRunByHarness && flagged.kind() == ResponseKind::OrdinaryError
-        }
+        PhraseList::NotRun => read_logged(example, Flagged) == Reason::NotRunByHarness && is_plain_error(flagged),
 
         // --- Failed connections ---
         // "[Connection refused]", or a timeout while connecting, normally means that the payment was not sent.
@@ -126,13 +129,14 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         // "[No error] found" and "[timeout set] to 30" are not failures.
         PhraseList::NegatedError | PhraseList::Setting => unflagged.kind() == ResponseKind::Success,
         // "Missing required argument: timeout" is not a timeout, and "line 502" is not a status.
-        PhraseList::ParameterWord | PhraseList::Position => flagged.kind() == ResponseKind::OrdinaryError,
+        PhraseList::ParameterWord => flagged.kind() == ResponseKind::OrdinaryError,
+        PhraseList::Position => is_plain_error(flagged),
         // "Order [not] placed, the address is wrong". Without the "not", this would be a `PartialFailure`, which is an
         // error after a finished step.
         PhraseList::Negation => flagged != Reason::PartialFailure && !flagged.is_ambiguous(),
         // "Invalid" normally marks a refusal, but "invalid [response]" does not, because a response comes after the
         // work. That leaves an error of no particular sort.
-        PhraseList::LateFailure => flagged == Reason::OtherError,
+        PhraseList::LateFailure => matches!(flagged, Reason::OtherError | Reason::VagueError),
 
         // --- Success and progress ---
         PhraseList::Confirmation => unflagged == Reason::Confirmed,

@@ -5,6 +5,7 @@
 
 use super::{PlaceInCommand, ShellOutput};
 use crate::import::failure::{ambiguous_network_or_http_error_in, network_or_http_error_in};
+use crate::import::shell::ProgramKind;
 use crate::import::task::CallOutcome;
 
 /// How curl starts an error message. Its exit code follows.
@@ -15,6 +16,8 @@ const CURL_TIMED_OUT: i64 = 28;
 /// A bad option (2) or URL (3), no address (5, 6), no connection (7), an unreadable file (26), or a failed TLS
 /// handshake (35, 60).
 const CURL_NOT_SENT: [i64; 8] = [2, 3, 5, 6, 7, 26, 35, 60];
+/// curl checks its options (2) and reads its files (26) before its first request.
+const CURL_NOT_STARTED: [i64; 2] = [2, 26];
 /// A partial (18) or empty (52) response, or a failure in sending (55), receiving (56) or HTTP/2 (92).
 const CURL_CONNECTION_BROKE: [i64; 5] = [18, 52, 55, 56, 92];
 
@@ -24,7 +27,8 @@ const CURL_CONNECTION_BROKE: [i64; 5] = [18, 52, 55, 56, 92];
 /// whether it ran with `-w '%{http_code}'`, which prints the HTTP status after the response.
 pub(super) fn failure(place: &PlaceInCommand, output: ShellOutput<'_>, prints_status: bool) -> Option<CallOutcome> {
     let printed = output.printed_text();
-    let failure = match curl_exit_code(place, output) {
+    let exit_code = curl_exit_code(place, output);
+    let failure = match exit_code {
         // The text may be more specific, for example if curl timed out before it had a connection.
         Some(CURL_TIMED_OUT) => network_or_http_error_in(printed).unwrap_or(CallOutcome::TimedOut),
         // With `--retry` or in a loop, this curl makes several requests. If one was not sent but another timed out,
@@ -39,6 +43,13 @@ pub(super) fn failure(place: &PlaceInCommand, output: ShellOutput<'_>, prints_st
     };
     if failure.is_ambiguous() {
         return Some(failure);
+    }
+
+    // A retry, a redirect or a second URL may find no connection after the first request has had its effect.
+    let may_send_several = matches!(place.program_kind, ProgramKind::Curl { may_send_several: true, .. });
+    let has_started = !exit_code.is_some_and(|code| CURL_NOT_STARTED.contains(&code));
+    if failure == CallOutcome::NotSent && may_send_several && has_started {
+        return Some(CallOutcome::AmbiguousError);
     }
 
     // In `curl A; curl B`, a refusal may be B's, and so cannot rule out an effect of A. Likewise, if a JSON response

@@ -7,6 +7,10 @@ use crate::evidence::words;
 
 /// PowerShell's HTTP commands and their aliases.
 const POWERSHELL_CLIENTS: &str = "curl wget invoke-restmethod invoke-webrequest irm iwr";
+/// The values of these options of curl could be mistaken for a URL.
+const OPTIONS_WITH_ADDRESS_OR_FILE: &str = "--referer --user-agent --resolve --connect-to --noproxy --interface \
+    --unix-socket --cert --key --capath --cookie-jar --dump-header --stderr --trace --trace-ascii --netrc-file \
+    --config --upload-file --oauth2-bearer --aws-sigv4 --proxy-user --url-query";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum HttpClient {
@@ -34,9 +38,17 @@ impl HttpClient {
 
     /// `curl -G -d a=1` sends its data as the query of a `GET`. The `G` in `-dname=Gus` is not an option.
     pub(super) fn forces_get(self, word: &str, attached_value: Option<&str>) -> bool {
+        word == "--get" || self.has_curl_flag('G', word, attached_value)
+    }
+
+    pub(super) fn follows_redirects(self, word: &str, attached_value: Option<&str>) -> bool {
+        word.starts_with("--location") || word == "--follow" || self.has_curl_flag('L', word, attached_value)
+    }
+
+    fn has_curl_flag(self, letter: char, word: &str, attached_value: Option<&str>) -> bool {
         let is_cluster = self == Self::Curl && !word.starts_with("--");
         let option_letters = &word[..word.len() - attached_value.map_or(0, str::len)];
-        word == "--get" || (is_cluster && option_letters.contains('G'))
+        is_cluster && option_letters.contains(letter)
     }
 
     /// Whether the short option with this letter takes a value. That value must be skipped even if it does not matter:
@@ -101,10 +113,17 @@ impl RequestPart {
             "--json" | "--post-data" | "--post-file" | "--body-data" | "--input" | "--raw" | "-body" => Self::Body,
             "--form" | "--form-string" | "--data-urlencode" | "--field" | "--raw-field" => Self::Field,
             "--output" | "--user" | "--cookie" | "--cacert" | "--proxy" | "--auth" | "--timeout" => Self::Other,
+            _ if words::list_contains(OPTIONS_WITH_ADDRESS_OR_FILE, option) => Self::Other,
             _ if option.starts_with("--data") => Self::Body,
             _ => return None,
         })
     }
+}
+
+/// Whether an option is one of curl's for retries, other than `--retry 0`. One such as `--retry-all-errors` counts
+/// too, because the number of retries may be in a configuration file.
+pub(super) fn enables_retries(option: &str, value: Option<&str>) -> bool {
+    (option.starts_with("--retry") || option.starts_with("--expand-retry")) && value != Some("0")
 }
 
 /// Splits a word into an option and its attached value. An unknown word with one dash is read as a cluster.

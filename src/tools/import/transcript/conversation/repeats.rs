@@ -2,7 +2,7 @@
 //!
 //! | First result | Outcome at first | Reason for doubt |
 //! |---|---|---|
-//! | An unexplained error: "something went wrong" | `UnexplainedError`: no effect | The call is sent again |
+//! | An ordinary error: "the room is booked" | `UnexplainedError`: no effect | The call is sent again |
 //! | A refusal: "template not found" | `ApparentRejection`: no effect | The same call later succeeds |
 //! | A reply that says nothing: `{}` | A success | The same call later returns a real result, such as `{"id": 7}` |
 //!

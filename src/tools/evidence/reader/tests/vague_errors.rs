@@ -1,0 +1,148 @@
+//! Tests the errors that name no cause, each beside the nearest results that gain no doubt.
+
+use super::*;
+
+/// How the guard and `import` each read a result.
+fn read_as_tool_result(text: &str, flag: ErrorFlag) -> [Classification; 2] {
+    let in_log = RawResponse::Logged { text, is_error: flag == Flagged };
+    [RawResponse::Rpc(&tool_result(text, flag)), in_log].map(|response| classify(response, PAY_CALL))
+}
+
+#[track_caller]
+fn assert_vague(text: &str, flag: ErrorFlag) {
+    for reading in read_as_tool_result(text, flag) {
+        assert_eq!(reading.reason, Reason::VagueError, "{text}");
+        assert!(reading.is_guess(), "{text}");
+    }
+}
+
+#[track_caller]
+fn assert_not_doubted(text: &str, flag: ErrorFlag) {
+    for reading in read_as_tool_result(text, flag) {
+        assert!(matches!(reading.kind, ResponseKind::Success | ResponseKind::OrdinaryError), "{text}: {reading:?}");
+    }
+}
+
+#[test]
+fn a_reported_error_that_names_no_cause_is_vague() {
+    for text in [
+        "An error occurred while running the tool. Please try again.",
+        "Error: Function failed.",
+        "Failed to call tool 'create the order'.",
+        "Failed to book the room: undefined",
+        "Could not send the order to https://shop.test/orders",
+        "Error calling tool 'pay': 'ada'",
+        "Cannot reach the bank",
+        "Cannot process your payment",
+        "Error: Shop server: Function failed",
+        "Error [pay]: Function failed",
+        "Error (request 7f3a): ",
+        "Error: Function failed. Reference: ab12-cd34",
+        "Error: Function failed\n    at pay (shop.js:1:1)",
+        r#""Error: Function failed.""#,
+        r#"Error: {"message": "Function failed"}"#,
+        r#"{"success": false}"#,
+        r#"{"id": 7, "status": "failed"}"#,
+        r#"{"message": "An error occurred."}"#,
+        r#"{"error": "Oops", "request": {"message": "Two teas for Ann"}}"#,
+        r#"{"error": {"code": "TOOL_ERROR", "status": "INTERNAL", "message": "Oops", "request_id": "req_abc"}}"#,
+        r#"{"ok": false, "response": "The deadline exceeded"}"#,
+    ] {
+        assert_vague(text, Unflagged);
+        assert_vague(text, Flagged);
+    }
+    for text in ["Build failed", "boom", "\u{8bf7}\u{6c42}\u{8d85}\u{65f6}\u{4e86}", r#"{"id": 7}"#] {
+        assert_vague(text, Flagged);
+    }
+}
+
+#[test]
+fn an_error_that_names_a_cause_stays_ordinary() {
+    for text in [
+        "Error: Function failed. Exception: The room is booked.",
+        "Error: Unknown project: apollo",
+        "Cannot drop columns from a view",
+        "Error: Command failed with exit code 1",
+        "Error: syntax error at end of input",
+        "Error: Booking is closed",
+        "Error: Request failed with status code 424",
+        "Traceback (most recent call last):\n  File \"a.py\", line 1\n    pay()\nRuntimeError: the till is empty",
+        r#""Error: The room is booked.""#,
+        r#"{"error": "channel_archived"}"#,
+        r#"{"error": {"code": "E17", "message": "Function failed"}}"#,
+        r#"{"exit_code": 1, "stderr": "Error"}"#,
+        r#"{"ok": false, "response": "The room is booked."}"#,
+    ] {
+        assert_not_doubted(text, Unflagged);
+        assert_not_doubted(text, Flagged);
+    }
+}
+
+#[test]
+fn a_general_code_of_json_rpc_names_no_cause() {
+    for code in [-32_603, -32_000, 0] {
+        assert_eq!(read_rpc_error(code, "Function failed"), Reason::VagueError, "{code}");
+        assert_eq!(read_rpc_error(code, "The room is booked").kind(), ResponseKind::OrdinaryError, "{code}");
+    }
+}
+
+#[test]
+fn the_output_of_a_failed_command_is_never_vague() {
+    assert_eq!(classify(RawResponse::PrintedError("Build failed"), PAY_CALL).reason, Reason::OtherError);
+}
+
+#[test]
+fn a_success_that_resembles_an_error_gains_no_doubt() {
+    for text in [
+        r#"{"id": "a1", "message": "Created", "error": {"code": 0, "message": ""}}"#,
+        r#"{"id": "a1", "status": "active", "error": {"code": 0, "message": ""}}"#,
+        r#"{"id": "a1", "error": {"code": 0, "message": "OK", "log_id": "20"}}"#,
+        r#"{"id": "a1", "error": {"code": 0}}"#,
+        r#"{"success": true, "error": "warning"}"#,
+        r#"{"id": "draft_1", "sent": false}"#,
+        r#"{"job": {"id": 1, "status": "failed"}}"#,
+        r#"[{"id": 1, "status": "failed"}]"#,
+        r#"{"exit_code": 0, "stderr": "Error"}"#,
+        "id,status,error",
+    ] {
+        assert_not_doubted(text, Unflagged);
+    }
+}
+
+#[test]
+fn a_framework_may_put_the_exception_in_a_member_of_its_own() {
+    for text in [
+        r#"{"error_type": "McpError", "error_details": "The request timed out.", "retry_count": 1}"#,
+        r#"{"errorType": "ReadTimeout"}"#,
+        r#"{"error_type": "RuntimeError", "error_details": ""}"#,
+        r#"{"error_details": "Error executing tool pay"}"#,
+        r#"{"response": "An error occurred while running the tool."}"#,
+    ] {
+        assert_vague(text, Unflagged);
+    }
+    for text in [
+        r#"{"error_type": "RuntimeError", "error_details": "The room is booked.", "retry_count": 2}"#,
+        r#"{"id": 7, "error_type": "TimeoutError"}"#,
+        r#"{"ok": true, "response": "Request timed out"}"#,
+        r#"{"status": "completed", "error_type": "TimeoutError"}"#,
+        r#"{"last_error": "Request timed out", "content": "Request timed out"}"#,
+        r#"{"response": "Created ticket: Login timed out"}"#,
+    ] {
+        assert_not_doubted(text, Unflagged);
+    }
+}
+
+#[test]
+fn an_empty_error_is_vague_only_as_the_whole_result_of_a_tool() {
+    assert_vague(r#"{"error": ""}"#, Unflagged);
+    assert_vague("{'error': ''}", Unflagged);
+    assert_not_doubted(r#"{"error": "", "request_id": "r1"}"#, Unflagged);
+    assert_eq!(read_http(200, r#"{"error": ""}"#), Reason::NoSignOfError);
+}
+
+#[test]
+fn an_empty_message_still_hides_its_cause_beside_words_that_explain_a_vague_error() {
+    for text in [r#"{"error": ""}"#, "SyntaxError: ", r#"{"error": "", "response": "The room is booked."}"#] {
+        assert_eq!(read_flagged(text), Reason::ErrorWithoutCause, "{text}");
+    }
+}
