@@ -226,6 +226,22 @@ fn a_workshop_of_563d978f_keeps_the_first_wording_of_its_reworded_question() {
     assert_eq!(asked["wording"], saved["state"]["firstWordings"][round_of(&asked).to_string()]);
 }
 
+/// A reworded question is recognised by the hash of its run, so this fails if the JSON of a run changes.
+#[test]
+fn a_workshop_of_c728acd9_recognises_a_run_with_a_pinned_key_and_circumstances() {
+    let (mut host, mut phone) = upgraded("pinned-key", "c728acd9-pinned-key");
+    let reworded = fixture("pinned-lesson")
+        .replace("How many charges are there?", "How often is the customer charged?")
+        .replace("What does the agent report?", "Which status does the agent report?");
+    fs::write(host.home.join("lesson.json"), reworded).unwrap();
+
+    host.start_again();
+
+    host.wait_for("at page 5 of the lesson, and 3 had joined.");
+    host.wait_for("2 reworded questions keep their 6 votes.");
+    assert_eq!(state(&mut phone)["mine"], 1);
+}
+
 #[test]
 fn moved_pages_never_lead_past_a_hidden_answer() {
     let mut host = Host::new("hidden");
